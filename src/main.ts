@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { EmbeddedError } from "../simulator/src/base/embedded-error.ts";
-import type { OpenEmbedded } from "../simulator/src/open-embedded.ts";
+import type { EmbeddedClusterHandle } from "../simulator/src/open-embedded.ts";
 import { cronSchedule } from "./adapters/clock/cron-schedule.ts";
 import { createSystemClock } from "./adapters/clock/system-clock.ts";
 import { digests, sha256 } from "./adapters/digest/digests.ts";
@@ -42,7 +42,7 @@ import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
 import type { PreviewPorts } from "./agent/previews/planner.ts";
 import { PreviewPublisher } from "./agent/previews/publisher.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
-import { makeSetup } from "./agent/runtime/setup.ts";
+import { createSetup } from "./agent/runtime/setup.ts";
 import { StackRegistry } from "./agent/stacks/registry.ts";
 import type { Command, PreviewSource } from "./cli/arguments/command.ts";
 import type {
@@ -70,13 +70,13 @@ const metrics = createMetrics();
 const shutdown = new AbortController();
 /** Where errors and progress are written. `--log-format json` replaces it with the log. */
 let screen = openScreen(process.stderr, environment);
-const outlet = createLogSink((text) => {
+const logSink = createLogSink((text) => {
   process.stderr.write(text);
 });
 const log = createLog({
   level: (environment.debug ?? "") === "" ? "info" : "debug",
   format: process.stderr.isTTY ? "text" : "json",
-  write: outlet.write,
+  write: logSink.write,
 });
 
 /**
@@ -92,11 +92,11 @@ let connection: ReturnType<typeof connectKubernetes> | undefined;
 const clusterPins = new ClusterPins();
 const sources = new SourcePool();
 /** The embedded cluster, which is started on first use. */
-let embedded: Promise<OpenEmbedded> | undefined;
+let embedded: Promise<EmbeddedClusterHandle> | undefined;
 
 export function rejectArguments(problems: readonly Problem[]): number {
   screen.write(renderValidationErrors(problems, screen.palette));
-  return EXIT_CODES.problem;
+  return EXIT_CODES.invalidInput;
 }
 
 /** Connects the adapters to a command, runs it, and returns the exit code. */
@@ -111,7 +111,7 @@ export async function main(
   process.once("exit", abortRenders);
   // A signal is the normal way to stop `run`. For any other command it means that the work is
   // incomplete.
-  listenForSignals(command.name === "run" ? EXIT_CODES.inSync : EXIT_CODES.open);
+  listenForSignals(command.name === "run" ? EXIT_CODES.success : EXIT_CODES.notInSync);
   // The clock's timers do not keep the process alive, so this one does while a command runs.
   const keepAlive = setInterval(() => undefined, 60_000);
   try {
@@ -151,14 +151,14 @@ function handleError(error: unknown, output: "text" | "json"): number {
     return showApiError({ output }, apiError, { stdout, stderr: screen });
   }
   log.error(`internal error; please report it: ${stackTraceOf(error)}`);
-  return EXIT_CODES.defect;
+  return EXIT_CODES.internalError;
 }
 
 /** The first signal starts a graceful shutdown. A second signal, or the time-out, exits at once. */
 function listenForSignals(exitCode: number): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (shutdown.signal.aborted) process.exit(EXIT_CODES.refused);
+      if (shutdown.signal.aborted) process.exit(EXIT_CODES.requestFailed);
       shutdown.abort();
       setTimeout(forceExit, SHUTDOWN_TIMEOUT_MS, exitCode).unref();
     });
@@ -192,12 +192,12 @@ function createCommandContext(
       sourceOf(stack, sourceOptionsOf(config, stack, configFolder), preview),
     inspect: async (config) => (await connectOnce({ config, configFolder, version })).inspector,
     openForge: (forge) => openForge(forge, { ...environment, configFolder, token: tokenOf(forge) }),
-    locateSource: async (typed, folders) =>
-      locateSource(typed, folders, {
+    locateSource: async (argument, folders) =>
+      locateSource(argument, folders, {
         ...environment,
         workDir: await temporaryFolder(),
         configFolder: process.cwd(),
-        token: tokenOf(typed),
+        token: tokenOf(argument),
       }),
     checkPush: async (config, stack) =>
       checkPushAccess(stack.source, sourceOptionsOf(config, stack, configFolder)),
@@ -208,9 +208,9 @@ function createCommandContext(
     version,
     openRenderers: (config, stack) =>
       openRenderers(stack, sourceOptionsOf(config, stack, configFolder), process.env),
-    findFolder: openFolder,
-    openWorkTree: async (stacks, typed) =>
-      chooseWorkTree(stacks, typed, configFolder, process.cwd()),
+    openFolder,
+    openWorkTree: async (stacks, argument) =>
+      chooseWorkTree(stacks, argument, configFolder, process.cwd()),
     seedExample: async (config, stack) => {
       const example = await seedExample(config, stack, configFolder);
       const { url } = stack.source;
@@ -222,8 +222,8 @@ function createCommandContext(
         : displayPath(resolve(configFolder, url), process.cwd());
     },
     openEmbedded: async (config) => {
-      const { kubeconfig, isOwn } = await startEmbedded(config, configFolder);
-      return { kubeconfig: displayPath(kubeconfig, process.cwd()), isOwn };
+      const { kubeconfig, isStartedHere } = await startEmbedded(config, configFolder);
+      return { kubeconfig: displayPath(kubeconfig, process.cwd()), isOwn: isStartedHere };
     },
     runDemoActs: async (options) => {
       const { runDemoActs } = await import("../simulator/src/demo/runner.ts");
@@ -243,7 +243,7 @@ function createCommandContext(
     },
     schedule: cronSchedule,
     log,
-    redirectLog: screen.log === undefined ? outlet.redirect : () => () => undefined,
+    redirectLog: screen.log === undefined ? logSink.redirect : () => () => undefined,
     stdout,
     stderr: screen,
     palette: choosePalette({ isTerminal: process.stdout.isTTY, ...environment }),
@@ -286,16 +286,16 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { config, stack, configFolder, version, preview } = request;
   const { cluster, clusterAs, lease, findServer } = await connectOnce(request);
   const options = sourceOptionsOf(config, stack, configFolder);
-  const commits = chooseCommitter(config, stack, configFolder);
-  const setup = makeSetup(config, stack, {
+  const authorship = chooseCommitter(config, stack, configFolder);
+  const setup = createSetup(config, stack, {
     ports: {
       cluster,
       source: sourceOf(stack, options, preview),
-      ledger:
+      reportBranch:
         preview.adHoc === undefined
-          ? openReportBranch(stack.source, { branch: stack.reports.branch, ...commits }, options)
+          ? openReportBranch(stack.source, { branch: stack.reports.branch, ...authorship }, options)
           : NO_REPORT_BRANCH,
-      proposals: openProposalPorts(stack, commits, {
+      proposals: openProposalPorts(stack, authorship, {
         ...options,
         forgeToken: tokenOf(stack.reports.pullRequest),
       }),
@@ -348,7 +348,7 @@ function openPreviewPorts(
   const section = stack.reports.pullRequest === undefined ? "previews" : "reports.pullRequest";
   return {
     forge: openForge(forge, { ...environment, configFolder, section, token: tokenOf(forge) }),
-    ledger: NO_REPORT_BRANCH,
+    reportBranch: NO_REPORT_BRANCH,
     // Signatures are not verified: often only the merge is signed, and a pull request is untrusted
     // either way.
     openSource: (each) => openSource({ ...each.source, verify: undefined }, isolatedOptions(each)),
@@ -372,19 +372,19 @@ function openReceivers({ config, stack, configFolder }: OpenStackOptions): reado
   );
 }
 
-type ClusterToOpen = Pick<OpenStackOptions, "config" | "configFolder" | "version">;
+type ClusterRequest = Pick<OpenStackOptions, "config" | "configFolder" | "version">;
 
-async function connectOnce(request: ClusterToOpen): Promise<NonNullable<typeof connection>> {
+async function connectOnce(request: ClusterRequest): Promise<NonNullable<typeof connection>> {
   const isEmbedded = request.config.cluster.connect === "embedded";
-  const running = isEmbedded
+  const embeddedCluster = isEmbedded
     ? await startEmbedded(request.config, request.configFolder)
     : undefined;
-  connection ??= connect(request, running?.kubeconfig);
+  connection ??= connect(request, embeddedCluster?.kubeconfig);
   return connection;
 }
 
 function connect(
-  { config, configFolder, version }: ClusterToOpen,
+  { config, configFolder, version }: ClusterRequest,
   kubeconfig: string | undefined,
 ): NonNullable<typeof connection> {
   const { concurrency, name: manager, namespace } = config.agent;
@@ -409,10 +409,13 @@ function connect(
 }
 
 /** Starts or joins the embedded cluster, at most once per process. */
-async function startEmbedded(config: AgentConfig, configFolder: string): Promise<OpenEmbedded> {
+async function startEmbedded(
+  config: AgentConfig,
+  configFolder: string,
+): Promise<EmbeddedClusterHandle> {
   const { listen, podStartMs } = config.cluster.embedded;
   // Loaded lazily, because it is large and commands on a real cluster never need it.
-  const { openEmbedded } = await import("../simulator/src/open-embedded.ts");
+  const { startOrJoinCluster: openEmbedded } = await import("../simulator/src/open-embedded.ts");
   embedded ??= openEmbedded({
     workDir: resolve(configFolder, config.agent.workDir),
     listen,
@@ -426,8 +429,10 @@ async function startEmbedded(config: AgentConfig, configFolder: string): Promise
 }
 
 /** Reads a token from its environment variable, and masks it in the log from then on. */
-function tokenOf(from: { readonly tokenEnv?: string | undefined } | undefined): string | undefined {
-  const token = from?.tokenEnv === undefined ? undefined : process.env[from.tokenEnv];
+function tokenOf(
+  settings: { readonly tokenEnv?: string | undefined } | undefined,
+): string | undefined {
+  const token = settings?.tokenEnv === undefined ? undefined : process.env[settings.tokenEnv];
   if (token !== undefined) log.maskSecrets([token]);
   return token;
 }

@@ -48,7 +48,7 @@ export interface EmbeddedCluster extends ClusterAddress {
 
 /** The number of changes kept per collection, for watches and paginated lists. */
 const HISTORY_MAX = 2000;
-const LETTERS = "bcdfghjklmnpqrstvwxz2456789";
+const NAME_ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
 
 /**
  * Starts a simulated Kubernetes cluster in this process, with an HTTPS API server and controllers.
@@ -64,23 +64,23 @@ export async function startEmbeddedCluster(
     ...(report === undefined ? {} : { report }),
   });
   try {
-    return await startOn(store, options);
+    return await startWithStore(store, options);
   } catch (error) {
     store.close();
     throw error;
   }
 }
 
-async function startOn(
+async function startWithStore(
   store: ObjectStore,
   options: EmbeddedClusterOptions,
 ): Promise<EmbeddedCluster> {
-  const { folder, listen, kubeconfig, onInternalError = throwLater } = options;
+  const { folder, listen, kubeconfig, onInternalError = throwUncaught } = options;
   const context: ClusterContext = {
     store,
     catalogue: openCatalogue(store),
     now: () => Date.now(),
-    randomText,
+    randomString,
     newUid: () => randomUUID(),
   };
   const { certificate, token } = await loadOrCreateCredentials(folder, context.now());
@@ -116,7 +116,7 @@ function urlOf(host: string, port: number): string {
 }
 
 /** Throws an uncaught exception, which crashes the process. */
-function throwLater(error: unknown): void {
+function throwUncaught(error: unknown): void {
   setImmediate(() => {
     throw error;
   });
@@ -126,8 +126,10 @@ function throwLater(error: unknown): void {
  * A random string in the alphabet of Kubernetes' generated names, which has no vowels and so spells
  * no words.
  */
-function randomText(length: number): string {
-  return Array.from({ length }, () => LETTERS[randomInt(LETTERS.length)] ?? "").join("");
+function randomString(length: number): string {
+  return Array.from({ length }, () => NAME_ALPHABET[randomInt(NAME_ALPHABET.length)] ?? "").join(
+    "",
+  );
 }
 
 /** The field manager of the server's own objects. */
@@ -150,7 +152,7 @@ const PRIORITY_CLASSES: readonly JsonObject[] = [
  * The `kubernetes` Service. It has no endpoints, because an endpoint cannot have a loopback
  * address.
  */
-const API_SERVICE: JsonObject = {
+const KUBERNETES_SERVICE: JsonObject = {
   apiVersion: "v1",
   kind: "Service",
   metadata: {
@@ -169,10 +171,10 @@ const API_SERVICE: JsonObject = {
 /** Creates the built-in objects of a new cluster, unless they exist. */
 function seedCluster(context: ClusterContext): void {
   for (const name of NAMESPACES) {
-    ensure({ apiVersion: "v1", kind: "Namespace", metadata: { name } }, context);
+    createIfMissing({ apiVersion: "v1", kind: "Namespace", metadata: { name } }, context);
   }
-  for (const each of PRIORITY_CLASSES) ensure(each, context);
-  ensure(API_SERVICE, context);
+  for (const each of PRIORITY_CLASSES) createIfMissing(each, context);
+  createIfMissing(KUBERNETES_SERVICE, context);
 }
 
 function priorityClass(
@@ -188,9 +190,9 @@ function priorityClass(
   };
 }
 
-function ensure(object: JsonObject, context: ClusterContext): void {
+function createIfMissing(object: JsonObject, context: ClusterContext): void {
   try {
-    executeWrite({ kind: "create", object }, USER_AGENT, { context, answer: handleCall });
+    executeWrite({ kind: "create", object }, USER_AGENT, { context, handleCall });
   } catch (error) {
     if (!(error instanceof StatusError) || error.code !== 409) throw error;
   }

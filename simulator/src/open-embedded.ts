@@ -1,16 +1,16 @@
 import { connect } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { readServer } from "./api/credentials/kubeconfig.ts";
+import { readServerUrl } from "./api/credentials/kubeconfig.ts";
 import { EmbeddedError } from "./base/embedded-error.ts";
 import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { startEmbeddedCluster } from "./embedded-cluster.ts";
 
 /** The embedded cluster of a work folder. */
-export interface OpenEmbedded {
+export interface EmbeddedClusterHandle {
   readonly kubeconfig: string;
   /** Whether this process runs the cluster, as opposed to having joined it. */
-  readonly isOwn: boolean;
+  readonly isStartedHere: boolean;
   /** Stops the cluster if this process runs it. */
   close(): Promise<void>;
 }
@@ -37,32 +37,36 @@ const JOIN_POLL_MS = 100;
  * or stopping.
  * @throws {EmbeddedError} If it can do neither.
  */
-export async function openEmbedded(options: EmbeddedOptions): Promise<OpenEmbedded> {
+export async function startOrJoinCluster(options: EmbeddedOptions): Promise<EmbeddedClusterHandle> {
   const kubeconfig = join(options.workDir, "kubeconfig");
   for (const deadline = Date.now() + JOIN_MS_MAX; ; ) {
     try {
-      return await startOwn(options, kubeconfig);
+      return await startInThisProcess(options, kubeconfig);
     } catch (error) {
-      const isShared = error instanceof EmbeddedError && error.code === "in-use";
-      if (!isShared) throw error;
-      if (await isListening(kubeconfig)) return { kubeconfig, isOwn: false, close: async () => {} };
+      const isLockedByOther = error instanceof EmbeddedError && error.code === "in-use";
+      if (!isLockedByOther) throw error;
+      if (await isListening(kubeconfig))
+        return { kubeconfig, isStartedHere: false, close: async () => {} };
       if (Date.now() > deadline) throw error;
     }
     await delay(JOIN_POLL_MS);
   }
 }
 
-async function startOwn(options: EmbeddedOptions, kubeconfig: string): Promise<OpenEmbedded> {
+async function startInThisProcess(
+  options: EmbeddedOptions,
+  kubeconfig: string,
+): Promise<EmbeddedClusterHandle> {
   const { workDir, listen, podStartMs, onInternalError, report } = options;
   const cluster = await startEmbeddedCluster({
     folder: join(workDir, "cluster"),
     listen,
     kubeconfig,
-    pace: paceOf(podStartMs),
+    pace: scalePace(podStartMs),
     onInternalError,
     report,
   });
-  return { kubeconfig, isOwn: true, close: async () => cluster.close() };
+  return { kubeconfig, isStartedHere: true, close: async () => cluster.close() };
 }
 
 /**
@@ -70,7 +74,7 @@ async function startOwn(options: EmbeddedOptions, kubeconfig: string): Promise<O
  * run.
  */
 async function isListening(kubeconfig: string): Promise<boolean> {
-  const url = readServer(kubeconfig);
+  const url = readServerUrl(kubeconfig);
   if (url === undefined) return false;
   return new Promise((resolve) => {
     const host = url.hostname.replace(/^\[|\]$/g, "");
@@ -85,7 +89,7 @@ async function isListening(kubeconfig: string): Promise<boolean> {
 }
 
 /** Scales all durations in proportion to the pod start time. */
-function paceOf(podStartMs: number): Pace {
+function scalePace(podStartMs: number): Pace {
   const factor = podStartMs / HUMAN_PACE.podStartMs;
   return {
     podStartMs,

@@ -3,7 +3,7 @@ import { adoptDrift } from "./commands/adopt.ts";
 import { showBlame } from "./commands/blame.ts";
 import { runCluster } from "./commands/cluster.ts";
 import { showConsumers } from "./commands/consumers.ts";
-import { showDisowned } from "./commands/disown.ts";
+import { runDisown } from "./commands/disown.ts";
 import { showDrift } from "./commands/drift.ts";
 import { showGraph } from "./commands/graph.ts";
 import { showPlan } from "./commands/plan.ts";
@@ -42,8 +42,8 @@ export async function runCommand(
     return runOnSource(command, withTextWarnings(command, context));
   }
   if (command.name === "validate") return runOnStacks(command, withTextWarnings(command, context));
-  const namesObjects = "id" in command || "ids" in command || "target" in command;
-  return namesObjects ? runOnObjects(command, context) : runOnStacks(command, context);
+  const hasObjectIds = "id" in command || "ids" in command || "target" in command;
+  return hasObjectIds ? runOnObjects(command, context) : runOnStacks(command, context);
 }
 
 async function runOnSource(
@@ -81,7 +81,7 @@ async function runOnObjects(unresolved: ObjectCommand, context: CommandContext):
     case "consumers":
       return showConsumers(command, loaded.value, context);
     case "disown":
-      return showDisowned(command, loaded.value, context);
+      return runDisown(command, loaded.value, context);
     case "release":
       return releaseObjects(command, loaded.value, context);
   }

@@ -76,7 +76,7 @@ export interface WatchState {
    * The last state of the 100 most recently deleted Jobs. With a TTL of zero, a Job is deleted as
    * soon as it finishes.
    */
-  readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
+  readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
   /**
    * For each object, the field removals and applies seen in individual writes since the last list.
    */
@@ -99,11 +99,11 @@ export interface KindSearchResult {
   /** Kinds with at least one matching object. */
   readonly kinds: readonly string[];
   /** Kinds that we are forbidden to list. */
-  readonly unknown: readonly string[];
+  readonly forbiddenKinds: readonly string[];
   /**
    * Kinds whose list failed temporarily. `*.sea.example` stands for a group whose discovery failed.
    */
-  readonly unanswered: readonly string[];
+  readonly unavailableKinds: readonly string[];
 }
 
 export interface ApplyRequest extends WriteGuard {

@@ -6,5 +6,5 @@ export interface ContentKeysPort {
   /** The keys in that Secret, or `undefined` if it has no usable key. */
   open(secret: JsonObject): ContentKeys | undefined;
   /** The `data` for a new Secret, with one new key. */
-  make(): JsonObject;
+  generate(): JsonObject;
 }

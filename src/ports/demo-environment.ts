@@ -5,7 +5,7 @@ export interface DemoEnvironment {
   /** A temporary folder, which is removed when the process ends. */
   readonly folder: string;
   /** Creates the example repository from the manifests that ship with Lockstep. */
-  readonly makeRepository: (at: {
+  readonly createRepository: (location: {
     readonly repository: string;
     readonly branch: string;
   }) => Promise<unknown>;

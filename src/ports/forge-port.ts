@@ -4,7 +4,7 @@ export interface ForgePort {
    * Finds the pull request from `head`: an open one into any branch, or else the newest that
    * targeted `base` or has the number `knownNumber`. Those from forks are ignored.
    */
-  findPullRequest(wanted: PullRequestQuery): Promise<PullRequest | undefined>;
+  findPullRequest(query: PullRequestQuery): Promise<PullRequest | undefined>;
   /** Opens a pull request. If one was opened concurrently, returns that one unchanged. */
   createPullRequest(request: NewPullRequest): Promise<PullRequest>;
   updatePullRequest(
@@ -49,7 +49,7 @@ export interface PullRequestQuery {
    */
   readonly base: string;
   /** The number of a previously seen pull request. */
-  readonly known?: number;
+  readonly knownNumber?: number;
 }
 
 export interface NewPullRequest {

@@ -22,6 +22,6 @@ export interface LocatedSource {
  * @throws {SourceError} when the repository or the ref cannot be found.
  */
 export type SourceLocator = (
-  typed: SourceArgument,
-  folders: "working-tree" | "committed",
+  argument: SourceArgument,
+  folderMode: "working-tree" | "committed",
 ) => Promise<LocatedSource>;

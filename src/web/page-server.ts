@@ -115,12 +115,12 @@ function handleEvents(
       headers: { ...PAGE_HEADERS, "Retry-After": "10" },
     };
   }
-  const knownId = lastEventId === "" ? (query.get("frame") ?? "") : lastEventId;
+  const clientFrameId = lastEventId === "" ? (query.get("frame") ?? "") : lastEventId;
   return {
     contentType: "text/event-stream; charset=utf-8",
     headers: PAGE_HEADERS,
     open(body) {
-      hub.attach(body, knownId);
+      hub.attach(body, clientFrameId);
     },
   };
 }
@@ -129,7 +129,7 @@ function pageResponse(contentType: string, body: string): HttpResponse {
   return { status: 200, contentType, body, headers: PAGE_HEADERS };
 }
 
-const WILDCARD: readonly string[] = ["0.0.0.0", "[::]"];
+const WILDCARD_HOSTS: readonly string[] = ["0.0.0.0", "[::]"];
 
 /**
  * Whether a Host header names this server. This prevents DNS rebinding, where another site points
@@ -138,12 +138,15 @@ const WILDCARD: readonly string[] = ["0.0.0.0", "[::]"];
  * them.
  */
 export function isAllowedHost(header: string, listen: Listen): boolean {
-  const found = /^(\[[0-9a-f:.]+\]|[a-z0-9.-]+)(?::\d{1,5})?$/i.exec(header);
-  const host = found?.[1]?.toLowerCase();
+  const match = /^(\[[0-9a-f:.]+\]|[a-z0-9.-]+)(?::\d{1,5})?$/i.exec(header);
+  const host = match?.[1]?.toLowerCase();
   if (host === undefined) return false;
-  const own = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
-  if (isLoopback(host) || host === own.toLowerCase()) return true;
-  return WILDCARD.includes(own) && (host.startsWith("[") || /^\d{1,3}(?:\.\d{1,3}){3}$/.test(host));
+  const listenHost = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
+  if (isLoopback(host) || host === listenHost.toLowerCase()) return true;
+  return (
+    WILDCARD_HOSTS.includes(listenHost) &&
+    (host.startsWith("[") || /^\d{1,3}(?:\.\d{1,3}){3}$/.test(host))
+  );
 }
 
 interface PageAsset {

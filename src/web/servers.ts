@@ -18,7 +18,7 @@ interface AgentServers extends Probes, Omit<WebhookOptions, "readSecret"> {
  * @returns The stop function.
  */
 export async function serveAgent(
-  at: Pick<AgentConfig["agent"], "probes" | "page" | "hooks">,
+  addresses: Pick<AgentConfig["agent"], "probes" | "page" | "hooks">,
   servers: AgentServers,
 ): Promise<() => Promise<void>> {
   const running: RunningServer[] = [];
@@ -26,11 +26,13 @@ export async function serveAgent(
     await Promise.all(running.map(async (server) => server.close()));
   }
   try {
-    running.push(await startProbesServer(at.probes, servers));
+    running.push(await startProbesServer(addresses.probes, servers));
     const { view, now, readSecret } = servers;
-    running.push(await startPageServer(at.page, { view, now, assets: await readPageAssets() }));
-    if (at.hooks !== undefined && readSecret !== undefined) {
-      running.push(await startWebhookServer(at.hooks.listen, { ...servers, readSecret }));
+    running.push(
+      await startPageServer(addresses.page, { view, now, assets: await readPageAssets() }),
+    );
+    if (addresses.hooks !== undefined && readSecret !== undefined) {
+      running.push(await startWebhookServer(addresses.hooks.listen, { ...servers, readSecret }));
     }
     return stop;
   } catch (error) {

@@ -47,7 +47,7 @@ export class AgentProcess {
   }
 
   /** Starts a new CPU profile. The previous profile is saved if `name` is given. */
-  async cutProfile(name?: string): Promise<void> {
+  async restartProfile(name?: string): Promise<void> {
     const prefix = this.#options.profilePrefix;
     if (prefix === undefined) return;
     await this.usage({ restartProfile: true, profileFile: name && `${prefix}-${name}.cpuprofile` });
@@ -58,8 +58,8 @@ export class AgentProcess {
    */
   async whileAlive<Result>(work: Promise<Result>): Promise<Result> {
     const timeout = delay(WAIT_MS_MAX, undefined, { ref: false });
-    const ended = Promise.race([this.#exit, timeout]).then(() => undefined);
-    const done = await Promise.race([work.then((result) => ({ result })), ended]);
+    const exitOrTimeout = Promise.race([this.#exit, timeout]).then(() => undefined);
+    const done = await Promise.race([work.then((result) => ({ result })), exitOrTimeout]);
     if (done === undefined) throw this.#failure();
     return done.result;
   }

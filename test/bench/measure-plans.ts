@@ -7,7 +7,7 @@ import { appliedAt, NEW, OLD, snapshotOf } from "../support/plan/snapshot-builde
 import { median } from "./median.ts";
 
 /** The planning times for one stack size, in milliseconds. */
-export interface PlanFigures {
+export interface PlanTimings {
   readonly objects: number;
   readonly edges: number;
   readonly graph: number;
@@ -18,15 +18,15 @@ export interface PlanFigures {
 }
 
 /** The number of dependencies per object. Their targets are spread over the earlier objects. */
-const EDGES_EACH = 3;
+const EDGES_PER_OBJECT = 3;
 const ROUNDS = 3;
 
 /** Times the planner alone, without requests, for each stack size. */
-export function measurePlans(sizes: readonly number[]): readonly PlanFigures[] {
+export function measurePlans(sizes: readonly number[]): readonly PlanTimings[] {
   return sizes.map(measurePlan);
 }
 
-function measurePlan(objects: number): PlanFigures {
+function measurePlan(objects: number): PlanTimings {
   const before = stackOf(objects, "1");
   const after = stackOf(objects, "2");
   const live = before.map((each) => appliedAt(each, OLD));
@@ -55,7 +55,7 @@ function timeOf(work: () => unknown): number {
 
 function stackOf(objects: number, value: string): readonly Manifest[] {
   return Array.from({ length: objects }, (_, index) => {
-    const targets = Array.from({ length: EDGES_EACH }, (__, edge) =>
+    const targets = Array.from({ length: EDGES_PER_OBJECT }, (__, edge) =>
       Math.floor((index * (edge + 1)) / 4),
     );
     const after = [...new Set(targets)]
@@ -64,7 +64,7 @@ function stackOf(objects: number, value: string): readonly Manifest[] {
       .join(", ");
     return manifest(`ConfigMap/shop/${nameOf(index)}`, {
       ...(after === "" ? {} : { after }),
-      rest: `data: {x: '${value}'}`,
+      extraFields: `data: {x: '${value}'}`,
     });
   });
 }

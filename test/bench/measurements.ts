@@ -28,7 +28,7 @@ interface Run extends Scenario {
   readonly report: (row: Row, figure: string) => void;
 }
 
-interface Running extends Run {
+interface ActiveRun extends Run {
   readonly cluster: BenchCluster;
   readonly agent: AgentProcess;
 }
@@ -47,32 +47,34 @@ export async function measureScenario(run: Run): Promise<void> {
     report("raw", seconds(rawMs));
   }
   if (rows.has("no-preflight")) {
-    await BenchCluster.use(async (cluster) => firstSync(run, cluster, "no-preflight", rawMs));
+    await BenchCluster.use(async (cluster) =>
+      measureFirstSync(run, cluster, "no-preflight", rawMs),
+    );
   }
   const needsSynced = ["status", "revert", "commit", "memory", "restart"].some((row) =>
     rows.has(row),
   );
   if (!needsSynced && !rows.has("sync")) return;
   await BenchCluster.use(async (cluster) => {
-    const agent = await firstSync(run, cluster, "sync", rawMs);
+    const agent = await measureFirstSync(run, cluster, "sync", rawMs);
     if (!needsSynced) return;
     await pLimit(8).map(range(size.files), async (file) => cluster.writeStatus(file, "ready"));
     await agent.untilInSync(size.stacks);
-    const steps = { status: statusLoad, revert: reverts, commit: commits };
+    const steps = { status: measureStatusLoad, revert: measureReverts, commit: measureCommits };
     for (const row of ["status", "revert", "commit"] as const) {
       if (!rows.has(row)) continue;
       await agent.untilIdle(500);
-      await agent.cutProfile();
+      await agent.restartProfile();
       report(row, await steps[row]({ ...run, cluster, agent }));
-      await agent.cutProfile(row);
+      await agent.restartProfile(row);
     }
     report("memory", `${Math.round((await agent.usage()).peakMiB)} MiB`);
     await agent.stop();
-    if (rows.has("restart")) report("restart", await restart(run, cluster));
+    if (rows.has("restart")) report("restart", await measureRestart(run, cluster));
   });
 }
 
-async function firstSync(
+async function measureFirstSync(
   run: Run,
   cluster: BenchCluster,
   row: Row,
@@ -89,7 +91,7 @@ async function firstSync(
     (atMs) => atMs - agent.startedAtMs,
   );
   const { cpuMs } = await agent.usage();
-  await agent.cutProfile(row);
+  await agent.restartProfile(row);
   const ratio = rawMs === undefined ? "" : `, ${(elapsedMs / rawMs).toFixed(1)} x raw`;
   run.report(
     row,
@@ -98,7 +100,7 @@ async function firstSync(
   return agent;
 }
 
-async function statusLoad({ cluster, agent, size }: Running): Promise<string> {
+async function measureStatusLoad({ cluster, agent, size }: ActiveRun): Promise<string> {
   const before = await agent.usage();
   const start = performance.now();
   for (const update of range(STATUS_UPDATES)) {
@@ -113,14 +115,14 @@ async function statusLoad({ cluster, agent, size }: Running): Promise<string> {
  * Measures the time from an edit to its revert. Each edit targets another object, because repeated
  * edits are backed off as a fight.
  */
-async function reverts(running: Running): Promise<string> {
-  return latency(running, async (file, sample) => {
+async function measureReverts(activeRun: ActiveRun): Promise<string> {
+  return measureLatency(activeRun, async (file, sample) => {
     const name = `app-${file}-${1 + (sample % 7)}`;
     const target = { apiVersion: "v1", kind: "ConfigMap", namespace: NAMESPACE, name };
     const patch = { merge: { data: { mode: "edited" } } };
     return {
       awaited: `${name} initial`,
-      trigger: async () => running.cluster.admin.patch(target, patch, { as: "kubectl-edit" }),
+      trigger: async () => activeRun.cluster.admin.patch(target, patch, { as: "kubectl-edit" }),
     };
   });
 }
@@ -129,9 +131,9 @@ async function reverts(running: Running): Promise<string> {
  * Measures the time from a commit to its apply. The commit is written beforehand, so timing starts
  * when the branch moves.
  */
-async function commits(running: Running): Promise<string> {
-  const { repository, size } = running;
-  return latency(running, async (file, sample) => {
+async function measureCommits(activeRun: ActiveRun): Promise<string> {
+  const { repository, size } = activeRun;
+  return measureLatency(activeRun, async (file, sample) => {
     const files = Object.fromEntries([fileOf(size, file, `commit-${sample}`)]);
     const commit = await commitFiles(repository, { files, branch: "next", from: "main^0" });
     return {
@@ -151,8 +153,8 @@ interface Change {
  * Measures the median time until the agent reacts to a change. The CPU time is counted until the
  * agent is idle again.
  */
-async function latency(
-  { cluster, agent, size }: Running,
+async function measureLatency(
+  { cluster, agent, size }: ActiveRun,
   prepare: (file: number, sample: number) => Promise<Change>,
 ): Promise<string> {
   const list = await cluster.admin.request({ method: "GET", path: `${CONFIG_MAPS}?limit=1` });
@@ -168,10 +170,10 @@ async function latency(
     for (const sample of range(SAMPLES)) {
       const change = await prepare(Math.floor((sample * size.files) / SAMPLES), sample);
       const before = await agent.usage();
-      const seen = once(events, change.awaited);
+      const arrival = once(events, change.awaited);
       const start = performance.now();
       await change.trigger();
-      const [end] = await agent.whileAlive(seen);
+      const [end] = await agent.whileAlive(arrival);
       wallMs.push(end - start);
       await agent.untilIdle(150);
       cpuMs.push((await agent.usage()).cpuMs - before.cpuMs);
@@ -182,21 +184,21 @@ async function latency(
   return `${Math.round(median(wallMs))} ms (CPU ${Math.round(median(cpuMs))} ms)`;
 }
 
-async function restart(run: Run, cluster: BenchCluster): Promise<string> {
+async function measureRestart(run: Run, cluster: BenchCluster): Promise<string> {
   const requests = await cluster.recordRequests(() => true);
   const agent = await cluster.startAgent(run, true);
   await agent.untilInSync(run.size.stacks);
   const elapsedMs = performance.now() - agent.startedAtMs;
   await agent.untilIdle(500);
   const { cpuMs, peakMiB } = await agent.usage();
-  await agent.cutProfile("restart");
+  await agent.restartProfile("restart");
   return `${(await requests()).length} in ${seconds(elapsedMs)} (CPU ${seconds(cpuMs)}, ${Math.round(peakMiB)} MiB)`;
 }
 
 export function measureVersion(main: string): string {
   const samples = range(SAMPLES).map(() => [timeNode("-e", "0"), timeNode(main, "--version")]);
-  const [bareMs, ownMs] = [0, 1].map((column) => median(samples.map((each) => each[column])));
-  return `lockstep --version: ${Math.round(ownMs)} ms, ${(ownMs / bareMs).toFixed(1)} x bare node (${Math.round(bareMs)} ms)`;
+  const [bareMs, cliMs] = [0, 1].map((column) => median(samples.map((each) => each[column])));
+  return `lockstep --version: ${Math.round(cliMs)} ms, ${(cliMs / bareMs).toFixed(1)} x bare node (${Math.round(bareMs)} ms)`;
 }
 
 function timeNode(...args: string[]): number {

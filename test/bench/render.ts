@@ -96,16 +96,16 @@ async function sample(
   if (stack === undefined) throw new Error(JSON.stringify(parsed));
   const [program, searchPath] = [programPath(tool), pathWith(tool)];
   const network = { token: undefined, httpsProxy: undefined, noProxy: undefined };
-  const surroundings = {
+  const environment = {
     ...network,
     workDir: folder,
     configFolder: folder,
     searchPath,
     clock: SYSTEM_CLOCK,
   };
-  const renderers = openRenderers(stack, surroundings, { PATH: searchPath });
+  const renderers = openRenderers(stack, environment, { PATH: searchPath });
   const options = {
-    source: openSource(stack.source, surroundings),
+    source: openSource(stack.source, environment),
     cache: openSourceCache(),
     renderers,
     markers: renderers.flatMap(({ markers }) => markers),

@@ -9,7 +9,7 @@ import {
 import type { KubeAddress } from "../support/cluster/kube-client.ts";
 
 /** One event of a watch. */
-export interface SeenEvent {
+export interface WatchEvent {
   /** `ADDED`, `MODIFIED`, `DELETED`. */
   readonly type: string;
   readonly object: JsonObject;
@@ -23,22 +23,22 @@ export interface SeenEvent {
 export async function watchObjects(
   { url, ca, token }: KubeAddress,
   path: string,
-  see: (event: SeenEvent) => void,
+  onEvent: (event: WatchEvent) => void,
 ): Promise<() => void> {
   const agent = new Agent({ connect: { ca }, bodyTimeout: 0 });
-  const answer = await request(`${url}${path}`, {
+  const response = await request(`${url}${path}`, {
     dispatcher: agent,
     headers: { authorization: `Bearer ${token}` },
   });
   const lines = new JsonLines();
-  answer.body.on("data", (chunk: Buffer) => {
+  response.body.on("data", (chunk: Buffer) => {
     for (const event of lines.push(chunk)) {
       if (!isJsonObject(event)) continue;
-      see({ type: textAt(event, "type") ?? "", object: objectAt(event, "object") ?? {} });
+      onEvent({ type: textAt(event, "type") ?? "", object: objectAt(event, "object") ?? {} });
     }
   });
   // Stopping the watch closes the connection, which is reported as an error.
-  answer.body.on("error", () => {});
+  response.body.on("error", () => {});
   return () => {
     void agent.destroy();
   };

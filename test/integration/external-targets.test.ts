@@ -2,8 +2,8 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer } from "node:net";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
-  fetchNamed,
-  named,
+  fetchWithHostName,
+  resolvingTo,
   queryServer,
   type RequestOptions,
   SERVER_PASSWORD,
@@ -17,13 +17,13 @@ import {
 } from "../support/network/version-server.ts";
 
 const KIBANA = "Kibana.kibana.k8s.elastic.co";
-const AT_9 = { kind: "version", version: "9.1.0" };
+const VERSION_RESULT = { kind: "version", version: "9.1.0" };
 
 describe("querying a target outside the cluster", () => {
   test("sends basic authentication to the root of Elasticsearch", async () => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
-    expect(await queryServer(server)).toEqual(AT_9);
+    expect(await queryServer(server)).toEqual(VERSION_RESULT);
     const basic = Buffer.from(`elastic:${SERVER_PASSWORD}`, "utf8").toString("base64");
     expect(server.requests).toEqual([`/ Basic ${basic}`]);
   });
@@ -32,7 +32,7 @@ describe("querying a target outside the cluster", () => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
     const keys = { url: `https://127.0.0.1:${server.port}/kibana/`, "api-key": "aGVsbG8=\n" };
-    expect(await queryServer(server, { kind: KIBANA, keys })).toEqual(AT_9);
+    expect(await queryServer(server, { kind: KIBANA, keys })).toEqual(VERSION_RESULT);
     expect(server.requests).toEqual(["/kibana/api/status ApiKey aGVsbG8="]);
   });
 
@@ -43,7 +43,7 @@ describe("querying a target outside the cluster", () => {
       respondWithVersion(`9.1.0-${SERVER_PASSWORD}`),
       "no-version",
     ],
-    ["200 with an HTML page", saysText("<html>"), "no-version"],
+    ["200 with an HTML page", respondWithText("<html>"), "no-version"],
     [
       "200 with a compressed body",
       respondWithStatus(200, { "content-encoding": "gzip" }),
@@ -60,31 +60,31 @@ describe("querying a target outside the cluster", () => {
     ["403", respondWithStatus(403), "forbidden"],
     ["404", respondWithStatus(404), "other-status"],
     ["503", respondWithStatus(503), "other-status"],
-    ["a body of 70 KiB", saysText(largeAnswer(70)), "too-large"],
-    ["an unfinished body of 70 KiB", streamsWithoutEnd, "too-large"],
-    ["a redirect with an unfinished body", redirectsWithoutEnd, "redirected"],
+    ["a body of 70 KiB", respondWithText(largeBody(70)), "too-large"],
+    ["an unfinished body of 70 KiB", respondWithUnfinishedBody, "too-large"],
+    ["a redirect with an unfinished body", redirectWithUnfinishedBody, "redirected"],
     ["no response", () => undefined, "timed-out"],
-    ["a partial response", saysHalf, "timed-out"],
-    ["a dropped connection", cuts, "not-connected"],
+    ["a partial response", respondPartially, "timed-out"],
+    ["a dropped connection", dropConnection, "not-connected"],
     [
       "headers of 20 KiB",
       respondWithStatus(200, { "x-long": "x".repeat(20_000) }),
       "not-connected",
     ],
-  ] as const)("%s", async (_name, handle, fault) => {
+  ] as const)("%s", async (_name, handle, errorCode) => {
     const server = await startVersionServer();
     server.handle = handle;
     expect(await queryServer(server, { timeoutMs: 700 })).toEqual({
       kind: "unreachable",
-      error: fault,
+      error: errorCode,
     });
     expect(server.requests).toHaveLength(1);
   });
 
   test("reads a response of up to 64 KiB", async () => {
     const server = await startVersionServer();
-    server.handle = saysText(largeAnswer(63));
-    expect(await queryServer(server)).toEqual(AT_9);
+    server.handle = respondWithText(largeBody(63));
+    expect(await queryServer(server)).toEqual(VERSION_RESULT);
   });
 
   test("times out on a response that trickles in", async () => {
@@ -100,24 +100,24 @@ describe("querying a target outside the cluster", () => {
   test("aborting the signal ends the request", async () => {
     const server = await startVersionServer();
     server.handle = () => undefined;
-    const ended = new AbortController();
-    const answer = queryServer(server, { timeoutMs: 60_000, signal: ended.signal });
+    const controller = new AbortController();
+    const result = queryServer(server, { timeoutMs: 60_000, signal: controller.signal });
     await expect.poll(() => server.requests.length).toBe(1);
-    ended.abort();
-    expect(await answer).toMatchObject({ error: "timed-out" });
+    controller.abort();
+    expect(await result).toMatchObject({ error: "timed-out" });
   });
 });
 
 describe("TLS", () => {
   test.each([
-    ["another server's CA", caOfAnother, "tls-failed"],
+    ["another server's CA", otherServerCa, "tls-failed"],
     ["no CA, so only the default roots", noCa, "tls-failed"],
     ["an invalid CA certificate", brokenCa, "bad-ca"],
-  ] as const)("%s", async (_name, caOf, fault) => {
+  ] as const)("%s", async (_name, caOf, errorCode) => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
     const keys = { "ca.crt": await caOf() };
-    expect(await queryServer(server, { keys })).toEqual({ kind: "unreachable", error: fault });
+    expect(await queryServer(server, { keys })).toEqual({ kind: "unreachable", error: errorCode });
     expect(server.requests).toEqual([]);
   });
 
@@ -136,8 +136,8 @@ describe("TLS", () => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
     expect([
-      await fetchNamed(server, "localhost"),
-      await fetchNamed(server, "es.example"),
+      await fetchWithHostName(server, "localhost"),
+      await fetchWithHostName(server, "es.example"),
       server.requests.length,
     ]).toEqual(["9.1.0", "tls-failed", 1]);
   });
@@ -175,17 +175,21 @@ describe("the allow list", () => {
       { host: "localhost", allow: ["localhost", "127.0.0.1"] },
       "address-refused",
     ],
-    ["a name with one forbidden address of two", named("198.51.100.7", "::1"), "address-refused"],
-    ["a name that resolves to the API server", named("192.0.2.80"), "address-refused"],
     [
-      "a name that resolves to the API server's IPv4-mapped address",
-      named("::ffff:192.0.2.80"),
+      "a name with one forbidden address of two",
+      resolvingTo("198.51.100.7", "::1"),
       "address-refused",
     ],
-    ["a name that does not resolve", { ...named(), resolve: noName }, "not-resolved"],
+    ["a name that resolves to the API server", resolvingTo("192.0.2.80"), "address-refused"],
+    [
+      "a name that resolves to the API server's IPv4-mapped address",
+      resolvingTo("::ffff:192.0.2.80"),
+      "address-refused",
+    ],
+    ["a name that does not resolve", { ...resolvingTo(), resolve: failLookup }, "not-resolved"],
     [
       "a DNS server that does not respond",
-      { ...named(), resolve: silent, timeoutMs: 300 },
+      { ...resolvingTo(), resolve: hangLookup, timeoutMs: 300 },
       "timed-out",
     ],
     ["a plain HTTP URL", { keys: { url: "http://127.0.0.1" } }, "bad-url"],
@@ -199,50 +203,50 @@ describe("the allow list", () => {
       "no-credentials",
     ],
     ["a kind that has no version", { kind: "Deployment.apps" }, "unknown-kind"],
-  ])("%s", async (_name, asking, fault) => {
+  ])("%s", async (_name, options, errorCode) => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
-    expect(await queryServer(server, asking)).toEqual({ kind: "unreachable", error: fault });
+    expect(await queryServer(server, options)).toEqual({ kind: "unreachable", error: errorCode });
     expect(server.requests).toEqual([]);
   });
 });
 
-async function noName(): Promise<never> {
+async function failLookup(): Promise<never> {
   throw Object.assign(new Error("no such name"), { code: "ENOTFOUND" });
 }
 
-async function silent(): Promise<never> {
+async function hangLookup(): Promise<never> {
   return new Promise<never>(() => undefined);
 }
 
-function saysText(text: string): VersionServer["handle"] {
+function respondWithText(text: string): VersionServer["handle"] {
   return (_request, response) => {
     response.end(text);
   };
 }
 
-function largeAnswer(kibibytes: number): string {
+function largeBody(kibibytes: number): string {
   return JSON.stringify({ version: { number: "9.1.0" }, rest: "x".repeat(kibibytes * 1024) });
 }
 
-function streamsWithoutEnd(_request: unknown, response: ServerResponse): void {
-  response.write(largeAnswer(70));
+function respondWithUnfinishedBody(_request: unknown, response: ServerResponse): void {
+  response.write(largeBody(70));
 }
 
-function redirectsWithoutEnd(_request: unknown, response: ServerResponse): void {
+function redirectWithUnfinishedBody(_request: unknown, response: ServerResponse): void {
   response.writeHead(302, { location: "/" });
   response.write("x".repeat(70_000));
 }
 
-function saysHalf(_request: unknown, response: ServerResponse): void {
+function respondPartially(_request: unknown, response: ServerResponse): void {
   response.write(`{"version":`);
 }
 
-function cuts(request: IncomingMessage): void {
+function dropConnection(request: IncomingMessage): void {
   request.socket.destroy();
 }
 
-async function caOfAnother(): Promise<string> {
+async function otherServerCa(): Promise<string> {
   return (await startVersionServer()).ca;
 }
 

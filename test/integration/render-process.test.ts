@@ -45,8 +45,8 @@ test("a program sees only its inputs, in a private folder that is then removed",
     '{ pwd; ls -ld . | cut -c1-10; find . -type f | sort; echo "$GIT_TOKEN"; } | sed "s/^/#/"',
   );
   const { files } = await render({ ...APP, "app/unused.yaml": "", "README.md": "" });
-  const [folder = "", ...rest] = files[0]?.text.replaceAll("#", "").trim().split("\n") ?? [];
-  expect(rest).toEqual([
+  const [folder = "", ...listing] = files[0]?.text.replaceAll("#", "").trim().split("\n") ?? [];
+  expect(listing).toEqual([
     "drwx------",
     "./repository/app/a.yaml",
     "./repository/app/kustomization.yaml",

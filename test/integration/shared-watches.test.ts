@@ -13,7 +13,7 @@ const KIND = {
   kind: "ConfigMap",
   plural: "configmaps",
   isNamespaced: true,
-  mayHoldMembers: true,
+  isManageable: true,
   hasStatusSubresource: false,
 };
 
@@ -40,14 +40,14 @@ async function startStacks({ isWideForbidden = false } = {}) {
   });
   const pool = new InformerPool({ client, findKind: async () => KIND, log: SILENT_LOG });
   onTestFinished(() => pool.stop());
-  function watch(set: string) {
-    return pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${set}` }, () => {});
+  function watch(applySetId: string) {
+    return pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${applySetId}` }, () => {});
   }
-  function add(set: string, name: string, resourceVersion: string): void {
+  function add(applySetId: string, name: string, resourceVersion: string): void {
     const object = {
       apiVersion: "v1",
       kind: "ConfigMap",
-      metadata: { name, resourceVersion, labels: { [PART_OF]: set } },
+      metadata: { name, resourceVersion, labels: { [PART_OF]: applySetId } },
     };
     server.watches.at(-1)?.write(`${JSON.stringify({ type: "ADDED", object })}\n`);
   }
@@ -69,9 +69,9 @@ test("a stack that joins gets the events that are newer than its list, and no ol
     add("late", "newer", "13");
     await allAt("13");
   };
-  const late = watch("late");
-  await eventually("synced", () => late.state().kind === "synced");
-  expect([namesIn(late), server.watches.length]).toEqual([["newer"], 1]);
+  const lateWatch = watch("late");
+  await eventually("synced", () => lateWatch.state().kind === "synced");
+  expect([namesIn(lateWatch), server.watches.length]).toEqual([["newer"], 1]);
 });
 
 test("when one stack's list shows a rebuilt cluster, all stacks list again", async () => {
@@ -93,10 +93,10 @@ test("stacks watch separately if the shared watch is forbidden", async () => {
 
 test("equal selections share one cache, which remains when the first watch stops", async () => {
   const { stacks, watch, add, allAt } = await startStacks();
-  const twin = watch("a");
-  expect(twin.state().objects).toBe(stacks[0].state().objects);
+  const secondWatch = watch("a");
+  expect(secondWatch.state().objects).toBe(stacks[0].state().objects);
   stacks[0].stop();
   add("a", "x", "11");
   await allAt("11");
-  expect(namesIn(twin)).toEqual(["x"]);
+  expect(namesIn(secondWatch)).toEqual(["x"]);
 });

@@ -14,9 +14,9 @@ const [JOB, CONFIG_MAP] = [
 
 type Kind = typeof JOB;
 
-function objectOf(kind: Kind, name: string, more: JsonObject = {}): JsonObject {
+function objectOf(kind: Kind, name: string, fields: JsonObject = {}): JsonObject {
   const metadata = { name, namespace: "shop", uid: `uid-${name}`, resourceVersion: "11" };
-  return { ...kind, metadata, ...more };
+  return { ...kind, metadata, ...fields };
 }
 
 function event(type: string, object: JsonObject): string {
@@ -44,7 +44,7 @@ test.each([
   { title: "for no other kind", kind: CONFIG_MAP, gone: 0 },
 ])("remembers the last state of deleted objects, $title", async ({ kind, gone }) => {
   const { client } = await serve(kind, 101);
-  const following = new Informer({
+  const informer = new Informer({
     client,
     selection: { ...kind, namespace: "shop", labelSelector: "", name: "" },
     findKind: async () => ({
@@ -53,18 +53,18 @@ test.each([
       kind: kind.kind,
       plural: `${kind.kind.toLowerCase()}s`,
       isNamespaced: true,
-      mayHoldMembers: true,
+      isManageable: true,
       hasStatusSubresource: true,
     }),
     onChange: () => undefined,
     log: SILENT_LOG,
   });
-  onTestFinished(() => following.stop());
-  await eventually("all events arrive", () => following.state().objects.size === 1);
-  const state = following.state();
-  const newest = state.gone.get(objectKey(idOf(objectOf(kind, "j100"))));
-  const oldest = state.gone.get(objectKey(idOf(objectOf(kind, "j0"))));
-  expect([state.gone.size, newest?.["status"], oldest]).toEqual([
+  onTestFinished(() => informer.stop());
+  await eventually("all events arrive", () => informer.state().objects.size === 1);
+  const state = informer.state();
+  const newest = state.deletedJobs.get(objectKey(idOf(objectOf(kind, "j100"))));
+  const oldest = state.deletedJobs.get(objectKey(idOf(objectOf(kind, "j0"))));
+  expect([state.deletedJobs.size, newest?.["status"], oldest]).toEqual([
     gone,
     gone === 0 ? undefined : "ended",
     undefined,

@@ -14,12 +14,12 @@ const KIND = {
   kind: "ConfigMap",
   plural: "configmaps",
   isNamespaced: true,
-  mayHoldMembers: true,
+  isManageable: true,
   hasStatusSubresource: false,
 };
 
 /** The production timings, shortened about a thousandfold. */
-const TIMES = {
+const TIMINGS = {
   watchSeconds: 290,
   idleMs: 1_500,
   shortWatchMs: 50,
@@ -40,14 +40,14 @@ describe("Informer", () => {
         },
       }),
     );
-    const following = follow(api, {
-      times: { ...TIMES, shortWatchMs: 10_000, backOffMs: 50, backOffMsMax: 10_000 },
+    const informer = startInformer(api, {
+      times: { ...TIMINGS, shortWatchMs: 10_000, backOffMs: 50, backOffMsMax: 10_000 },
     });
     await eventually("five watches", () => watchedAtMs.length >= 5);
     // The backoff is 50, 100, 200, then 400 ms, and jitter may halve it. A busy machine only
     // lengthens it.
     expect(watchedAtMs[4] - watchedAtMs[3]).toBeGreaterThan(150);
-    expect([following.state().kind, listsOf(api)]).toEqual(["synced", 1]);
+    expect([informer.state().kind, countLists(api)]).toEqual(["synced", 1]);
   });
 
   test("a watch that ends cleanly resumes where it was, without a list", async () => {
@@ -62,17 +62,17 @@ describe("Informer", () => {
           response.write(
             event("BOOKMARK", { kind: "ConfigMap", metadata: { resourceVersion: "40" } }),
           );
-          setTimeout(() => response.end(), TIMES.shortWatchMs * 2);
+          setTimeout(() => response.end(), TIMINGS.shortWatchMs * 2);
         },
       }),
     );
-    const following = follow(api);
+    const informer = startInformer(api);
     await eventually("the second watch", () => watches === 2);
-    expect(watchesOf(api).map((url) => url.searchParams.get("resourceVersion"))).toEqual([
+    expect(watchUrls(api).map((url) => url.searchParams.get("resourceVersion"))).toEqual([
       "10",
       "40",
     ]);
-    expect([namesIn(following).join(), following.state().resourceVersion, listsOf(api)]).toEqual([
+    expect([namesIn(informer).join(), informer.state().resourceVersion, countLists(api)]).toEqual([
       "a,b",
       "40",
       1,
@@ -98,9 +98,9 @@ describe("Informer", () => {
         },
       }),
     );
-    const following = follow(api);
-    await eventually("only b is left", () => namesIn(following).join() === "b");
-    expect([lists, following.state().kind]).toEqual([2, "synced"]);
+    const informer = startInformer(api);
+    await eventually("only b is left", () => namesIn(informer).join() === "b");
+    expect([lists, informer.state().kind]).toEqual([2, "synced"]);
   });
 
   test("the deletion of an earlier object with the same name does not remove the current one", async () => {
@@ -114,9 +114,9 @@ describe("Informer", () => {
         },
       }),
     );
-    const following = follow(api);
-    await eventually("all events arrive", () => namesIn(following).includes("b"));
-    expect(namesIn(following)).toEqual(["a", "b"]);
+    const informer = startInformer(api);
+    await eventually("all events arrive", () => namesIn(informer).includes("b"));
+    expect(namesIn(informer)).toEqual(["a", "b"]);
   });
 
   test("an event that is split inside a character is read as one event", async () => {
@@ -131,9 +131,9 @@ describe("Informer", () => {
         },
       }),
     );
-    const following = follow(api);
-    await eventually("the event arrives", () => namesIn(following).length > 0);
-    expect(namesIn(following)).toEqual(["ü"]);
+    const informer = startInformer(api);
+    await eventually("the event arrives", () => namesIn(informer).length > 0);
+    expect(namesIn(informer)).toEqual(["ü"]);
   });
 
   test("an idle connection is replaced by a new one", async () => {
@@ -148,9 +148,9 @@ describe("Informer", () => {
         },
       }),
     );
-    const following = follow(api);
-    await eventually("the second watch", () => namesIn(following).join() === "late");
-    expect(following.state().kind).toBe("synced");
+    const informer = startInformer(api);
+    await eventually("the second watch", () => namesIn(informer).join() === "late");
+    expect(informer.state().kind).toBe("synced");
   });
 
   test.each(["stays open", "is dropped repeatedly"])(
@@ -158,30 +158,30 @@ describe("Informer", () => {
     async (how) => {
       const api = await startScriptedApi(
         serve({
-          list: () => [configMap(listsOf(api) === 1 ? "old" : "rebuilt", "1")],
+          list: () => [configMap(countLists(api) === 1 ? "old" : "rebuilt", "1")],
           watch: (response) => {
             response.flushHeaders();
             if (how !== "stays open") setTimeout(() => response.destroy(), 200);
           },
         }),
       );
-      const following = follow(api);
-      await eventually("the new list", () => namesIn(following).join() === "rebuilt");
-      expect(listsOf(api)).toBe(2);
+      const informer = startInformer(api);
+      await eventually("the new list", () => namesIn(informer).join() === "rebuilt");
+      expect(countLists(api)).toBe(2);
     },
   );
 
   test("a page that is not a list does not count as an empty one", async () => {
-    const following = follow(
+    const informer = startInformer(
       await startScriptedApi((_, response) => response.end("<html>Log in</html>")),
     );
-    await eventually("unreadable", () => following.state().kind === "unreadable");
-    expect(following.state().reason).toContain("not a Kubernetes list");
+    await eventually("unreadable", () => informer.state().kind === "unreadable");
+    expect(informer.state().reason).toContain("not a Kubernetes list");
   });
 
   test("a server error keeps the last known objects and reports the reason until it recovers", async () => {
     let isBroken = false;
-    const sound = serve({
+    const healthyHandler = serve({
       list: () => [configMap("a", "1")],
       watch: (response) => {
         response.flushHeaders();
@@ -191,18 +191,18 @@ describe("Informer", () => {
     const broken = { status: 500, body: { message: "etcd is gone" } };
     const api = await startScriptedApi((request, response) => {
       if (isBroken) sendJson(response, broken);
-      else sound(request, response);
+      else healthyHandler(request, response);
     });
-    const following = follow(api);
-    await eventually("synced", () => following.state().kind === "synced");
+    const informer = startInformer(api);
+    await eventually("synced", () => informer.state().kind === "synced");
     isBroken = true;
-    await eventually("unreadable", () => following.state().kind === "unreadable");
-    expect([namesIn(following).join(), following.state().reason]).toEqual([
+    await eventually("unreadable", () => informer.state().kind === "unreadable");
+    expect([namesIn(informer).join(), informer.state().reason]).toEqual([
       "a",
       "list of ConfigMap (v1) in namespace shop: etcd is gone",
     ]);
     isBroken = false;
-    await eventually("synced again", () => following.state().kind === "synced");
+    await eventually("synced again", () => informer.state().kind === "synced");
   });
 
   test("a handler that throws is logged, and the watch continues", async () => {
@@ -214,13 +214,13 @@ describe("Informer", () => {
         watch: (response) => response.write(event("ADDED", configMap("a", "2"))),
       }),
     );
-    const following = follow(api, {
+    const informer = startInformer(api, {
       log,
       onChange: () => {
         throw new Error("handler");
       },
     });
-    await eventually("a is cached", () => namesIn(following).join() === "a");
+    await eventually("a is cached", () => namesIn(informer).join() === "a");
     expect(new Set(errors)).toEqual(new Set(["a watch event handler failed; the watch continues"]));
   });
 
@@ -232,12 +232,12 @@ describe("Informer", () => {
           setTimeout(() => response.write(event("ADDED", configMap("b", "2"))), 100),
       }),
     );
-    const following = follow(api);
-    await eventually("synced", () => following.state().kind === "synced");
-    const before = following.state();
-    await eventually("b is cached", () => namesIn(following).join() === "a,b");
-    expect(before.objects).toBe(following.state().objects);
-    expect(following.state().version).toBeGreaterThan(before.version);
+    const informer = startInformer(api);
+    await eventually("synced", () => informer.state().kind === "synced");
+    const before = informer.state();
+    await eventually("b is cached", () => namesIn(informer).join() === "a,b");
+    expect(before.objects).toBe(informer.state().objects);
+    expect(informer.state().version).toBeGreaterThan(before.version);
   });
 });
 
@@ -257,24 +257,24 @@ function serve(script: Script): (request: IncomingMessage, response: ServerRespo
   };
 }
 
-function follow(
+function startInformer(
   api: ScriptedApi,
   options: {
-    readonly times?: typeof TIMES;
+    readonly times?: typeof TIMINGS;
     readonly log?: LogPort;
     readonly onChange?: () => void;
   } = {},
 ): Informer {
-  const following = new Informer({
+  const informer = new Informer({
     client: api.client,
     selection: { ...CONFIG_MAPS, namespace: "shop" },
     findKind: async () => KIND,
     onChange: options.onChange ?? (() => {}),
     log: options.log ?? SILENT_LOG,
-    times: options.times ?? TIMES,
+    times: options.times ?? TIMINGS,
   });
-  onTestFinished(() => following.stop());
-  return following;
+  onTestFinished(() => informer.stop());
+  return informer;
 }
 
 function configMap(name: string, resourceVersion: string, uid = `uid-${name}`): JsonObject {
@@ -289,12 +289,12 @@ function event(type: string, object: JsonObject): string {
   return `${JSON.stringify({ type, object })}\n`;
 }
 
-function watchesOf(api: ScriptedApi): readonly URL[] {
+function watchUrls(api: ScriptedApi): readonly URL[] {
   return api.requests
     .filter((request) => request.includes("watch=true"))
     .map((request) => new URL(request.replace("GET ", ""), api.url));
 }
 
-function listsOf(api: ScriptedApi): number {
+function countLists(api: ScriptedApi): number {
   return api.requests.filter((request) => !request.includes("watch=true")).length;
 }

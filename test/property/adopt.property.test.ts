@@ -11,7 +11,7 @@ import type { Manifest } from "../../src/core/manifests/manifest.ts";
 import { parseFile } from "../../src/core/manifests/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
 import { type Json, type Step, valueAt } from "../../src/core/model/object/json.ts";
-import { changedLines, commentsAbove, ownLines } from "../support/adopt/changed-lines.ts";
+import { changedLines, commentsAbove, linesOfEditedNode } from "../support/adopt/changed-lines.ts";
 import { drawLiveEdit, type LiveEdit } from "../support/adopt/draw-live-edit.ts";
 import { drawYaml } from "../support/adopt/draw-yaml.ts";
 import { runs } from "../support/runner/property-runs.ts";
@@ -26,16 +26,16 @@ function documentsOf(text: string): readonly Json[] {
 }
 
 /** Applies the edit to the documents, independently of the code under test. */
-function edited(values: readonly Json[], { document, steps, live }: LiveEdit): readonly Json[] {
+function applyEdit(values: readonly Json[], { document, steps, live }: LiveEdit): readonly Json[] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a copy that only this test changes
   const copies = JSON.parse(JSON.stringify(values)) as Record<Step, never>[];
-  let here: Record<Step, unknown> = copies[document] ?? {};
+  let parent: Record<Step, unknown> = copies[document] ?? {};
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all but the last step lead to maps and lists
-  for (const step of steps.slice(0, -1)) here = here[step] as Record<Step, unknown>;
+  for (const step of steps.slice(0, -1)) parent = parent[step] as Record<Step, unknown>;
   const last = steps.at(-1) ?? "";
-  if (live !== undefined) here[last] = live;
-  else if (Array.isArray(here)) here.splice(Number(last), 1);
-  else delete here[last];
+  if (live !== undefined) parent[last] = live;
+  else if (Array.isArray(parent)) parent.splice(Number(last), 1);
+  else delete parent[last];
   return copies;
 }
 
@@ -47,10 +47,10 @@ function manifestsOf(text: string): readonly Manifest[] {
 
 function driftOf(edit: LiveEdit, values: readonly Json[], id: Manifest["id"]): AdoptableDrift {
   const desired = valueAt(values[edit.document], ...edit.steps);
-  const there = edit.live === undefined ? "removed" : "changed";
+  const driftClass = edit.live === undefined ? "removed" : "changed";
   const drift = {
     id,
-    class: desired === undefined ? "added" : there,
+    class: desired === undefined ? "added" : driftClass,
     path: formatPath(edit.path),
   } as const;
   return { ...drift, desired, live: edit.live };
@@ -60,13 +60,13 @@ function driftOf(edit: LiveEdit, values: readonly Json[], id: Manifest["id"]): A
  * Whether skipping an edit is justified: the value is already there, has a shared anchor, or is a
  * number that YAML cannot represent.
  */
-function isExplained(outcome: string, { live }: AdoptableDrift, text: string): boolean {
+function isSkipJustified(outcome: string, { live }: AdoptableDrift, text: string): boolean {
   if (outcome === "already" || /1e\+21/.test(JSON.stringify(live ?? ""))) return true;
   return /[&*]x\d/.test(text) && ["shared-anchor", "merged"].includes(outcome);
 }
 
 test("an adopt edit writes exactly the live value, and touches no other line", () => {
-  const told = new Map<string, number>();
+  const outcomeCounts = new Map<string, number>();
   fc.assert(
     fc.property(fc.gen(), (draw) => {
       const text = drawYaml(draw);
@@ -79,27 +79,29 @@ test("an adopt edit writes exactly the live value, and touches no other line", (
       const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts: [drift] });
       const after = plan.files.get(FILE);
       const outcome = plan.refused[0]?.reason ?? "edited";
-      told.set(outcome, (told.get(outcome) ?? 0) + 1);
+      outcomeCounts.set(outcome, (outcomeCounts.get(outcome) ?? 0) + 1);
       if (after === undefined) {
-        if (!isExplained(outcome, drift, text)) {
+        if (!isSkipJustified(outcome, drift, text)) {
           throw new Error(`${outcome} ${JSON.stringify(drift)}\n${text}`);
         }
         return;
       }
-      expect(documentsOf(after)).toEqual(edited(values, edit));
-      const own = ownLines(text, edit);
+      expect(documentsOf(after)).toEqual(applyEdit(values, edit));
+      const editableLines = linesOfEditedNode(text, edit);
       const changed = changedLines(text, after);
-      if (changed.first < own.first || changed.last > own.last) {
-        throw new Error(`${JSON.stringify({ own, changed, drift })}\n${text}\n-----\n${after}`);
+      if (changed.first < editableLines.first || changed.last > editableLines.last) {
+        throw new Error(
+          `${JSON.stringify({ own: editableLines, changed, drift })}\n${text}\n-----\n${after}`,
+        );
       }
-      const kept = commentsAbove(text, edit);
-      const shown = after.split(/\r?\n/).filter((line) => /^\s*#/.test(line));
-      expect(shown).toEqual(expect.arrayContaining([...kept]));
+      const originalComments = commentsAbove(text, edit);
+      const remainingComments = after.split(/\r?\n/).filter((line) => /^\s*#/.test(line));
+      expect(remainingComments).toEqual(expect.arrayContaining([...originalComments]));
     }),
     { ...runs(300, { sample: 60 }), endOnFailure: true },
   );
-  const all = [...told.values()].reduce((sum, count) => sum + count, 0);
-  expect((told.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
+  const all = [...outcomeCounts.values()].reduce((sum, count) => sum + count, 0);
+  expect((outcomeCounts.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
 });
 
 test("with several edits of one file, exactly those reported as edited are applied", () => {
@@ -108,19 +110,19 @@ test("with several edits of one file, exactly those reported as edited are appli
       const text = drawYaml(draw);
       const manifests = manifestsOf(text);
       const values = documentsOf(text);
-      const edits = apart(Array.from({ length: 4 }, () => drawLiveEdit(draw, values)));
+      const edits = withoutOverlaps(Array.from({ length: 4 }, () => drawLiveEdit(draw, values)));
       const drifts = edits.map((edit) => {
         const id = manifests[edit.document]?.id ?? NO_ID;
         return { ...driftOf(edit, values, id), edit };
       });
       const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
       // Removals go last, and from the end of each list, so that no index shifts.
-      const done = plan.edited
+      const appliedEdits = plan.edited
         .map(({ drift }) => drift.edit)
         .toSorted(
           (a, b) => Number(a.live === undefined) - Number(b.live === undefined) || compare(b, a),
         );
-      const expected = done.reduce((all, edit) => edited(all, edit), values);
+      const expected = appliedEdits.reduce((all, edit) => applyEdit(all, edit), values);
       expect(documentsOf(plan.files.get(FILE) ?? text)).toEqual(expected);
       expect(plan.edited.length + plan.refused.length).toBe(drifts.length);
     }),
@@ -135,7 +137,7 @@ function compare(a: LiveEdit, b: LiveEdit): number {
 }
 
 /** Drops edits whose path overlaps an earlier one, or that add to the same list. */
-function apart(edits: readonly LiveEdit[]): readonly LiveEdit[] {
+function withoutOverlaps(edits: readonly LiveEdit[]): readonly LiveEdit[] {
   return edits.filter((edit, index) =>
     edits.slice(0, index).every((other) => {
       const [a, b] = [edit, other].map(

@@ -37,39 +37,39 @@ const manifests: fc.Arbitrary<Manifest[]> = fc
           .map(({ after, monitor }) =>
             manifest(`Elasticsearch/n/${name}`, {
               spec: `{monitoring: {logs: {elasticsearchRefs: [{name: ${monitor}}]}}}`,
-              ...(after.length === 0 ? {} : { after: after.map(item).join(", ") }),
+              ...(after.length === 0 ? {} : { after: after.map(afterItem).join(", ") }),
             }),
           ),
       ),
     ),
   );
 
-const shuffledPair = manifests.chain((written) =>
+const shuffledPair = manifests.chain((generated) =>
   fc.tuple(
-    fc.constant(written),
-    fc.shuffledSubarray(written, { minLength: written.length, maxLength: written.length }),
+    fc.constant(generated),
+    fc.shuffledSubarray(generated, { minLength: generated.length, maxLength: generated.length }),
   ),
 );
 
-function item({ name, suffix }: { readonly name: string; readonly suffix: string }): string {
+function afterItem({ name, suffix }: { readonly name: string; readonly suffix: string }): string {
   return `Elasticsearch.elasticsearch.k8s.elastic.co/${name}${suffix}`;
 }
 
-function gatedInside({ edges, tiers }: Graph): readonly (readonly [ObjectKey, ObjectKey])[] {
+function gatingEdges({ edges, tiers }: Graph): readonly (readonly [ObjectKey, ObjectKey])[] {
   return edges
     .filter(({ informational, target }) => !informational && tiers.has(objectKey(target)))
     .map(({ dependent, target }) => [objectKey(dependent), objectKey(target)] as const);
 }
 
-function ends({ dependent, target }: Edge): string {
+function edgeKey({ dependent, target }: Edge): string {
   return `${objectKey(dependent)} ${objectKey(target)}`;
 }
 
 describe("buildGraph", () => {
   test("does not depend on the order of the manifests", () => {
     fc.assert(
-      fc.property(shuffledPair, ([written, shuffled]) => {
-        const first = graphOf(written);
+      fc.property(shuffledPair, ([generated, shuffled]) => {
+        const first = graphOf(generated);
         const second = graphOf(shuffled);
         expect(second).toEqual(first);
         expect([...second.tiers]).toEqual([...first.tiers]);
@@ -81,9 +81,9 @@ describe("buildGraph", () => {
 
   test("has one edge for each dependent and target, and none to itself", () => {
     fc.assert(
-      fc.property(manifests, (written) => {
-        const { edges } = graphOf(written);
-        expect(new Set(edges.map(ends)).size).toBe(edges.length);
+      fc.property(manifests, (generated) => {
+        const { edges } = graphOf(generated);
+        expect(new Set(edges.map(edgeKey)).size).toBe(edges.length);
         expect(
           edges.filter(({ dependent, target }) => objectKey(dependent) === objectKey(target)),
         ).toEqual([]);
@@ -93,15 +93,15 @@ describe("buildGraph", () => {
 
   test("puts an object exactly one tier above its highest target, unless it is in a cycle", () => {
     fc.assert(
-      fc.property(manifests, (written) => {
-        const graph = graphOf(written);
-        const inside = gatedInside(graph);
+      fc.property(manifests, (generated) => {
+        const graph = graphOf(generated);
+        const edgePairs = gatingEdges(graph);
         for (const [key, tier] of graph.tiers) {
           if (graph.refused.has(key)) continue;
-          const below = inside
+          const targetTiers = edgePairs
             .filter(([from]) => from === key)
             .map(([, to]) => graph.tiers.get(to) ?? 0);
-          expect(tier).toBe(Math.max(-1, ...below) + 1);
+          expect(tier).toBe(Math.max(-1, ...targetTiers) + 1);
         }
       }),
     );
@@ -109,12 +109,12 @@ describe("buildGraph", () => {
 
   test("refuses exactly the objects that can reach themselves, and each cycle is made of edges", () => {
     fc.assert(
-      fc.property(manifests, (written) => {
-        const graph = graphOf(written);
-        const inside = gatedInside(graph);
-        const looping = [...graph.tiers.keys()].filter((key) => reaches(key, key, inside));
-        expect([...graph.refused.keys()]).toEqual(looping);
-        const pairs = new Set(inside.map(([from, to]) => `${from} ${to}`));
+      fc.property(manifests, (generated) => {
+        const graph = graphOf(generated);
+        const edgePairs = gatingEdges(graph);
+        const cyclicKeys = [...graph.tiers.keys()].filter((key) => reaches(key, key, edgePairs));
+        expect([...graph.refused.keys()]).toEqual(cyclicKeys);
+        const pairs = new Set(edgePairs.map(([from, to]) => `${from} ${to}`));
         for (const ids of describeGraph(graph).cycles) {
           const hops = ids.map((id, index) => `${id} ${ids[(index + 1) % ids.length]}`);
           expect(hops.filter((hop) => !pairs.has(hop))).toEqual([]);
@@ -135,9 +135,9 @@ function reaches(
 ): boolean {
   const seen = new Set<ObjectKey>();
   const queue = [start];
-  for (const here of queue) {
+  for (const node of queue) {
     for (const [from, to] of edges) {
-      if (from !== here || seen.has(to)) continue;
+      if (from !== node || seen.has(to)) continue;
       if (to === goal) return true;
       seen.add(to);
       queue.push(to);
@@ -150,8 +150,8 @@ function reaches(
  * Sets a manifest's spec without YAML, whose parser would dominate the time for thousands of
  * objects.
  */
-function withSpec(written: Manifest, spec: JsonObject): Manifest {
-  return { ...written, body: { ...written.body, spec } };
+function withSpec(generated: Manifest, spec: JsonObject): Manifest {
+  return { ...generated, body: { ...generated.body, spec } };
 }
 
 describe("bounds", () => {
@@ -177,14 +177,19 @@ describe("bounds", () => {
           template: first,
           podTemplate: second,
         };
-        const rest = JSON.stringify({ spec, webhooks: first, subjects: second, roleRef: first });
+        const extraFields = JSON.stringify({
+          spec,
+          webhooks: first,
+          subjects: second,
+          roleRef: first,
+        });
         const kinds = [
           "Kibana/n/x",
           "Ingress.networking.k8s.io/n/x",
           "PodDisruptionBudget.policy/n/x",
           "RoleBinding.rbac.authorization.k8s.io/n/x",
         ];
-        const graph = graphOf(kinds.map((id) => manifest(id, { rest })));
+        const graph = graphOf(kinds.map((id) => manifest(id, { extraFields })));
         expect(graph.tiers.size).toBe(4);
       }),
       runs(50),
@@ -202,7 +207,7 @@ describe("bounds", () => {
 
   test("builds the graph of thousands of objects with budgets, references and annotations", () => {
     const count = suiteSize({ sample: 500, soak: 2_500 });
-    const written = Array.from({ length: count }, (_, index) => [
+    const generated = Array.from({ length: count }, (_, index) => [
       manifest(`Secret/n/s${index}`),
       withSpec(
         manifest(`Deployment.apps/n/d${index}`, { after: `Deployment.apps/d${index + 1}` }),
@@ -219,7 +224,7 @@ describe("bounds", () => {
       withSpec(manifest(`Kibana/n/k${index}`), { elasticsearchRef: { name: "es" } }),
     ]).flat();
     const graph = buildGraph({
-      manifests: [manifest("Namespace/n"), ...written],
+      manifests: [manifest("Namespace/n"), ...generated],
       associations: [],
     });
     // Each object depends on its namespace, and each index adds four edges. The last annotation

@@ -52,9 +52,9 @@ const INITIAL: State = Object.fromEntries(
   Object.entries(CHOICES).map(([name, [first]]) => [name, first]),
 );
 
-function text(type: string, metadata: object, rest: object = {}): string {
+function manifestYaml(type: string, metadata: object, fields: object = {}): string {
   const [apiVersion, kind] = type.split(" ");
-  return `${stringify({ apiVersion, kind, metadata, ...rest })}---\n`;
+  return `${stringify({ apiVersion, kind, metadata, ...fields })}---\n`;
 }
 
 function filesOf(state: State): Record<string, string> {
@@ -66,38 +66,38 @@ function filesOf(state: State): Record<string, string> {
   return {
     ".lockstepignore": state.ignored,
     "web.yaml":
-      text("v1 ConfigMap", { name: "settings" }, { data: { value: state.data } }) +
-      text("apps/v1 Deployment", { name }, { spec: { template } }),
+      manifestYaml("v1 ConfigMap", { name: "settings" }, { data: { value: state.data } }) +
+      manifestYaml("apps/v1 Deployment", { name }, { spec: { template } }),
     [state.otherFile]:
       state.header +
-      text("v1 ConfigMap", { name: state.otherName, annotations: state.otherAnnotations }),
-    "secret.yaml": text("v1 Secret", { name }, { stringData: { password: "${SECRET}" } }),
-    "budget.yaml": text(
+      manifestYaml("v1 ConfigMap", { name: state.otherName, annotations: state.otherAnnotations }),
+    "secret.yaml": manifestYaml("v1 Secret", { name }, { stringData: { password: "${SECRET}" } }),
+    "budget.yaml": manifestYaml(
       "policy/v1 PodDisruptionBudget",
       { name },
       { spec: { selector: { matchLabels: { app: state.budgetSelects } } } },
     ),
-    "service.yaml": text(
+    "service.yaml": manifestYaml(
       "v1 Service",
       { name },
       { spec: { selector: { app: state.serviceSelects } } },
     ),
-    "api.yaml": text(
+    "api.yaml": manifestYaml(
       "apiregistration.k8s.io/v1 APIService",
       { name },
       { spec: { service: { name, namespace: "shop" } } },
     ),
-    "job.yaml": text(
+    "job.yaml": manifestYaml(
       "batch/v1 Job",
       { name, annotations: { "argocd.argoproj.io/hook": state.hook } },
       { spec: { template: { spec: { containers: [{ name, image: state.jobImage }] } } } },
     ),
-    "crd.yaml": text(
+    "crd.yaml": manifestYaml(
       "apiextensions.k8s.io/v1 CustomResourceDefinition",
       { name },
       { spec: { group: "a.example", names: { kind: "Widget" }, scope: state.crdScope } },
     ),
-    "widget.yaml": text(
+    "widget.yaml": manifestYaml(
       "a.example/v1 Widget",
       {
         name,
@@ -106,14 +106,14 @@ function filesOf(state: State): Record<string, string> {
       },
       { spec: { size: state.widgetSize, group: state.widgetGroup } },
     ),
-    "gadget.yaml": text("a.example/v1 Gadget", {
+    "gadget.yaml": manifestYaml("a.example/v1 Gadget", {
       name,
       annotations: {
         "lockstep.dev/after": "Deployment.apps/shop/web@rolled-out",
         "kapp.k14s.io/change-rule": "upsert after upserting one",
       },
     }),
-    "kibana.yaml": text(
+    "kibana.yaml": manifestYaml(
       "kibana.k8s.elastic.co/v1 Kibana",
       { name },
       { spec: { elasticsearchRef: { name: state.elasticsearch } } },

@@ -31,7 +31,7 @@ const hostile = fc.oneof(
     "\u{E0041}",
   ),
 );
-const texts = fc.array(hostile, { maxLength: 2 });
+const hostileStrings = fc.array(hostile, { maxLength: 2 });
 const revision = fc.oneof(hostile, fc.constant("1a2b3c4d"));
 
 const blocker = fc.record({
@@ -56,10 +56,10 @@ const object = fc.record({
     fc.record({ type: fc.constant("Drifted"), since: hostile, message: hostile }),
     { maxLength: 1 },
   ),
-  version: fc.record({ declared: fc.option(hostile), running: texts }),
+  version: fc.record({ declared: fc.option(hostile), running: hostileStrings }),
   blockers: fc.array(blocker, { maxLength: 2 }),
   appliedRevision: revision,
-  takesOver: texts,
+  takesOver: hostileStrings,
   cause: fc.record({ pod: hostile, reason: hostile, message: hostile }),
 });
 
@@ -75,7 +75,7 @@ const drift = fc.record({
   operation: hostile,
   at: hostile,
   attribution: hostile,
-  sharedWith: texts,
+  sharedWith: hostileStrings,
   action: hostile,
 });
 
@@ -89,7 +89,7 @@ const stack: fc.Arbitrary<StackStatus> = fc.record({
   drift: fc.array(drift, { maxLength: 2 }),
   fights: fc.constant([]),
   orphans: fc.array(fc.record({ id: hostile, action: hostile, reason: hostile }), { maxLength: 2 }),
-  cycles: fc.array(texts, { maxLength: 1 }),
+  cycles: fc.array(hostileStrings, { maxLength: 1 }),
   problems: fc.array(fc.record({ where: hostile, what: hostile, expected: hostile }), {
     maxLength: 2,
   }),
@@ -99,7 +99,7 @@ const stack: fc.Arbitrary<StackStatus> = fc.record({
 
 const view = { nowMs: NOW_MS, palette: PLAIN };
 
-function harmfulIn(lines: readonly string[]): readonly string[] {
+function findHarmfulLines(lines: readonly string[]): readonly string[] {
   return lines.filter((line) => HARMFUL.test(line));
 }
 
@@ -115,9 +115,9 @@ test("no control or invisible character reaches the output, whatever names and v
         renderJson({ stacks: [next] }),
       ].flatMap((text) => text.split("\n"));
       const frame = progressFrame([next], { ...view, columns: 60, rows: 12 });
-      expect(harmfulIn([...rendered, ...progressLines(previous, next, TIMES), ...frame])).toEqual(
-        [],
-      );
+      expect(
+        findHarmfulLines([...rendered, ...progressLines(previous, next, TIMES), ...frame]),
+      ).toEqual([]);
     }),
   );
 });
@@ -129,7 +129,7 @@ test("with colours, the palette's codes are the only control characters", () => 
       // oxlint-disable-next-line no-control-regex -- the codes of the palette
       const coloured = /\u001B\[(?:31|32|33|2|1)m([^\u001B]*)\u001B\[0m/g;
       const text = renderStatus({ stacks: [next] }, { ...view, palette });
-      expect(harmfulIn(text.replaceAll(coloured, "$1").split("\n"))).toEqual([]);
+      expect(findHarmfulLines(text.replaceAll(coloured, "$1").split("\n"))).toEqual([]);
     }),
   );
 });

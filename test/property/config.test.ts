@@ -37,8 +37,8 @@ describe("the config parser", () => {
         ),
         (text) => {
           const parsed = parseConfig(text, "f");
-          const places = parsed.ok ? [] : parsed.problems.map((problem) => problem.where);
-          expect(places.filter((where) => !/^f:\d+:\d+$/.test(where))).toEqual([]);
+          const locations = parsed.ok ? [] : parsed.problems.map((problem) => problem.where);
+          expect(locations.filter((where) => !/^f:\d+:\d+$/.test(where))).toEqual([]);
         },
       ),
       runs(300),
@@ -72,8 +72,8 @@ describe("the config parser", () => {
       fc.property(
         fc.nat(MINIMAL_CONFIG.length),
         fc.string({ unit: "grapheme", maxLength: 3 }),
-        (at, text) => {
-          const changed = `${MINIMAL_CONFIG.slice(0, at)}${text}${MINIMAL_CONFIG.slice(at + 1)}`;
+        (position, text) => {
+          const changed = `${MINIMAL_CONFIG.slice(0, position)}${text}${MINIMAL_CONFIG.slice(position + 1)}`;
           expect(typeof parseConfig(changed, "f").ok).toBe("boolean");
         },
       ),
@@ -110,8 +110,10 @@ describe("the adapters can use every value that the core accepts", () => {
         fc.integer({ min: 5, max: 6 }),
         fc.nat({ max: 4 }),
         field,
-        (length, at, drawn) => {
-          const fields = Array.from({ length }, (_, index) => (index === at ? drawn : "*"));
+        (length, position, randomField) => {
+          const fields = Array.from({ length }, (_, index) =>
+            index === position ? randomField : "*",
+          );
           const checked = checkSchedule(fields.join(" "));
           expect(checked.ok && !validate(checked.value) ? checked.value : "").toBe("");
         },

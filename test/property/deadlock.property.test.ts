@@ -6,7 +6,7 @@ import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { ObjectPlan } from "../../src/core/plan/model/plan.ts";
 import { withStatus } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
-import { long, manifest } from "../support/plan/graph-builders.ts";
+import { withElasticGroup, manifest } from "../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, runningAt, snapshotOf } from "../support/plan/snapshot-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
@@ -25,7 +25,7 @@ const GATES = ["", "", "@exists", "@9.0 - 9.1", "@>=9.1"];
 /** Every scenario settles within this many passes. */
 const PASSES_MAX = 20;
 
-interface Written {
+interface ManifestSpec {
   readonly version: string;
   /** The Elasticsearch that a Kibana refers to. */
   readonly reference: "a" | "b";
@@ -33,7 +33,7 @@ interface Written {
   readonly after: readonly (string | undefined)[];
 }
 
-function drawWritten(version: string): fc.Arbitrary<Written> {
+function manifestSpec(version: string): fc.Arbitrary<ManifestSpec> {
   return fc.record({
     version: fc.oneof(
       { weight: 6, arbitrary: fc.constant(version) },
@@ -49,8 +49,8 @@ function drawWritten(version: string): fc.Arbitrary<Written> {
 
 interface Member {
   /** The manifest at the previous commit, or `undefined` for a new object. */
-  readonly before: Written | undefined;
-  readonly now: Written;
+  readonly before: ManifestSpec | undefined;
+  readonly now: ManifestSpec;
 }
 
 /**
@@ -59,48 +59,50 @@ interface Member {
  */
 const members: fc.Arbitrary<readonly Member[]> = fc
   .tuple(fc.constantFrom("9.0.0", "9.2.0", "9.2.0"), fc.constantFrom("9.0.0", "9.1.0"))
-  .chain(([was, is]) =>
+  .chain(([previous, nextVersion]) =>
     fc.tuple(
       ...NAMES.map((name) =>
         fc.record({
           before: fc.oneof(
-            { weight: name.startsWith("Config") ? 1 : 5, arbitrary: drawWritten(was) },
+            { weight: name.startsWith("Config") ? 1 : 5, arbitrary: manifestSpec(previous) },
             fc.constant(undefined),
           ),
-          now: drawWritten(is),
+          now: manifestSpec(nextVersion),
         }),
       ),
     ),
   );
 
-function manifestOf(index: number, { version, reference, after }: Written): Manifest {
+function manifestOf(index: number, { version, reference, after }: ManifestSpec): Manifest {
   const name = NAMES[index] ?? "";
-  const edges = NAMES.slice(0, index).flatMap((target, place) => {
-    const gate = after[place];
+  const edges = NAMES.slice(0, index).flatMap((target, targetIndex) => {
+    const gate = after[targetIndex];
     // A version range makes no sense for a ConfigMap.
-    const isMeant = gate !== undefined && !(target.startsWith("Config") && /\d/.test(gate));
-    return isMeant ? [`${long(target)}${gate}`] : [];
+    const hasEdge = gate !== undefined && !(target.startsWith("Config") && /\d/.test(gate));
+    return hasEdge ? [`${withElasticGroup(target)}${gate}`] : [];
   });
   const order = edges.length === 0 ? {} : { after: edges.join(", ") };
   if (name.startsWith("Config")) {
-    return manifest(name, { rest: `data: {x: '${version}'}`, ...order });
+    return manifest(name, { extraFields: `data: {x: '${version}'}`, ...order });
   }
-  const refers = name.startsWith("Kibana") ? `, elasticsearchRef: {name: ${reference}}` : "";
-  return manifest(name, { spec: `{version: ${version}${refers}}`, ...order });
+  const referenceField = name.startsWith("Kibana")
+    ? `, elasticsearchRef: {name: ${reference}}`
+    : "";
+  return manifest(name, { spec: `{version: ${version}${referenceField}}`, ...order });
 }
 
 /** The live object after its rollout. */
-function liveOf(wanted: Manifest, revision: string, version: string): JsonObject {
-  return wanted.id.kind === "ConfigMap"
-    ? appliedAt(wanted, revision)
-    : runningAt(wanted, revision, version);
+function liveAfterRollout(desired: Manifest, revision: string, version: string): JsonObject {
+  return desired.id.kind === "ConfigMap"
+    ? appliedAt(desired, revision)
+    : runningAt(desired, revision, version);
 }
 
 /** The live object right after a write, still reporting its previous version, if any. */
-function rollingOf(wanted: Manifest, was: JsonObject | undefined): JsonObject {
-  if (wanted.id.kind === "ConfigMap") return appliedAt(wanted, NEW);
-  const version = textAt(was, "status", "version");
-  return withStatus(appliedAt(wanted, NEW), {
+function liveDuringRollout(desired: Manifest, previous: JsonObject | undefined): JsonObject {
+  if (desired.id.kind === "ConfigMap") return appliedAt(desired, NEW);
+  const version = textAt(previous, "status", "version");
+  return withStatus(appliedAt(desired, NEW), {
     observedGeneration: 1,
     health: "yellow",
     ...(version === undefined ? {} : { version }),
@@ -108,66 +110,70 @@ function rollingOf(wanted: Manifest, was: JsonObject | undefined): JsonObject {
 }
 
 /** Creates a model cluster in which a write is rolled out two passes later. */
-function openFixture(drawn: readonly Member[]): {
+function openFixture(stackMembers: readonly Member[]): {
   readonly snapshot: () => ReturnType<typeof snapshotOf>;
   readonly write: (keys: readonly string[]) => void;
-  readonly isMoving: () => boolean;
+  readonly isRollingOut: () => boolean;
 } {
-  const git = drawn.map(({ now }, index) => manifestOf(index, now));
-  const before = drawn.map(({ before: was, now }, index) => manifestOf(index, was ?? now));
+  const git = stackMembers.map(({ now }, index) => manifestOf(index, now));
+  const before = stackMembers.map(({ before: previous, now }, index) =>
+    manifestOf(index, previous ?? now),
+  );
   const live = new Map<string, JsonObject>();
-  for (const [index, wanted] of before.entries()) {
-    const was = drawn[index]?.before;
-    if (was !== undefined) live.set(objectKey(wanted.id), liveOf(wanted, OLD, was.version));
+  for (const [index, desired] of before.entries()) {
+    const previous = stackMembers[index]?.before;
+    if (previous !== undefined)
+      live.set(objectKey(desired.id), liveAfterRollout(desired, OLD, previous.version));
   }
-  let moving = new Set<string>();
+  let rollingKeys = new Set<string>();
   return {
     snapshot: () => {
       const absent = git.map(({ id }) => objectKey(id)).filter((key) => !live.has(key));
       return snapshotOf({ git, before, live: [...live.values()], absent });
     },
     write: (keys) => {
-      for (const [index, wanted] of git.entries()) {
-        const key = objectKey(wanted.id);
-        if (moving.has(key)) live.set(key, liveOf(wanted, NEW, drawn[index]?.now.version ?? ""));
-        if (keys.includes(key)) live.set(key, rollingOf(wanted, live.get(key)));
+      for (const [index, desired] of git.entries()) {
+        const key = objectKey(desired.id);
+        if (rollingKeys.has(key))
+          live.set(key, liveAfterRollout(desired, NEW, stackMembers[index]?.now.version ?? ""));
+        if (keys.includes(key)) live.set(key, liveDuringRollout(desired, live.get(key)));
       }
-      moving = new Set(keys);
+      rollingKeys = new Set(keys);
     },
-    isMoving: () => moving.size > 0,
+    isRollingOut: () => rollingKeys.size > 0,
   };
 }
 
 test("an object reported as deadlocked is never written, and every permanent hold leads to a deadlock or to an object that is not held", () => {
   fc.assert(
-    fc.property(members, (drawn) => {
-      expect(runScenario(drawn)).toEqual({ belied: [], unexplained: [] });
+    fc.property(members, (stackMembers) => {
+      expect(runScenario(stackMembers)).toEqual({ falseDeadlocks: [], unexplained: [] });
     }),
     RUNS,
   );
 });
 
 /** Runs passes until nothing changes. */
-function runScenario(drawn: readonly Member[]): {
+function runScenario(stackMembers: readonly Member[]): {
   /** Reported as deadlocked, but written later. */
-  readonly belied: readonly string[];
+  readonly falseDeadlocks: readonly string[];
   /** Held forever without an explanation. */
   readonly unexplained: readonly string[];
 } {
-  const context = openFixture(drawn);
-  const told = new Set<string>();
-  const belied: string[] = [];
+  const cluster = openFixture(stackMembers);
+  const deadlockedKeys = new Set<string>();
+  const falseDeadlocks: string[] = [];
   for (let pass = 0; pass < PASSES_MAX; pass += 1) {
-    const { objects } = decide(context.snapshot()).plan;
+    const { objects } = decide(cluster.snapshot()).plan;
     const steps = objects.flatMap(({ ref, step }) => (step ? [objectKey(ref.id)] : []));
-    belied.push(...steps.filter((key) => told.has(key)));
+    falseDeadlocks.push(...steps.filter((key) => deadlockedKeys.has(key)));
     for (const { conditions, ref } of objects) {
-      if (conditions.some(({ type }) => type === "Deadlock")) told.add(objectKey(ref.id));
+      if (conditions.some(({ type }) => type === "Deadlock")) deadlockedKeys.add(objectKey(ref.id));
     }
-    if (steps.length === 0 && !context.isMoving()) {
-      return { belied, unexplained: findUnexplained(objects, told) };
+    if (steps.length === 0 && !cluster.isRollingOut()) {
+      return { falseDeadlocks, unexplained: findUnexplained(objects, deadlockedKeys) };
     }
-    context.write(steps);
+    cluster.write(steps);
   }
   throw new Error("the scenario never settles");
 }
@@ -178,23 +184,24 @@ function runScenario(drawn: readonly Member[]): {
  */
 function findUnexplained(
   objects: readonly ObjectPlan[],
-  told: ReadonlySet<string>,
+  deadlockedKeys: ReadonlySet<string>,
 ): readonly string[] {
-  const open = new Map(
+  const unexplainedHolds = new Map(
     objects.flatMap((each) =>
-      each.blockers.length === 0 || told.has(objectKey(each.ref.id))
+      each.blockers.length === 0 || deadlockedKeys.has(objectKey(each.ref.id))
         ? []
         : [[objectKey(each.ref.id) as string, each.blockers] as const],
     ),
   );
-  for (let size = -1; size !== open.size; ) {
-    size = open.size;
-    for (const [key, blockers] of open) {
+  for (let size = -1; size !== unexplainedHolds.size; ) {
+    size = unexplainedHolds.size;
+    for (const [key, blockers] of unexplainedHolds) {
       const isExplained = blockers.some(
-        ({ reason, to }) => reason === "VersionUnsatisfiable" || !open.has(objectKey(to)),
+        ({ reason, to }) =>
+          reason === "VersionUnsatisfiable" || !unexplainedHolds.has(objectKey(to)),
       );
-      if (isExplained) open.delete(key);
+      if (isExplained) unexplainedHolds.delete(key);
     }
   }
-  return [...open.keys()];
+  return [...unexplainedHolds.keys()];
 }

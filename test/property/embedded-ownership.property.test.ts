@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { compareValues, everyPath } from "../../simulator/src/ownership/values/comparison.ts";
-import { fieldPathText, ownedSet } from "../../simulator/src/ownership/values/field-sets.ts";
+import { compareValues, allPaths } from "../../simulator/src/ownership/values/comparison.ts";
+import { formatFieldPath, toFieldSet } from "../../simulator/src/ownership/values/field-sets.ts";
 import { mergeValues } from "../../simulator/src/ownership/values/merge.ts";
 import { removePaths } from "../../simulator/src/ownership/values/pruning.ts";
 import {
@@ -36,7 +36,7 @@ const NAME_SET = fc.shuffledSubarray(NAMES);
 const SOME_NAMES = fc.shuffledSubarray(NAMES, { minLength: 1 });
 const MAP = fc.dictionary(fc.constantFrom("x", "y", "z"), TEXT);
 
-const OPEN: fc.Arbitrary<Json> = fc.oneof(
+const UNTYPED_VALUE: fc.Arbitrary<Json> = fc.oneof(
   TEXT,
   fc.array(TEXT, { maxLength: 2 }),
   MAP,
@@ -60,8 +60,8 @@ const SPEC: fc.Arbitrary<JsonObject> = fc.record(
     map: MAP,
     maps: fc.dictionary(fc.constantFrom("k", "l"), MAP),
     struct: fc.record({ a: TEXT, inner: MAP }, { requiredKeys: [] }),
-    open: OPEN,
-    mixed: fc.record({ a: TEXT, tags: SOME_NAMES, other: OPEN }, { requiredKeys: [] }),
+    open: UNTYPED_VALUE,
+    mixed: fc.record({ a: TEXT, tags: SOME_NAMES, other: UNTYPED_VALUE }, { requiredKeys: [] }),
   },
   { requiredKeys: [] },
 );
@@ -81,10 +81,10 @@ describe("typed values", () => {
         const merged = mergeValues({ spec: live }, { spec: config }, schema);
         expect(mergeValues(merged, { spec: config }, schema)).toEqual(merged);
         const missing = differenceSets(
-          ownedSet({ spec: config }, schema),
-          everyPath(merged, schema),
+          toFieldSet({ spec: config }, schema),
+          allPaths(merged, schema),
         );
-        expect(pathsOf(missing).map(fieldPathText)).toEqual([]);
+        expect(pathsOf(missing).map(formatFieldPath)).toEqual([]);
       }),
     );
   });
@@ -106,13 +106,15 @@ describe("typed values", () => {
     fc.assert(
       fc.property(SPEC, SPEC, (live, next) => {
         const [a, b] = [{ spec: live }, { spec: next }];
-        const there = compareValues(a, b, schema);
-        const back = compareValues(b, a, schema);
-        expect(textsOf(there.added)).toEqual(textsOf(back.removed));
-        expect(textsOf(there.removed)).toEqual(textsOf(back.added));
-        expect(textsOf(there.modified)).toEqual(textsOf(back.modified));
+        const forward = compareValues(a, b, schema);
+        const backward = compareValues(b, a, schema);
+        expect(pathStrings(forward.added)).toEqual(pathStrings(backward.removed));
+        expect(pathStrings(forward.removed)).toEqual(pathStrings(backward.added));
+        expect(pathStrings(forward.modified)).toEqual(pathStrings(backward.modified));
         expect(everyPathText(b)).toEqual(
-          textsOf(unionSets(differenceSets(everyPath(a, schema), there.removed), there.added)),
+          pathStrings(
+            unionSets(differenceSets(allPaths(a, schema), forward.removed), forward.added),
+          ),
         );
       }),
     );
@@ -122,7 +124,7 @@ describe("typed values", () => {
     fc.assert(
       fc.property(SPEC, (spec) => {
         const object = { spec };
-        expect(removePaths(object, everyPath(object, schema), schema)).toEqual({});
+        expect(removePaths(object, allPaths(object, schema), schema)).toEqual({});
         expect(removePaths(object, EMPTY_SET, schema)).toBe(object);
       }),
     );
@@ -135,9 +137,11 @@ describe("histories", () => {
       fc.property(HISTORY, WRITE, (history, last) => {
         if (last.apply === undefined) return;
         const { object } = runWrites(WIDGET, [...history, last]);
-        const own = fieldsOf(object, `${last.by}/Apply`);
-        expect(textsOf(own)).toEqual(textsOf(ownedSet({ spec: last.apply["spec"] ?? {} }, schema)));
-        expect(isEmptySet(differenceSets(own, everyPath(object, schema)))).toBe(true);
+        const ownedFields = fieldsOf(object, `${last.by}/Apply`);
+        expect(pathStrings(ownedFields)).toEqual(
+          pathStrings(toFieldSet({ spec: last.apply["spec"] ?? {} }, schema)),
+        );
+        expect(isEmptySet(differenceSets(ownedFields, allPaths(object, schema)))).toBe(true);
       }),
       runs(60),
     );
@@ -167,12 +171,12 @@ describe("histories", () => {
         expect(object["spec"]).toEqual(last.update["spec"]);
         const changes = compareValues(specOf(before), specOf(object), schema);
         const changed = unionSets(changes.added, changes.modified);
-        const own = fieldsOf(object, `${last.by}/Update`);
-        expect(textsOf(differenceSets(changed, own))).toEqual([]);
+        const ownedFields = fieldsOf(object, `${last.by}/Update`);
+        expect(pathStrings(differenceSets(changed, ownedFields))).toEqual([]);
         for (const entry of listAt(object, "metadata", "managedFields")) {
-          if (whoOf(entry) === `${last.by}/Update`) continue;
+          if (managerKey(entry) === `${last.by}/Update`) continue;
           const others = fieldsIn(entry);
-          expect(textsOf(differenceSets(others, differenceSets(others, changed)))).toEqual([]);
+          expect(pathStrings(differenceSets(others, differenceSets(others, changed)))).toEqual([]);
         }
       }),
       runs(60),
@@ -184,7 +188,7 @@ describe("histories", () => {
       fc.property(HISTORY, (history) => {
         const { object } = runWrites(WIDGET, history);
         const entries = listAt(object, "metadata", "managedFields");
-        const identities = entries.map(whoOf);
+        const identities = entries.map(managerKey);
         expect(new Set(identities).size).toBe(identities.length);
         expect(entries.map(fieldsIn).filter(isEmptySet)).toEqual([]);
         const keys = entries.map(
@@ -198,19 +202,19 @@ describe("histories", () => {
   });
 });
 
-function textsOf(set: FieldSet): readonly string[] {
-  return pathsOf(set).map(fieldPathText);
+function pathStrings(set: FieldSet): readonly string[] {
+  return pathsOf(set).map(formatFieldPath);
 }
 
 function everyPathText(object: JsonObject): readonly string[] {
-  return textsOf(everyPath(object, schema));
+  return pathStrings(allPaths(object, schema));
 }
 
 function specOf(object: JsonObject): JsonObject {
   return { spec: objectAt(object, "spec") ?? {} };
 }
 
-function whoOf(entry: Json): string {
+function managerKey(entry: Json): string {
   return `${textAt(entry, "manager")}/${textAt(entry, "operation")}`;
 }
 
@@ -219,7 +223,9 @@ function fieldsIn(entry: Json): FieldSet {
   return parsed.ok ? parsed.value : EMPTY_SET;
 }
 
-function fieldsOf(object: JsonObject, who: string): FieldSet {
-  const entry = listAt(object, "metadata", "managedFields").find((each) => whoOf(each) === who);
+function fieldsOf(object: JsonObject, key: string): FieldSet {
+  const entry = listAt(object, "metadata", "managedFields").find(
+    (each) => managerKey(each) === key,
+  );
   return entry === undefined ? EMPTY_SET : fieldsIn(entry);
 }

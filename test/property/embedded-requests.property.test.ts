@@ -33,8 +33,8 @@ test("a merge patch is idempotent, and adds no null to an object", () => {
 test("an empty merge patch changes nothing, and a patch without nulls merged into {} equals itself", () => {
   fc.assert(
     fc.property(fc.dictionary(key, json), (object) => {
-      const isMade = hasNull(object) || isJsonEqual(mergePatch({}, object), object);
-      return isMade && isJsonEqual(mergePatch(object, {}), object);
+      const isReproduced = hasNull(object) || isJsonEqual(mergePatch({}, object), object);
+      return isReproduced && isJsonEqual(mergePatch(object, {}), object);
     }),
   );
 });
@@ -42,9 +42,11 @@ test("an empty merge patch changes nothing, and a patch without nulls merged int
 test("a JSON patch adds a value, and removing it restores the original", () => {
   fc.assert(
     fc.property(fc.dictionary(key, json), key, json, (object, name, value) => {
-      const bare = Object.fromEntries(Object.entries(object).filter(([each]) => each !== name));
+      const withoutKey = Object.fromEntries(
+        Object.entries(object).filter(([each]) => each !== name),
+      );
       const path = pointer("inner", name);
-      const document = { inner: bare };
+      const document = { inner: withoutKey };
       const added = jsonPatch(document, [
         operation("add", { path, value }),
         operation("test", { path, value }),
@@ -72,14 +74,14 @@ test("the scanner rejects a string exactly when it is not JSON", () => {
   const broken = fc
     .tuple(fc.json(), fc.nat(), fc.constantFrom(...TOKENS))
     .map(([text, at, token]) => {
-      const place = at % (text.length + 1);
-      return text.slice(0, place) + token + text.slice(place);
+      const position = at % (text.length + 1);
+      return text.slice(0, position) + token + text.slice(position);
     });
   const text = fc.oneof(fc.json(), fc.string({ unit: fc.constantFrom(...TOKENS) }), broken);
   fc.assert(
-    fc.property(text, (written) => {
-      const { wrong } = scanJson(written, { withOffsets: false });
-      return (wrong === undefined) === isJson(written);
+    fc.property(text, (input) => {
+      const { error } = scanJson(input, { withOffsets: false });
+      return (error === undefined) === isJson(input);
     }),
     runs(150),
   );

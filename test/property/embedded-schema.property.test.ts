@@ -6,9 +6,9 @@ import { decodeObject } from "../../simulator/src/schema/decoding/object-decoder
 import { fillDefaults } from "../../simulator/src/schema/default-values.ts";
 import { loadKubernetesTypes } from "../../simulator/src/schema/kubernetes-types.ts";
 import type { Schema } from "../../simulator/src/schema/schema.ts";
-import { makeSchema } from "../../simulator/src/schema/schema.ts";
+import { createSchema } from "../../simulator/src/schema/schema.ts";
 import { strategicMerge } from "../../simulator/src/schema/strategic-merge/strategic-merge.ts";
-import { checkValues } from "../../simulator/src/schema/validation/object-checks.ts";
+import { validateCustomResource } from "../../simulator/src/schema/validation/object-checks.ts";
 import { isJsonObject, type Json } from "../../src/core/model/object/json.ts";
 
 const types = loadKubernetesTypes();
@@ -32,25 +32,38 @@ const CRD = schemaOfCrd({
 
 /** Generates a value that usually matches the schema, and occasionally does not. */
 function valueOf(schema: Schema, depth = 0): fc.Arbitrary<Json> {
-  const odd = fc.constantFrom<Json>(null, "", "x", 0, 1.5, true, [], {}, { $patch: "delete" });
-  if (depth > DEPTH_MAX) return odd;
-  return fc.oneof({ weight: 6, arbitrary: typedOf(schema, depth) }, { weight: 1, arbitrary: odd });
+  const arbitraryValue = fc.constantFrom<Json>(
+    null,
+    "",
+    "x",
+    0,
+    1.5,
+    true,
+    [],
+    {},
+    { $patch: "delete" },
+  );
+  if (depth > DEPTH_MAX) return arbitraryValue;
+  return fc.oneof(
+    { weight: 6, arbitrary: matchingValue(schema, depth) },
+    { weight: 1, arbitrary: arbitraryValue },
+  );
 }
 
-function typedOf(schema: Schema, depth: number): fc.Arbitrary<Json> {
+function matchingValue(schema: Schema, depth: number): fc.Arbitrary<Json> {
   const { items, values, properties } = schema;
   if (items !== undefined) return fc.array(lazy(items, depth), { maxLength: 2 });
   if (values !== undefined) return fc.dictionary(fc.constantFrom("a", "b"), lazy(values, depth));
   if (properties.size === 0) return fc.constantFrom<Json>("a", "1", 5, false);
-  const known = [...properties.keys(), "unknown"];
+  const fieldNames = [...properties.keys(), "unknown"];
   return fc
-    .subarray(known, { maxLength: Math.min(known.length, 3) })
+    .subarray(fieldNames, { maxLength: Math.min(fieldNames.length, 3) })
     .chain((names) =>
       fc.record(
         Object.fromEntries(
           names.map((name) => [
             name,
-            lazy(properties.get(name) ?? makeSchema({ type: "any" }), depth),
+            lazy(properties.get(name) ?? createSchema({ type: "any" }), depth),
           ]),
         ),
       ),
@@ -61,18 +74,20 @@ function lazy(schema: Schema, depth: number): fc.Arbitrary<Json> {
   return fc.constant(undefined).chain(() => valueOf(schema, depth + 1));
 }
 
-const typed = fc
+const schemaWithValues = fc
   .constantFrom(...KINDS)
   .map(
-    (kind) => types.ofKind({ group: "apps", version: "v1", kind }) ?? makeSchema({ type: "any" }),
+    (kind) => types.ofKind({ group: "apps", version: "v1", kind }) ?? createSchema({ type: "any" }),
   )
-  .chain((schema) => fc.tuple(fc.constant(schema), typedOf(schema, 0), typedOf(schema, 0)));
+  .chain((schema) =>
+    fc.tuple(fc.constant(schema), matchingValue(schema, 0), matchingValue(schema, 0)),
+  );
 
 test("decoding is idempotent", () => {
   fc.assert(
-    fc.property(typed, ([schema, value]) => {
+    fc.property(schemaWithValues, ([schema, value]) => {
       const once = decodeObject(isJsonObject(value) ? value : {}, schema);
-      if (once.wrong !== undefined) return;
+      if (once.decodeError !== undefined) return;
       const again = decodeObject(once.object, schema);
       expect(again.object).toEqual(once.object);
       expect(again.unknownFields).toEqual([]);
@@ -83,10 +98,10 @@ test("decoding is idempotent", () => {
 
 test("a strategic merge patch gives an object or an API error, and an empty one changes nothing", () => {
   fc.assert(
-    fc.property(typed, ([schema, live, patch]) => {
+    fc.property(schemaWithValues, ([schema, live, patch]) => {
       if (!isJsonObject(live) || !isJsonObject(patch)) return;
-      const { object, wrong } = decodeObject(live, schema);
-      if (wrong !== undefined) return;
+      const { object, decodeError } = decodeObject(live, schema);
+      if (decodeError !== undefined) return;
       expect(strategicMerge(object, {}, schema)).toEqual(object);
       expect(outcomeOf(() => strategicMerge(object, patch, schema))).not.toBe("defect");
     }),
@@ -104,11 +119,11 @@ function outcomeOf(run: () => Json): "object" | "refusal" | "defect" {
 
 test("defaulting is idempotent, and validation never throws", () => {
   fc.assert(
-    fc.property(typedOf(CRD, 0), (value) => {
+    fc.property(matchingValue(CRD, 0), (value) => {
       const { object } = decodeObject(isJsonObject(value) ? value : {}, CRD);
       const filled = fillDefaults(object, CRD);
       expect(fillDefaults(filled, CRD)).toEqual(filled);
-      expect(Array.isArray(checkValues(filled, CRD))).toBe(true);
+      expect(Array.isArray(validateCustomResource(filled, CRD))).toBe(true);
     }),
     { numRuns: 200 },
   );

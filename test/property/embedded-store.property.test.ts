@@ -2,11 +2,11 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ObjectStore } from "../../simulator/src/store/object-store.ts";
 import {
-  briefList,
+  summarizeList,
   CONFIG_MAPS,
   newFolder,
   openTestStore,
-  place,
+  locationOf,
   put,
 } from "../support/embedded/embedded-store.ts";
 import { runs } from "../support/runner/property-runs.ts";
@@ -41,15 +41,15 @@ const step = fc.oneof(
 );
 
 function stateOf(store: ObjectStore): string {
-  return `${String(store.revision)}: ${briefList(store.list(CONFIG_MAPS))}`;
+  return `${String(store.revision)}: ${summarizeList(store.list(CONFIG_MAPS))}`;
 }
 
-function carryOut(
+function applyStep(
   store: ObjectStore,
   { kind, key, data }: { kind: string; key: string; data: string },
 ): void {
   if (kind === "put") put(store, key, data);
-  if (kind === "remove") store.remove(place(key));
+  if (kind === "remove") store.remove(locationOf(key));
 }
 
 test("a reopened store has the same state after any sequence of writes", () => {
@@ -63,13 +63,13 @@ test("a reopened store has the same state after any sequence of writes", () => {
           onDisk.close();
           onDisk = openTestStore({ folder, logBytesMin: 500 });
         }
-        carryOut(onDisk, each);
-        carryOut(inMemory, each);
+        applyStep(onDisk, each);
+        applyStep(inMemory, each);
       }
       onDisk.close();
-      const again = openTestStore({ folder });
-      expect(stateOf(again)).toBe(stateOf(inMemory));
-      again.close();
+      const reopened = openTestStore({ folder });
+      expect(stateOf(reopened)).toBe(stateOf(inMemory));
+      reopened.close();
     }),
     runs(50),
   );
@@ -79,13 +79,13 @@ test("a list at an old revision never changes, and each later revision has one c
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const store = openTestStore();
-      const seen: { revision: number; list: string }[] = [];
+      const snapshots: { revision: number; list: string }[] = [];
       for (const each of steps) {
-        carryOut(store, each);
-        seen.push({ revision: store.revision, list: briefList(store.list(CONFIG_MAPS)) });
+        applyStep(store, each);
+        snapshots.push({ revision: store.revision, list: summarizeList(store.list(CONFIG_MAPS)) });
       }
-      for (const { revision, list } of seen) {
-        expect(briefList(store.listAt(CONFIG_MAPS, { namespace: "", revision }))).toBe(list);
+      for (const { revision, list } of snapshots) {
+        expect(summarizeList(store.listAt(CONFIG_MAPS, { namespace: "", revision }))).toBe(list);
         expect(store.changesSince(CONFIG_MAPS, revision)?.length).toBe(store.revision - revision);
       }
     }),

@@ -5,7 +5,7 @@ import {
   FIGHT_RULES,
   HOUR_MS,
   MINUTE_MS,
-  type Move,
+  type TimedChange,
   simulateFight,
 } from "../support/drift/fight-simulation.ts";
 import { runs } from "../support/runner/property-runs.ts";
@@ -13,7 +13,7 @@ import { runs } from "../support/runner/property-runs.ts";
 const WINDOW_MS = FIGHT_RULES.windowMs;
 
 /** A competing writer with random delays and manager names, on up to forty fields. */
-const opponent: fc.Arbitrary<readonly Move[]> = fc
+const foreignChanges: fc.Arbitrary<readonly TimedChange[]> = fc
   .array(
     fc.record({
       waitMs: fc.oneof(
@@ -40,7 +40,7 @@ const rules: fc.Arbitrary<FightRules> = fc.record({
 });
 
 /** The largest number of timestamps within any one window. */
-function mostIn(times: readonly number[], windowMs: number): number {
+function maxPerWindow(times: readonly number[], windowMs: number): number {
   return Math.max(
     0,
     ...times.map((from) => times.filter((at) => at >= from && at < from + windowMs).length),
@@ -49,11 +49,11 @@ function mostIn(times: readonly number[], windowMs: number): number {
 
 test("reverts of an object never exceed the budget plus the slow rate", () => {
   fc.assert(
-    fc.property(opponent, rules, (moves, given) => {
-      const { reverts } = simulateFight(moves, 12 * HOUR_MS, given);
+    fc.property(foreignChanges, rules, (moves, fightRules) => {
+      const { reverts } = simulateFight(moves, 12 * HOUR_MS, fightRules);
       // After the budget, the waits are 1, 2 and 5 minutes, so four more reverts start within ten
       // minutes.
-      expect(mostIn(reverts, WINDOW_MS)).toBeLessThanOrEqual(given.budget * 4 + 4);
+      expect(maxPerWindow(reverts, WINDOW_MS)).toBeLessThanOrEqual(fightRules.budget * 4 + 4);
     }),
     runs(200),
   );
@@ -61,11 +61,11 @@ test("reverts of an object never exceed the budget plus the slow rate", () => {
 
 test("in slow mode, every foreign change is still reverted within half a window", () => {
   fc.assert(
-    fc.property(opponent, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
+    fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
       const { reverts } = simulateFight(moves, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
       for (const { atMs } of moves) {
-        const answered = reverts.some((at) => at >= atMs && at <= atMs + WINDOW_MS / 2);
-        expect(answered).toBe(true);
+        const isReverted = reverts.some((at) => at >= atMs && at <= atMs + WINDOW_MS / 2);
+        expect(isReverted).toBe(true);
       }
     }),
     runs(200),
@@ -74,7 +74,7 @@ test("in slow mode, every foreign change is still reverted within half a window"
 
 test("an object is no longer contested after one window without foreign changes", () => {
   fc.assert(
-    fc.property(opponent, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
+    fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (moves, budget) => {
       const { contested, reverts } = simulateFight(moves, 24 * HOUR_MS, { ...FIGHT_RULES, budget });
       const lastMs = Math.max(...reverts);
       expect(Math.max(0, ...contested.map(([, to]) => to))).toBeLessThanOrEqual(lastMs + WINDOW_MS);

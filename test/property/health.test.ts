@@ -91,9 +91,9 @@ const CONDITIONS = [
   "!(status.replicas >= spec.replicas) || !exists(status.conditions[0].type)",
   `status.conditions[type=Ready].status == "True" && !status.ready`,
   `metadata.generation == status.observedGeneration && status.phase != "Failed"`,
-].map(read);
+].map(parseCondition);
 
-function read(text: string): Expression {
+function parseCondition(text: string): Expression {
   const parsed = parseExpression(text);
   if (!parsed.ok) throw new Error(parsed.what);
   return parsed.value;
@@ -121,10 +121,10 @@ describe("health", () => {
     });
     const options = { paths: new Map(), trust: "pods" } as const;
     fc.assert(
-      fc.property(reading, (drawn) => {
-        const verdict = assessHealth(drawn);
-        fingerprintProgress(drawn, options);
-        readVersions(drawn, options);
+      fc.property(reading, (generated) => {
+        const verdict = assessHealth(generated);
+        fingerprintProgress(generated, options);
+        readVersions(generated, options);
         expect(verdict.kind === "ok" || verdict.message.length > 0).toBe(true);
       }),
       runs(2000, { sample: 1000 }),
@@ -133,10 +133,10 @@ describe("health", () => {
 
   test("a missing field never makes a rule ready", () => {
     const bare = { apiVersion: "example.com/v1", kind: "Thing", metadata: {} };
-    const comparing = fc.constantFrom("==", "!=", "<", "<=", ">", ">=");
+    const operators = fc.constantFrom("==", "!=", "<", "<=", ">", ">=");
     const leaf = fc.tuple(
       fc.constantFrom("status.a", "spec.b[0]", "status.c[type=x].d"),
-      comparing,
+      operators,
     );
     const { text } = fc.letrec<{ text: string }>((tie) => ({
       text: fc.oneof(
@@ -149,8 +149,8 @@ describe("health", () => {
       ),
     }));
     fc.assert(
-      fc.property(text, (drawn) => {
-        const parsed = parseExpression(drawn);
+      fc.property(text, (generated) => {
+        const parsed = parseExpression(generated);
         // Only expressions that are nested too deeply are rejected.
         const truth = parsed.ok ? evaluateExpression(parsed.value, bare) : "unknown";
         expect(truth).toBe("unknown");
@@ -175,13 +175,13 @@ describe("health", () => {
       fc.array(piece, { maxLength: 40 }).map((all) => all.join("")),
     );
     fc.assert(
-      fc.property(text, value, (drawn, object) => {
-        const parsed = parseExpression(drawn);
-        const told = parsed.ok
+      fc.property(text, value, (generated, object) => {
+        const parsed = parseExpression(generated);
+        const description = parsed.ok
           ? `${evaluateExpression(parsed.value, object)} ${describeFields(parsed.value, object)}`
           : parsed.what;
-        expect(told.length).toBeGreaterThan(0);
-        expect(told.length).toBeLessThan(5000);
+        expect(description.length).toBeGreaterThan(0);
+        expect(description.length).toBeLessThan(5000);
       }),
       runs(2000, { sample: 1000 }),
     );

@@ -4,7 +4,7 @@ import { emptyStatus } from "../../src/core/report/status/empty-status.ts";
 import { StatusSummarizer } from "../../src/core/report/status/summary.ts";
 import { checkedPlanner, decide } from "../support/plan/decide.ts";
 import { summarizePass } from "../support/plan/full-pass.ts";
-import { passRecord } from "../support/plan/plan-builder.ts";
+import { passResultOf } from "../support/plan/plan-builder.ts";
 import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
 import { seededRandom } from "./simulation/random.ts";
@@ -28,7 +28,7 @@ test.each(SEEDS)(
       expect(findHistoryUpdates(plan, results, snapshot)).toEqual(
         findHistoryUpdates(everything, results, snapshot),
       );
-      const record = passRecord(plan, {
+      const record = passResultOf(plan, {
         results,
         previous,
         now: new Date(snapshot.nowMs).toISOString(),

@@ -24,8 +24,8 @@ describe("nothing throws on arbitrary YAML text", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text: `kind: ${text}` });
-        const places = parsed.ok ? [] : parsed.problems.map(({ where }) => where);
-        expect(places.filter((where) => !/^f\.yaml:[1-9]\d*:[1-9]\d*$/.test(where))).toEqual([]);
+        const locations = parsed.ok ? [] : parsed.problems.map(({ where }) => where);
+        expect(locations.filter((where) => !/^f\.yaml:[1-9]\d*:[1-9]\d*$/.test(where))).toEqual([]);
       }),
       runs(400),
     );
@@ -33,9 +33,9 @@ describe("nothing throws on arbitrary YAML text", () => {
 
   test("an object whose keys are in any other case is a problem that names the right key", () => {
     const keys = ["apiVersion", "kind", "metadata"] as const;
-    const cased = fc.tuple(...keys.map((key) => fc.mixedCase(fc.constant(key))));
+    const mixedCaseKeys = fc.tuple(...keys.map((key) => fc.mixedCase(fc.constant(key))));
     fc.assert(
-      fc.property(cased, ([apiVersion = "", kind = "", metadata = ""]) => {
+      fc.property(mixedCaseKeys, ([apiVersion = "", kind = "", metadata = ""]) => {
         const text = `${apiVersion}: v1\n${kind}: A\n${metadata}: {name: a}\n`;
         const parsed = parseFile({ path: "f.yaml", text });
         const wrong = keys.filter((key, index) => [apiVersion, kind, metadata][index] !== key);
@@ -51,10 +51,10 @@ describe("nothing throws on arbitrary YAML text", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text });
-        const said = parsed.ok
+        const outputs = parsed.ok
           ? [...parsed.value.manifests, ...parsed.value.warnings, ...parsed.value.leftOut]
           : parsed.problems;
-        expect(said).not.toEqual([]);
+        expect(outputs).not.toEqual([]);
       }),
       runs(400),
     );
@@ -102,7 +102,7 @@ describe("nothing throws on arbitrary YAML text", () => {
             textOf: (each) => (each.includes("link") ? target : text),
           });
           const unknown = selected.plain.filter(
-            ({ path: each }) => !paths.some((known) => known === each),
+            ({ path: each }) => !paths.some((inputPath) => inputPath === each),
           );
           expect(unknown).toEqual([]);
         },
@@ -134,7 +134,7 @@ test("base64Of agrees with Node", () => {
   );
 });
 
-const writtenManifest: fc.Arbitrary<ParsedManifest> = fc
+const parsedManifest: fc.Arbitrary<ParsedManifest> = fc
   .record({
     kind: fc.constantFrom("ConfigMap", "Namespace", "Thing"),
     namespace: fc.constantFrom("", "n", "shop"),
@@ -150,14 +150,17 @@ const writtenManifest: fc.Arbitrary<ParsedManifest> = fc
   }));
 
 test("the desired state does not depend on the order of files", () => {
-  const revision = fc.uniqueArray(writtenManifest, {
+  const revision = fc.uniqueArray(parsedManifest, {
     maxLength: 6,
-    selector: ({ location: place }) => `${place.file}:${String(place.line)}`,
+    selector: ({ location }) => `${location.file}:${String(location.line)}`,
   });
-  const shuffled = revision.chain((written) =>
+  const shuffled = revision.chain((manifests) =>
     fc.tuple(
-      fc.constant(written),
-      fc.shuffledSubarray([...written], { minLength: written.length, maxLength: written.length }),
+      fc.constant(manifests),
+      fc.shuffledSubarray([...manifests], {
+        minLength: manifests.length,
+        maxLength: manifests.length,
+      }),
     ),
   );
   const options = {
@@ -166,8 +169,8 @@ test("the desired state does not depend on the order of files", () => {
     ownObjects: new Set<never>(),
   };
   fc.assert(
-    fc.property(shuffled, ([written, again]) => {
-      expect(assembleManifests(again, options)).toEqual(assembleManifests(written, options));
+    fc.property(shuffled, ([manifests, reordered]) => {
+      expect(assembleManifests(reordered, options)).toEqual(assembleManifests(manifests, options));
     }),
   );
 });

@@ -13,13 +13,16 @@ const token = fc
     maxLength: 40,
   })
   .filter((text) => !/^[*.:/@]+$/.test(text) && !"https://***@host/shop.git: fatal".includes(text));
-const words = fc.string({ unit: fc.constantFrom(...Array.from("mnopq \n\"'<>:")), maxLength: 30 });
+const surroundingText = fc.string({
+  unit: fc.constantFrom(...Array.from("mnopq \n\"'<>:")),
+  maxLength: 30,
+});
 
 test("a URL's user and password are masked wherever the URL appears", () => {
   fc.assert(
     fc.property(
       fc.tuple(token, token),
-      fc.tuple(words, words),
+      fc.tuple(surroundingText, surroundingText),
       ([user, password], [before, after]) => {
         const text = `${before} https://${user}:${password}@host/shop.git ${after}`;
         const masked = maskCredentials(text);
@@ -33,7 +36,7 @@ test("a URL's user and password are masked wherever the URL appears", () => {
 
 test("a known token is masked in plain text, URL-encoded, and in a Basic header", () => {
   fc.assert(
-    fc.property(token, words, words, (secret, before, after) => {
+    fc.property(token, surroundingText, surroundingText, (secret, before, after) => {
       const basic = Buffer.from(secret).toString("base64");
       const text = `${before}${secret}${after} ${encodeURIComponent(secret)} Basic ${basic}`;
       const masked = maskCredentials(text, [secret]);
@@ -66,8 +69,8 @@ test("text without credentials stays as it is", () => {
 test("the error for an invalid URL never shows its credentials", () => {
   fc.assert(
     fc.property(fc.constantFrom("https", "http", "ssh", "git", "ftp"), token, (scheme, secret) => {
-      const written = `${scheme}://bot:${secret}@host.example/shop.git`;
-      expect(messageOf(() => locateRepository(written, "/"))).not.toContain(secret);
+      const url = `${scheme}://bot:${secret}@host.example/shop.git`;
+      expect(messageOf(() => locateRepository(url, "/"))).not.toContain(secret);
     }),
   );
 });

@@ -63,7 +63,7 @@ const write: fc.Arbitrary<Write> = fc.record({
 /** Our apply of a desired object, then writes by other managers. */
 const history = fc.record({ desired: tree, writes: fc.array(write, { maxLength: 5 }) });
 
-function runHistory(live: JsonObject, { manager, how, config }: Write): JsonObject {
+function applyWrite(live: JsonObject, { manager, how, config }: Write): JsonObject {
   switch (how) {
     case "apply":
       return applyAs(manager, live, config);
@@ -76,7 +76,7 @@ function runHistory(live: JsonObject, { manager, how, config }: Write): JsonObje
   }
 }
 
-function snapshot(live: JsonObject, desired: JsonObject): DriftFinding {
+function detectDrift(live: JsonObject, desired: JsonObject): DriftFinding {
   return findDrift({
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
     live,
@@ -84,8 +84,8 @@ function snapshot(live: JsonObject, desired: JsonObject): DriftFinding {
     rules: { manager: "lockstep", renamedFrom: [], allow: [] },
     neverTouched: { revert: [], labels: [] },
     unmanaged: [],
-    clean: desired,
-    applied: applyAs("lockstep", live, desired),
+    dryRunCreated: desired,
+    dryRunApplied: applyAs("lockstep", live, desired),
   });
 }
 
@@ -93,8 +93,8 @@ function valueDrifts(finding: DriftFinding): readonly FoundDrift[] {
   return finding.found.filter(({ concerns }) => concerns === "value");
 }
 
-function patched(live: JsonObject, found: readonly FoundDrift[]): JsonObject {
-  const moves = found.flatMap((each) => each.moves);
+function transferOwnership(live: JsonObject, drifts: readonly FoundDrift[]): JsonObject {
+  const moves = drifts.flatMap((each) => each.moves);
   const { patch, skipped: left } = planTransfer({
     live,
     manager: "lockstep",
@@ -108,13 +108,16 @@ function patched(live: JsonObject, found: readonly FoundDrift[]): JsonObject {
 }
 
 /** Sorts lists by item name, except `args`, so that comparisons ignore the order of additions. */
-function sorted(value: Json): Json {
+function sortLists(value: Json): Json {
   if (Array.isArray(value)) {
-    return value.map(sorted).toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+    return value.map(sortLists).toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
   }
   if (!isJsonObject(value)) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([name, child]) => [name, name === "args" ? child : sorted(child)]),
+    Object.entries(value).map(([name, child]) => [
+      name,
+      name === "args" ? child : sortLists(child),
+    ]),
   );
 }
 
@@ -122,7 +125,7 @@ function nameOf(value: Json): string {
   return textAt(value, "name") ?? "";
 }
 
-function ownedBy(live: JsonObject): ReadonlyMap<string, FieldSet> {
+function fieldsByManager(live: JsonObject): ReadonlyMap<string, FieldSet> {
   const { entries } = readManagerEntries(live);
   return new Map(entries.map((entry) => [`${entry.manager}/${entry.operation}`, entry.fields]));
 }
@@ -131,11 +134,15 @@ function ownedBy(live: JsonObject): ReadonlyMap<string, FieldSet> {
  * The fields that an entry should own after the transfer: a foreign entry loses the moved paths,
  * and ours gains them.
  */
-function expectedAfter(who: string, fields: FieldSet, found: readonly FoundDrift[]): FieldSet {
-  const isOurs = who === "lockstep/Apply";
-  const moved = found
+function expectedAfter(
+  managerKey: string,
+  fields: FieldSet,
+  drifts: readonly FoundDrift[],
+): FieldSet {
+  const isOurs = managerKey === "lockstep/Apply";
+  const moved = drifts
     .flatMap(({ moves }) => moves)
-    .filter(({ entry }) => isOurs || `${entry.manager}/${entry.operation}` === who)
+    .filter(({ entry }) => isOurs || `${entry.manager}/${entry.operation}` === managerKey)
     .reduce((all, move) => unionSets(all, move.paths), EMPTY_SET);
   return isOurs ? unionSets(fields, moved) : differenceSets(fields, moved);
 }
@@ -144,7 +151,7 @@ describe("drift and its revert, on a model of the API server", () => {
   test("an object that only we wrote has no drift", () => {
     fc.assert(
       fc.property(tree, (desired) => {
-        expect(snapshot(applyAs("lockstep", {}, desired), desired).found).toEqual([]);
+        expect(detectDrift(applyAs("lockstep", {}, desired), desired).found).toEqual([]);
       }),
     );
   });
@@ -152,13 +159,15 @@ describe("drift and its revert, on a model of the API server", () => {
   test("the transfer removes exactly the moved paths from the foreign entries, and loses none", () => {
     fc.assert(
       fc.property(history, ({ desired, writes }) => {
-        const live = writes.reduce(runHistory, applyAs("lockstep", {}, desired));
-        const found = snapshot(live, desired).found;
-        const after = ownedBy(patched(live, found));
+        const live = writes.reduce(applyWrite, applyAs("lockstep", {}, desired));
+        const drifts = detectDrift(live, desired).found;
+        const after = fieldsByManager(transferOwnership(live, drifts));
         const ours = after.get("lockstep/Apply") ?? EMPTY_SET;
-        for (const [who, fields] of ownedBy(live)) {
-          const left = after.get(who) ?? EMPTY_SET;
-          expect(formatFieldSet(left)).toEqual(formatFieldSet(expectedAfter(who, fields, found)));
+        for (const [managerKey, fields] of fieldsByManager(live)) {
+          const left = after.get(managerKey) ?? EMPTY_SET;
+          expect(formatFieldSet(left)).toEqual(
+            formatFieldSet(expectedAfter(managerKey, fields, drifts)),
+          );
           expect(isEmptySet(differenceSets(fields, unionSets(left, ours)))).toBe(true);
         }
       }),
@@ -168,14 +177,14 @@ describe("drift and its revert, on a model of the API server", () => {
   test("transfer and apply restore the desired object after any foreign writes, and leave no drift", () => {
     fc.assert(
       fc.property(history, ({ desired, writes }) => {
-        const live = writes.reduce(runHistory, applyAs("lockstep", {}, desired));
+        const live = writes.reduce(applyWrite, applyAs("lockstep", {}, desired));
         const reverted = applyAs(
           "lockstep",
-          patched(live, valueDrifts(snapshot(live, desired))),
+          transferOwnership(live, valueDrifts(detectDrift(live, desired))),
           desired,
         );
-        expect(sorted(bodyOf(reverted))).toEqual(sorted(desired));
-        expect(valueDrifts(snapshot(reverted, desired))).toEqual([]);
+        expect(sortLists(bodyOf(reverted))).toEqual(sortLists(desired));
+        expect(valueDrifts(detectDrift(reverted, desired))).toEqual([]);
       }),
       runs(80),
     );

@@ -6,7 +6,7 @@ import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../src/core/plan/model/plan.ts";
 import { applyObject, editObject, patchOwners } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
-import { learnOutcomes, planPass } from "../support/plan/full-pass.ts";
+import { historyAfterPass, planPass } from "../support/plan/full-pass.ts";
 import { manifest, yaml } from "../support/plan/graph-builders.ts";
 import { planLines } from "../support/plan/plan-lines.ts";
 import {
@@ -15,7 +15,7 @@ import {
   keyOf,
   NEW,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../support/plan/snapshot-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
@@ -24,7 +24,7 @@ const RUNS = runs(50, { sample: 25 });
 
 const NAMES = ["a", "b", "c", "d", "e"];
 
-interface Written {
+interface ObjectCase {
   readonly name: string;
   /** The names of the objects that it depends on. `z` does not exist. */
   readonly after: readonly string[];
@@ -32,7 +32,7 @@ interface Written {
   readonly isPreflighted: boolean;
 }
 
-const written: fc.Arbitrary<readonly Written[]> = fc
+const objectCases: fc.Arbitrary<readonly ObjectCase[]> = fc
   .uniqueArray(fc.constantFrom(...NAMES), { minLength: 1 })
   .chain((names) =>
     fc.tuple(
@@ -49,53 +49,59 @@ const written: fc.Arbitrary<readonly Written[]> = fc
     ),
   );
 
-function manifestOf({ name, after }: Written): Manifest {
+function manifestOf({ name, after }: ObjectCase): Manifest {
   const edges = after.map((each) => `ConfigMap/shop/${each}@exists`).join(", ");
-  const rest = "data: {x: '1'}";
-  return manifest(`ConfigMap/shop/${name}`, edges === "" ? { rest } : { after: edges, rest });
+  const extraFields = "data: {x: '1'}";
+  return manifest(
+    `ConfigMap/shop/${name}`,
+    edges === "" ? { extraFields } : { after: edges, extraFields },
+  );
 }
 
-function liveOf(each: Written): readonly JsonObject[] {
-  const wanted = manifestOf(each);
+function liveOf(each: ObjectCase): readonly JsonObject[] {
+  const desired = manifestOf(each);
   switch (each.state) {
     case "absent":
       return [];
     case "applied":
-      return [appliedAt(wanted, NEW)];
+      return [appliedAt(desired, NEW)];
     case "edited":
-      return [editObject(appliedAt(wanted, NEW), "kubectl-edit", yaml("data: {x: '9'}"))];
+      return [editObject(appliedAt(desired, NEW), "kubectl-edit", yaml("data: {x: '9'}"))];
     case "added":
-      return [editObject(appliedAt(wanted, NEW), "kubectl-edit", yaml("data: {y: '9'}"))];
+      return [editObject(appliedAt(desired, NEW), "kubectl-edit", yaml("data: {y: '9'}"))];
     case "unowned":
-      return [applyObject(undefined, wanted.body, "kubectl")];
+      return [applyObject(undefined, desired.body, "kubectl")];
   }
 }
 
-function contextOf(all: readonly Written[]): WrittenSnapshot {
+function contextOf(cases: readonly ObjectCase[]): SnapshotOptions {
   return {
-    git: all.map(manifestOf),
-    live: all.flatMap(liveOf),
-    absent: all
+    git: cases.map(manifestOf),
+    live: cases.flatMap(liveOf),
+    absent: cases
       .filter(({ state }) => state === "absent")
       .map(({ name }) => `ConfigMap/shop/${name}`),
-    seen: { "ConfigMap/shop/z": { kind: "absent" } },
-    rules: { isPreflighted: all[0]?.isPreflighted === true },
+    observations: { "ConfigMap/shop/z": { kind: "absent" } },
+    rules: { isPreflighted: cases[0]?.isPreflighted === true },
   };
 }
 
 describe("planPass", () => {
   test("the plan and its queries do not depend on the order of the manifests", () => {
     fc.assert(
-      fc.property(written, fc.nat(), (all, turn) => {
-        const context = contextOf(all);
-        const pivot = turn % all.length;
-        const turned = [...context.git.slice(pivot), ...context.git.slice(0, pivot)].toReversed();
+      fc.property(objectCases, fc.nat(), (cases, rotation) => {
+        const context = contextOf(cases);
+        const pivot = rotation % cases.length;
+        const reordered = [
+          ...context.git.slice(pivot),
+          ...context.git.slice(0, pivot),
+        ].toReversed();
         const [one, other] = [
           decide(snapshotOf(context)),
-          decide(snapshotOf({ ...context, git: turned })),
+          decide(snapshotOf({ ...context, git: reordered })),
         ];
         expect(other.lines).toEqual(one.lines);
-        expect(other.asked).toEqual(one.asked);
+        expect(other.queries).toEqual(one.queries);
       }),
       RUNS,
     );
@@ -103,9 +109,9 @@ describe("planPass", () => {
 
   test("no query is sent twice in one pass", () => {
     fc.assert(
-      fc.property(written, (all) => {
-        const { asked } = decide(snapshotOf(contextOf(all)));
-        expect(asked).toEqual([...new Set(asked)]);
+      fc.property(objectCases, (cases) => {
+        const { queries } = decide(snapshotOf(contextOf(cases)));
+        expect(queries).toEqual([...new Set(queries)]);
       }),
       RUNS,
     );
@@ -113,15 +119,15 @@ describe("planPass", () => {
 
   test("after a pass whose writes all succeeded, the next one has no queries and no writes", () => {
     fc.assert(
-      fc.property(written, (all) => {
-        const context = contextOf(all);
+      fc.property(objectCases, (cases) => {
+        const context = contextOf(cases);
         const first = decide(snapshotOf(context));
         const results = new Map(
           first.plan.objects.flatMap(({ ref, step }) =>
-            step === undefined ? [] : [[objectKey(ref.id), writtenBy(step)] as const],
+            step === undefined ? [] : [[objectKey(ref.id), writeResult(step)] as const],
           ),
         );
-        const history = learnOutcomes(first.plan, results, first.snapshot);
+        const history = historyAfterPass(first.plan, results, first.snapshot);
         const live = new Map([
           ...(context.live ?? []).map((object) => [keyOf(object), object] as const),
           ...[...results].map(([key, { object }]) => [key, object] as const),
@@ -131,15 +137,15 @@ describe("planPass", () => {
           snapshotOf({ ...context, live: [...live.values()], absent, history }),
         );
         expect(planLines(next).filter((line) => !/^(?:keep|hold) /.test(line))).toEqual([]);
-        expect(next.objects).toHaveLength(all.length);
+        expect(next.objects).toHaveLength(cases.length);
       }),
       RUNS,
     );
   });
 });
 
-function writtenBy(step: WriteStep): { readonly kind: "written"; readonly object: JsonObject } {
+function writeResult(step: WriteStep): { readonly kind: "written"; readonly object: JsonObject } {
   const isMoved = step.live !== undefined && step.transfer.length > 0;
-  const onto = isMoved ? patchOwners(step.live, step.transfer) : step.live;
-  return { kind: "written", object: applyObject(onto, step.desired) };
+  const base = isMoved ? patchOwners(step.live, step.transfer) : step.live;
+  return { kind: "written", object: applyObject(base, step.desired) };
 }

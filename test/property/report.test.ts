@@ -26,7 +26,7 @@ const secretPath = fc.oneof(
   fc.string({ maxLength: 6 }).map((key) => `/data/${key}`),
 );
 
-const quietInput = {
+const baseInput = {
   location: { path: "r", cluster: "demo", stack: "shop" },
   queue: EMPTY_QUEUE,
   nowMs: 0,
@@ -41,15 +41,15 @@ function filesOf(decision: ReportDecision): ReadonlyMap<string, string> {
 }
 
 /** Renders all output about one drift: the status, both report files and the commit message. */
-function shown(drift: Parameters<typeof describeDrift>[0]): string {
+function renderAllOutput(drift: Parameters<typeof describeDrift>[0]): string {
   const status = describeDrift(drift, { action: "reverted" });
-  const decision = planReport({ ...quietInput, previous: undefined, drifts: [status] });
+  const decision = planReport({ ...baseInput, previous: undefined, drifts: [status] });
   const files =
     decision.kind === "commit" ? [...decision.files.values(), decision.message] : ["none"];
   return [JSON.stringify(status), ...files].join("\n");
 }
 
-const facts = {
+const DRIFT_DEFAULTS = {
   class: "changed",
   manager: "kubectl-edit",
   operation: "Update",
@@ -71,7 +71,9 @@ test("no output contains a Secret's value", () => {
           path === ""
             ? { kind: "Secret", data: live, stringData: live, metadata: { annotations: live } }
             : live;
-        expect(shown({ ...facts, id, path, live: body, desired })).not.toContain(SECRET);
+        expect(renderAllOutput({ ...DRIFT_DEFAULTS, id, path, live: body, desired })).not.toContain(
+          SECRET,
+        );
       },
     ),
     runs(200),
@@ -85,20 +87,20 @@ test("no output contains a URL's credentials", () => {
     fc.property(user, fc.string(), fc.string(), (name, before, after) => {
       const live = `${before} https://${name}${SECRET}@git.example/${after}`;
       const drift = {
-        ...facts,
+        ...DRIFT_DEFAULTS,
         id,
         path: `/data/${live}`,
         live: { [live]: [live] },
         desired: live,
         manager: live,
       };
-      expect(shown(drift)).not.toContain(SECRET);
+      expect(renderAllOutput(drift)).not.toContain(SECRET);
     }),
     runs(200),
   );
 });
 
-const writtenDrifts = fc.uniqueArray(
+const driftFields = fc.uniqueArray(
   fc.record({ path: fc.string(), live: fc.string(), manager: fc.string() }),
   { maxLength: 6, selector: (each) => JSON.stringify(each) },
 );
@@ -106,11 +108,11 @@ const writtenDrifts = fc.uniqueArray(
 test("a report matches its schema, does not depend on the order of detection, and has no duplicates", () => {
   const id = { group: "apps", kind: "Deployment", namespace: "shop", name: "web" };
   fc.assert(
-    fc.property(writtenDrifts, (written) => {
-      const drifts = written.map((each) =>
-        describeDrift({ ...facts, ...each, id, desired: 1 }, { action: "observed" }),
+    fc.property(driftFields, (fieldSets) => {
+      const drifts = fieldSets.map((each) =>
+        describeDrift({ ...DRIFT_DEFAULTS, ...each, id, desired: 1 }, { action: "observed" }),
       );
-      const input = { ...quietInput, previous: undefined };
+      const input = { ...baseInput, previous: undefined };
       const files = filesOf(planReport({ ...input, drifts }));
       expect(filesOf(planReport({ ...input, drifts: drifts.toReversed() }))).toEqual(files);
       const json = files.get("r/demo/shop.json");

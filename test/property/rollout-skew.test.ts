@@ -1,16 +1,16 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
-  edit,
+  editLiveSpec,
   isConverged,
   type ModelObject,
   type ModelSpec,
   type ModelWrite,
-  roll,
+  stepController,
   runPass,
-  trueCeil,
-  trueFloor,
-  vanish,
+  highestVersion,
+  lowestVersion,
+  deleteObject,
 } from "../support/rollout/rollout-model.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
@@ -23,7 +23,7 @@ type ModelEvent =
     }
   | { readonly kind: "pass"; readonly order: readonly number[] }
   | { readonly kind: "roll"; readonly objects: readonly number[]; readonly times: number }
-  | { readonly kind: "edit"; readonly object: number; readonly wish: ModelSpec }
+  | { readonly kind: "edit"; readonly object: number; readonly spec: ModelSpec }
   | { readonly kind: "delete"; readonly object: number };
 
 const SIZE_MAX = 6;
@@ -58,7 +58,7 @@ const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
   },
   {
     weight: 2,
-    arbitrary: fc.record({ kind: fc.constant("edit" as const), object: someObject, wish: spec }),
+    arbitrary: fc.record({ kind: fc.constant("edit" as const), object: someObject, spec }),
   },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("delete" as const), object: someObject }) },
 );
@@ -79,14 +79,16 @@ const graph: fc.Arbitrary<() => ModelObject[]> = fc
     edits: specs,
   })
   .map(
-    (drawn) => () =>
-      indexes.slice(0, drawn.size).map((index) => ({
+    (generated) => () =>
+      indexes.slice(0, generated.size).map((index) => ({
         index,
-        kind: drawn.kinds[index] ?? "pods",
+        kind: generated.kinds[index] ?? "pods",
         targets: indexes
           .slice(0, index)
-          .filter((at) => (drawn.isChain ? at === index - 1 : drawn.edges[index * SIZE_MAX + at])),
-        git: drawn.edits[index] ?? { version: 1, config: 0, bad: false },
+          .filter((at) =>
+            generated.isChain ? at === index - 1 : generated.edges[index * SIZE_MAX + at],
+          ),
+        git: generated.edits[index] ?? { version: 1, config: 0, bad: false },
         applied: undefined,
         live: undefined,
         pods: [],
@@ -95,42 +97,44 @@ const graph: fc.Arbitrary<() => ModelObject[]> = fc
 
 function commit(
   model: readonly ModelObject[],
-  drawn: readonly ModelSpec[],
+  generated: readonly ModelSpec[],
   isSatisfiable: boolean,
 ): void {
   for (const each of model) {
-    const asked = drawn[each.index] ?? each.git;
+    const requestedSpec = generated[each.index] ?? each.git;
     const highest = Math.min(...each.targets.map((index) => model[index]?.git.version ?? 0));
-    each.git = isSatisfiable ? { ...asked, version: Math.min(asked.version, highest) } : asked;
+    each.git = isSatisfiable
+      ? { ...requestedSpec, version: Math.min(requestedSpec.version, highest) }
+      : requestedSpec;
   }
 }
 
 function applyEvent(
   model: readonly ModelObject[],
-  what: ModelEvent,
+  event: ModelEvent,
   onWrite: (write: ModelWrite) => void,
 ): void {
-  switch (what.kind) {
+  switch (event.kind) {
     case "commit":
-      commit(model, what.edits, what.isSatisfiable);
+      commit(model, event.edits, event.isSatisfiable);
       return;
     case "pass":
-      runPass(model, what.order, onWrite);
+      runPass(model, event.order, onWrite);
       return;
     case "roll":
-      for (const index of what.objects) rollTimes(model[index], what.times);
+      for (const index of event.objects) rollTimes(model[index], event.times);
       return;
     case "edit":
-      edit(model[what.object], what.wish);
+      editLiveSpec(model[event.object], event.spec);
       return;
     case "delete":
-      vanish(model[what.object]);
+      deleteObject(model[event.object]);
   }
 }
 
 function rollTimes(object: ModelObject | undefined, times: number): void {
   if (object === undefined) return;
-  for (let time = 0; time < times; time += 1) roll(object);
+  for (let time = 0; time < times; time += 1) stepController(object);
 }
 
 /**
@@ -145,9 +149,9 @@ function violations(
     dependent.targets.flatMap((index) => {
       const target = model[index];
       if (target === undefined || dependent.live === undefined) return [];
-      const isAbove = trueCeil(dependent) > trueFloor(target);
-      const isRaised = written === dependent && trueCeil(dependent) > before.ceil;
-      const isLowered = written === target && trueFloor(target) < before.floor;
+      const isAbove = highestVersion(dependent) > lowestVersion(target);
+      const isRaised = written === dependent && highestVersion(dependent) > before.ceil;
+      const isLowered = written === target && lowestVersion(target) < before.floor;
       return isAbove && (isRaised || isLowered) ? [`${dependent.index} above ${index}`] : [];
     }),
   );
@@ -160,11 +164,11 @@ describe("the version skew rule in a small model", () => {
     fc.assert(
       fc.property(graph, scenario, (start, events) => {
         const model = start();
-        const found: string[] = [];
-        for (const what of events) {
-          applyEvent(model, what, (write) => found.push(...violations(model, write)));
+        const skewViolations: string[] = [];
+        for (const event of events) {
+          applyEvent(model, event, (write) => skewViolations.push(...violations(model, write)));
         }
-        expect(found).toEqual([]);
+        expect(skewViolations).toEqual([]);
       }),
       { seed: 1, ...runs(350, { sample: 100 }) },
     );
@@ -174,7 +178,7 @@ describe("the version skew rule in a small model", () => {
     fc.assert(
       fc.property(graph, scenario, specs, order, (start, events, ...[last, passOrder]) => {
         const model = start();
-        for (const what of events) applyEvent(model, what, () => undefined);
+        for (const event of events) applyEvent(model, event, () => undefined);
         commit(
           model,
           last.map((each) => ({ ...each, bad: false })),
@@ -182,7 +186,7 @@ describe("the version skew rule in a small model", () => {
         );
         for (let round = 0; round < 80 && !model.every(isConverged); round += 1) {
           runPass(model, passOrder, () => undefined);
-          for (const each of model) roll(each);
+          for (const each of model) stepController(each);
         }
         expect(model.filter((each) => !isConverged(each)).map((each) => each.index)).toEqual([]);
       }),

@@ -16,7 +16,7 @@ const OBJECT = {
 };
 const YAML = stringify(OBJECT);
 
-const text = fc.oneof(
+const fileContent = fc.oneof(
   fc
     .tuple(
       fc.constantFrom<unknown>(OBJECT, [OBJECT], { items: [OBJECT] }, { a: { b: OBJECT } }, YAML),
@@ -50,7 +50,7 @@ const extension = fc.oneof(
  * Ways to put a file in the repository. `store/` is ignored, so only a symlink brings its files
  * into the stack.
  */
-const place = fc.constantFrom<(name: string, bytes: Buffer) => Tree>(
+const placement = fc.constantFrom<(name: string, bytes: Buffer) => Tree>(
   (name, bytes) => ({ [name]: bytes }),
   (name, bytes) => ({ [`.hidden/a/${name}`]: bytes }),
   (name, bytes) => ({ [name]: { symlink: "store/blob" }, "store/blob": bytes }),
@@ -60,10 +60,10 @@ const place = fc.constantFrom<(name: string, bytes: Buffer) => Tree>(
   () => ({ moved: { submodule: "1" } }),
   () => ({ "moved.jsonnet": "k.configMap.new('data')" }),
 );
-const moved = fc
-  .tuple(text, fc.constantFrom("\n", "\r\n", "\r"), encoding, extension, place)
-  .map(([written, end, encode, suffix, put]) =>
-    put(`moved${suffix}`, encode(written.replaceAll("\n", end))),
+const movedManifest = fc
+  .tuple(fileContent, fc.constantFrom("\n", "\r\n", "\r"), encoding, extension, placement)
+  .map(([content, lineEnding, encode, suffix, put]) =>
+    put(`moved${suffix}`, encode(content.replaceAll("\n", lineEnding))),
   );
 
 const ORDINARY: Tree = {
@@ -103,7 +103,7 @@ async function replaceManifest(
 
 test("a manifest that moved is read, or its new location is named; its object is never pruned", async () => {
   await fc.assert(
-    fc.asyncProperty(moved, async (tree) => {
+    fc.asyncProperty(movedManifest, async (tree) => {
       const { isLive, isDesired, reasons } = await replaceManifest(tree);
       expect(isLive).toBe(true);
       expect(isDesired || reasons.includes("moved")).toBe(true);
@@ -114,7 +114,7 @@ test("a manifest that moved is read, or its new location is named; its object is
 
 test("ignoring the new location prunes the object, whatever else an ordinary repository holds", async () => {
   await fc.assert(
-    fc.asyncProperty(moved, async (tree) => {
+    fc.asyncProperty(movedManifest, async (tree) => {
       const outcome = await replaceManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });
       expect(outcome.isLive).toBe(false);
     }),

@@ -9,17 +9,17 @@ import {
 import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
 import { badRequest, StatusError } from "../base/status-error.ts";
 import type { ClusterContext, Resource } from "../kinds/model/resource.ts";
-import { inVersion } from "../requests/call/identity.ts";
+import { convertToVersion } from "../requests/call/identity.ts";
 import type { CallResult } from "../requests/call/object-call.ts";
 import { handleCall } from "../requests/dispatch.ts";
-import { readSelection } from "../requests/read/reads.ts";
+import { parseSelectors } from "../requests/read/reads.ts";
 import { scaleColumns } from "../tables/built-in-columns.ts";
 import { partialMetadata, renderTable } from "../tables/table.ts";
 import type { ApiRequest } from "./http/api-request.ts";
 import {
   checkContentType,
   negotiateFormat,
-  PROTOBUF,
+  PROTOBUF_MEDIA_TYPE,
   type ResponseFormat,
 } from "./http/negotiation.ts";
 import { objectReply, type Reply, textReply, warningHeaders } from "./http/reply.ts";
@@ -38,14 +38,14 @@ interface ObjectsRequest {
 }
 
 interface ObjectsContext {
-  readonly context: ClusterContext;
+  readonly cluster: ClusterContext;
   readonly protobuf: ProtobufDecoder;
 }
 
 /** @throws {StatusError} */
 export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsContext): Reply {
   const { request, target, verb } = objectsRequest;
-  const { context: cluster } = context;
+  const { cluster } = context;
   const { resource, namespace, subresource } = target;
   // Custom kinds also accept a create at an object's path, and take the name from the body.
   const name = verb === "create" && subresource === "" ? "" : target.name;
@@ -53,23 +53,23 @@ export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsCo
   const { query, userAgent } = request;
   const hasBody = objectsRequest.body.length > 0;
   checkContentType({ verb, isCustom, contentType: request.contentType, hasBody });
-  const form = negotiateFormat(request.accept, { isCustom, verb });
-  if (form.shape === "table") readIncluded(query);
-  const { contentType, body } = textOf(objectsRequest, context);
+  const format = negotiateFormat(request.accept, { isCustom, verb });
+  if (format.shape === "table") parseIncludeObject(query);
+  const { contentType, body } = decodeBody(objectsRequest, context);
   const result = handleCall(
     { verb, resource, namespace, name, subresource, query, contentType, body, userAgent },
     cluster,
   );
-  return replyOf(result, { asked: objectsRequest, form, now: cluster.now() });
+  return buildReply(result, { objectsRequest, format, now: cluster.now() });
 }
 
 /** The body as text, with protobuf converted to JSON. @throws {StatusError} 400. */
-function textOf(
+function decodeBody(
   { request, target, body }: ObjectsRequest,
   { protobuf }: ObjectsContext,
 ): { readonly contentType: string; readonly body: string } {
   const { contentType } = request;
-  if (contentType !== PROTOBUF || body.length === 0) {
+  if (contentType !== PROTOBUF_MEDIA_TYPE || body.length === 0) {
     return { contentType, body: body.toString("utf8") };
   }
   try {
@@ -82,13 +82,13 @@ function textOf(
   }
 }
 
-function replyOf(
+function buildReply(
   result: CallResult,
   {
-    asked: objectsRequest,
-    form,
+    objectsRequest,
+    format,
     now,
-  }: { asked: ObjectsRequest; form: ResponseFormat; now: number },
+  }: { objectsRequest: ObjectsRequest; format: ResponseFormat; now: number },
 ): Reply {
   const { request, target } = objectsRequest;
   if (result.text !== undefined) return textReply(result.code, result.text);
@@ -96,8 +96,8 @@ function replyOf(
   const body =
     resource === undefined
       ? result.body
-      : formatResult(result.body, { form, resource, query: request.query, now });
-  const reply = objectReply(body, { status: result.code, syntax: form.syntax, request });
+      : formatResult(result.body, { format, resource, query: request.query, now });
+  const reply = objectReply(body, { status: result.code, syntax: format.syntax, request });
   const warning = warningHeaders(result.warnings);
   return warning.length === 0 ? reply : { ...reply, headers: { warning } };
 }
@@ -122,7 +122,7 @@ function resourceToFormat({ resource, subresource }: ObjectsTarget): FormattedRe
 }
 
 interface WatchContext {
-  readonly context: ClusterContext;
+  readonly cluster: ClusterContext;
   readonly lineCache: WatchLineCache;
   readonly onInternalError: (error: unknown) => void;
 }
@@ -135,14 +135,14 @@ interface WatchContext {
 export function handleWatch(
   { request, target }: Omit<ObjectsRequest, "body" | "verb">,
   client: WatchClient,
-  { context, lineCache, onInternalError }: WatchContext,
+  { cluster, lineCache, onInternalError }: WatchContext,
 ): () => void {
   const { resource, namespace, name } = target;
   const { query } = request;
-  const form = negotiateFormat(request.accept, { isCustom: resource.isCustom, verb: "watch" });
-  const selects = readSelection(query, resource);
+  const format = negotiateFormat(request.accept, { isCustom: resource.isCustom, verb: "watch" });
+  const matches = parseSelectors(query, resource);
   const options = readWatchOptions(query);
-  if (form.shape === "table") readIncluded(query);
+  if (format.shape === "table") parseIncludeObject(query);
   const watch = {
     resource,
     namespace,
@@ -150,35 +150,35 @@ export function handleWatch(
     lineCache,
     // Table lines cannot be shared: ages depend on the time, and only the first line has the
     // columns.
-    form: form.shape === "table" ? undefined : `${form.shape} ${form.version}`,
+    format: format.shape === "table" ? undefined : `${format.shape} ${format.version}`,
     onInternalError,
-    selects: (object: JsonObject) =>
-      selects(object) && (name === "" || textAt(object, "metadata", "name") === name),
-    shape: (stored: JsonObject, isFirst: boolean) =>
-      formatEvent(inVersion(stored, resource), {
+    matches: (object: JsonObject) =>
+      matches(object) && (name === "" || textAt(object, "metadata", "name") === name),
+    formatObject: (stored: JsonObject, isFirst: boolean) =>
+      formatEvent(convertToVersion(stored, resource), {
         isFirst,
-        form,
+        format,
         resource,
         query,
-        now: context.now(),
+        now: cluster.now(),
       }),
   };
-  return startWatch(watch, client, context);
+  return startWatch(watch, client, cluster);
 }
 
-type Included = "None" | "Metadata" | "Object";
+type IncludeObjectPolicy = "None" | "Metadata" | "Object";
 
 type FormattedResource = Pick<Resource, "group" | "version" | "kind" | "isCustom" | "columns">;
 
 interface FormatOptions {
-  readonly form: ResponseFormat;
+  readonly format: ResponseFormat;
   readonly resource: FormattedResource;
   readonly query: URLSearchParams;
   /** Epoch milliseconds, for ages. */
   readonly now: number;
 }
 
-const INCLUDED: readonly Included[] = ["None", "Metadata", "Object"];
+const INCLUDE_OBJECT_POLICIES: readonly IncludeObjectPolicy[] = ["None", "Metadata", "Object"];
 
 /**
  * Converts an object or list to the requested shape: unchanged, a table, or metadata only. A
@@ -187,27 +187,27 @@ const INCLUDED: readonly Included[] = ["None", "Metadata", "Object"];
  * @throws {StatusError} 406 if a list shape is requested for an object, or the reverse.
  */
 export function formatResult(body: JsonObject, formatOptions: FormatOptions): JsonObject {
-  const { resource, form } = formatOptions;
-  const { shape } = form;
+  const { resource, format } = formatOptions;
+  const { shape } = format;
   if (shape === "object" || textAt(body, "kind") === "Status") return body;
   const items = isList(body) ? listAt(body, "items").filter(isJsonObject) : undefined;
-  if (shape === "table") return tableOf(body, items ?? [body], formatOptions);
+  if (shape === "table") return toTable(body, items ?? [body], formatOptions);
   if (shape === "metadata-list") {
     if (items === undefined) {
-      throw wrongShape("PartialObjectMetadataList", "not a list", { body, resource });
+      throw wrongShapeError("PartialObjectMetadataList", "not a list", { body, resource });
     }
     return {
       kind: "PartialObjectMetadataList",
-      apiVersion: `meta.k8s.io/${form.version}`,
+      apiVersion: `meta.k8s.io/${format.version}`,
       metadata: listMetadata(body),
       // Go encodes a nil slice as null.
-      items: items.length === 0 ? null : items.map((item) => partialMetadata(item, form.version)),
+      items: items.length === 0 ? null : items.map((item) => partialMetadata(item, format.version)),
     };
   }
   if (items !== undefined) {
-    throw wrongShape("PartialObjectMetadata", "a list", { body, resource });
+    throw wrongShapeError("PartialObjectMetadata", "a list", { body, resource });
   }
-  return partialMetadata(body, form.version);
+  return partialMetadata(body, format.version);
 }
 
 /**
@@ -218,43 +218,43 @@ export function formatEvent(
   object: JsonObject,
   { isFirst, ...formatOptions }: FormatOptions & { readonly isFirst: boolean },
 ): JsonObject | undefined {
-  const { form } = formatOptions;
-  if (form.shape === "object") return object;
-  if (form.shape === "metadata-list") return undefined;
-  if (form.shape !== "table") return partialMetadata(object, form.version);
-  const table = tableOf(object, [object], formatOptions);
+  const { format } = formatOptions;
+  if (format.shape === "object") return object;
+  if (format.shape === "metadata-list") return undefined;
+  if (format.shape !== "table") return partialMetadata(object, format.version);
+  const table = toTable(object, [object], formatOptions);
   return isFirst ? table : { ...table, columnDefinitions: null };
 }
 
 /** @throws {StatusError} 400. */
-function readIncluded(query: URLSearchParams): Included {
-  const written = query.get("includeObject") ?? "";
-  const included = INCLUDED.find((each) => each === written);
-  if (included !== undefined || written === "") return included ?? "Metadata";
+function parseIncludeObject(query: URLSearchParams): IncludeObjectPolicy {
+  const raw = query.get("includeObject") ?? "";
+  const policy = INCLUDE_OBJECT_POLICIES.find((each) => each === raw);
+  if (policy !== undefined || raw === "") return policy ?? "Metadata";
   throw badRequest(
-    `Unable to convert to Table as requested: includeObject: Invalid value: ${JSON.stringify(written)}: must be 'Metadata', 'Object', 'None', or empty`,
+    `Unable to convert to Table as requested: includeObject: Invalid value: ${JSON.stringify(raw)}: must be 'Metadata', 'Object', 'None', or empty`,
   );
 }
 
-function tableOf(
+function toTable(
   body: JsonObject,
   items: readonly JsonObject[],
-  { form, resource, query, now }: FormatOptions,
+  { format, resource, query, now }: FormatOptions,
 ): JsonObject {
-  const includeObject = readIncluded(query);
-  const typed = items.map((item) => withType(item, resource));
+  const includeObject = parseIncludeObject(query);
+  const itemsWithTypeMeta = items.map((item) => withTypeMeta(item, resource));
   return renderTable({
     resource,
-    items: typed,
+    items: itemsWithTypeMeta,
     listMetadata: listMetadata(body),
     includeObject,
     now,
-    version: form.version,
+    version: format.version,
   });
 }
 
 /** Adds apiVersion and kind, which list items omit and table rows include. */
-function withType(item: JsonObject, resource: FormattedResource): JsonObject {
+function withTypeMeta(item: JsonObject, resource: FormattedResource): JsonObject {
   return { kind: resource.kind, apiVersion: apiVersionOf(resource), ...item };
 }
 
@@ -264,28 +264,32 @@ function isList(body: JsonObject): boolean {
 
 /** The list metadata for an object or a list. */
 function listMetadata(body: JsonObject): JsonObject {
-  const { resourceVersion, continue: more, remainingItemCount } = objectAt(body, "metadata") ?? {};
+  const {
+    resourceVersion,
+    continue: continueToken,
+    remainingItemCount,
+  } = objectAt(body, "metadata") ?? {};
   return {
     ...(resourceVersion === undefined ? {} : { resourceVersion }),
-    ...(more === undefined || more === "" ? {} : { continue: more }),
+    ...(continueToken === undefined || continueToken === "" ? {} : { continue: continueToken }),
     ...(remainingItemCount === undefined ? {} : { remainingItemCount }),
   };
 }
 
-function wrongShape(
+function wrongShapeError(
   objectsRequest: string,
-  found: string,
+  actualShape: string,
   { body, resource }: { readonly body: JsonObject; readonly resource: FormattedResource },
 ): StatusError {
   return new StatusError(406, {
     reason: "NotAcceptable",
-    message: `you requested ${objectsRequest}, but the requested object is ${found} (*${goType(body, resource)})`,
+    message: `you requested ${objectsRequest}, but the requested object is ${actualShape} (*${goTypeName(body, resource)})`,
   });
 }
 
 /** The Go type name that the real server's message uses. */
-function goType(body: JsonObject, { group, isCustom }: FormattedResource): string {
+function goTypeName(body: JsonObject, { group, isCustom }: FormattedResource): string {
   if (isCustom) return isList(body) ? "unstructured.UnstructuredList" : "unstructured.Unstructured";
-  const folder = group === "" ? "core" : group.split(".")[0];
-  return `${folder ?? ""}.${textAt(body, "kind") ?? ""}`;
+  const goPackage = group === "" ? "core" : group.split(".")[0];
+  return `${goPackage ?? ""}.${textAt(body, "kind") ?? ""}`;
 }

@@ -3,12 +3,12 @@ import { noSuchResource, StatusError } from "../base/status-error.ts";
 import type { ClusterContext } from "../kinds/model/resource.ts";
 import { deprecationOf } from "../requests/dispatch.ts";
 import { handleDiscovery } from "./discovery/discovery-documents.ts";
-import { handleOpenApi, type OpenApi } from "./discovery/open-api.ts";
-import { type ApiRequest, httpErrors, readBody, readHead } from "./http/api-request.ts";
+import { handleOpenApi, type OpenApiCache } from "./discovery/open-api.ts";
+import { type ApiRequest, httpErrors, readBody, parseRequestHead } from "./http/api-request.ts";
 import { errorReply, type Reply, sendReply, textReply, warningHeaders } from "./http/reply.ts";
-import { type Backlog, ResponseWriter } from "./http/response-writer.ts";
-import type { ObjectsTarget, Target } from "./http/target.ts";
-import { chooseVerb, connectionError, isConnection } from "./http/verb.ts";
+import { type MemoryBudget, ResponseWriter } from "./http/response-writer.ts";
+import type { ObjectsTarget, RequestTarget } from "./http/target.ts";
+import { chooseVerb, connectRequestError, isConnectRequest } from "./http/verb.ts";
 import { handleObjects, handleWatch } from "./object-handler.ts";
 import type { ProtobufDecoder } from "./protobuf/protobuf-decoder.ts";
 import { parsePath } from "./request-path.ts";
@@ -18,14 +18,14 @@ import type { WatchClient } from "./watch/watch-stream.ts";
 
 /** What all requests share. */
 export interface RequestContext {
-  readonly context: ClusterContext;
-  readonly openApi: OpenApi;
+  readonly cluster: ClusterContext;
+  readonly openApi: OpenApiCache;
   readonly protobuf: ProtobufDecoder;
   /** `HOST:PORT`. */
   readonly address: string;
-  readonly isAllowed: (authorization: string) => boolean;
+  readonly isAuthorized: (authorization: string) => boolean;
   readonly onInternalError: (error: unknown) => void;
-  readonly backlog: Backlog;
+  readonly memoryBudget: MemoryBudget;
   readonly lineCache: WatchLineCache;
   /** The stop functions of the running watches. */
   readonly watches: Set<() => void>;
@@ -34,9 +34,9 @@ export interface RequestContext {
 const WATCHES_MAX = 500;
 
 const NO_BODY = Buffer.alloc(0);
-const NOT_FOUND = "404 page not found\n";
+const NOT_FOUND_BODY = "404 page not found\n";
 /** Methods whose body is ignored. */
-const BODILESS = ["GET", "HEAD", "OPTIONS"];
+const METHODS_WITHOUT_BODY = ["GET", "HEAD", "OPTIONS"];
 
 /**
  * Handles any request, and never rejects. An internal error goes to `onInternalError`, and the client gets
@@ -47,13 +47,13 @@ export async function handleRequest(
   response: ServerResponse,
   context: RequestContext,
 ): Promise<void> {
-  const request = readHead(message);
+  const request = parseRequestHead(message);
   // Ignore errors from a client that has disconnected.
   response.on("error", () => {});
-  const writer = new ResponseWriter(response, context.backlog);
-  const client = { response, outlet: writer };
+  const writer = new ResponseWriter(response, context.memoryBudget);
+  const client = { response, writer };
   try {
-    const reply = await chooseReply(message, client, { context, request });
+    const reply = await routeRequest(message, client, { context, request });
     if (reply !== undefined) sendReply(client, reply);
   } catch (error) {
     if (error instanceof StatusError) {
@@ -69,29 +69,29 @@ export async function handleRequest(
 }
 
 /** The reply, or none when a watch has taken over the response. */
-async function chooseReply(
+async function routeRequest(
   message: IncomingMessage,
   client: WatchClient,
   { context, request }: { context: RequestContext; request: ApiRequest | undefined },
 ): Promise<Reply | undefined> {
-  if (!context.isAllowed(message.headers.authorization ?? "")) throw httpErrors.unauthorized();
-  if (!context.backlog.makeRoom()) throw httpErrors.tooManyRequests();
+  if (!context.isAuthorized(message.headers.authorization ?? "")) throw httpErrors.unauthorized();
+  if (!context.memoryBudget.evictToFit()) throw httpErrors.tooManyRequests();
   if (request === undefined) return textReply(400, "400 Bad Request");
-  const target = parsePath(request.path, context.context.catalogue);
+  const target = parsePath(request.path, context.cluster.catalogue);
   return target.kind === "objects"
     ? handleTarget(message, client, { context, request, target })
     : handleDocument(target, request, context);
 }
 
 function handleDocument(
-  target: Exclude<Target, ObjectsTarget>,
+  target: Exclude<RequestTarget, ObjectsTarget>,
   request: ApiRequest,
-  { context, openApi, address }: RequestContext,
+  { cluster, openApi, address }: RequestContext,
 ): Reply {
-  const resources = context.catalogue.resources();
+  const resources = cluster.catalogue.resources();
   switch (target.kind) {
     case "nothing":
-      if (target.form === "text") return textReply(404, NOT_FOUND);
+      if (target.format === "text") return textReply(404, NOT_FOUND_BODY);
       throw noSuchResource();
     case "discovery":
       return handleDiscovery(target.document, request, { resources, address });
@@ -114,17 +114,17 @@ async function handleTarget(
   routed: RoutedRequest,
 ): Promise<Reply | undefined> {
   const { context, request, target } = routed;
-  if (isConnection(target)) throw connectionError(target, context.context);
+  if (isConnectRequest(target)) throw connectRequestError(target, context.cluster);
   const verb = chooseVerb(request.method, target, request.query);
-  if (verb === undefined) return textReply(404, NOT_FOUND);
+  if (verb === undefined) return textReply(404, NOT_FOUND_BODY);
   warnOfDeprecation(client.response, target);
   if (verb === "watch") {
-    watch(client, routed);
+    serveWatch(client, routed);
     return undefined;
   }
-  const body = BODILESS.includes(request.method)
+  const body = METHODS_WITHOUT_BODY.includes(request.method)
     ? NO_BODY
-    : await readBody(message, context.backlog);
+    : await readBody(message, context.memoryBudget);
   return handleObjects({ request, target, verb, body }, context);
 }
 
@@ -133,16 +133,17 @@ async function handleTarget(
  * warnings replaces the header.
  */
 function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget): void {
-  const deprecated = deprecationOf(resource);
-  if (deprecated !== undefined) response.setHeader("warning", warningHeaders([deprecated]));
+  const deprecationWarning = deprecationOf(resource);
+  if (deprecationWarning !== undefined)
+    response.setHeader("warning", warningHeaders([deprecationWarning]));
 }
 
-function watch(client: WatchClient, routed: RoutedRequest): void {
+function serveWatch(client: WatchClient, routed: RoutedRequest): void {
   const { watches } = routed.context;
   if (watches.size >= WATCHES_MAX) throw httpErrors.tooManyRequests();
-  const end = handleWatch(routed, client, routed.context);
-  watches.add(end);
+  const stopWatch = handleWatch(routed, client, routed.context);
+  watches.add(stopWatch);
   client.response.on("close", () => {
-    watches.delete(end);
+    watches.delete(stopWatch);
   });
 }

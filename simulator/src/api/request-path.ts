@@ -1,15 +1,15 @@
 import type { Catalogue, Resource } from "../kinds/model/resource.ts";
-import type { Discovery, ObjectsTarget, Target } from "./http/target.ts";
+import type { DiscoveryDocument, ObjectsTarget, RequestTarget } from "./http/target.ts";
 import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./server-info.ts";
 
-const NOT_FOUND_TEXT: Target = { kind: "nothing", form: "text" };
-const VERSION: Target = { kind: "about", document: { kind: "version" } };
-const NOT_FOUND_STATUS: Target = { kind: "nothing", form: "status" };
+const NOT_FOUND_TEXT: RequestTarget = { kind: "nothing", format: "text" };
+const VERSION_TARGET: RequestTarget = { kind: "about", document: { kind: "version" } };
+const NOT_FOUND_STATUS: RequestTarget = { kind: "nothing", format: "status" };
 
 interface GroupVersionPath {
   readonly group: string;
   readonly version: string;
-  readonly rest: readonly string[];
+  readonly segments: readonly string[];
 }
 
 /**
@@ -18,75 +18,80 @@ interface GroupVersionPath {
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris
  */
-export function parsePath(path: string, catalogue: Catalogue): Target {
+export function parsePath(path: string, catalogue: Catalogue): RequestTarget {
   const parts = path.replace(/^\//, "").replace(/\/$/, "").split("/");
-  const [first = "", ...rest] = parts;
+  const [first = "", ...segments] = parts;
   if (path === "/") return { kind: "about", document: { kind: "paths" } };
-  if (first === "api") return parseCore(rest, catalogue);
-  if (first === "apis") return parseGroup(rest, catalogue);
-  if (first === "openapi") return parseOpenApi(rest);
-  if (first === "version") return rest.length === 0 ? VERSION : NOT_FOUND_STATUS;
+  if (first === "api") return parseCore(segments, catalogue);
+  if (first === "apis") return parseGroup(segments, catalogue);
+  if (first === "openapi") return parseOpenApi(segments);
+  if (first === "version") return segments.length === 0 ? VERSION_TARGET : NOT_FOUND_STATUS;
   return parseHealth(path);
 }
 
-function parseHealth(path: string): Target {
-  const [, endpoint = "", check = "", ...more] = path.split("/");
-  const isKnown = HEALTH_ENDPOINTS.includes(endpoint) && more.length === 0;
-  const isCheck = check === "" || HEALTH_CHECKS.includes(check);
-  if (!isKnown || !isCheck || path.endsWith("/")) return NOT_FOUND_TEXT;
+function parseHealth(path: string): RequestTarget {
+  const [, endpoint = "", check = "", ...extraSegments] = path.split("/");
+  const isKnownEndpoint = HEALTH_ENDPOINTS.includes(endpoint) && extraSegments.length === 0;
+  const isKnownCheck = check === "" || HEALTH_CHECKS.includes(check);
+  if (!isKnownEndpoint || !isKnownCheck || path.endsWith("/")) return NOT_FOUND_TEXT;
   return { kind: "about", document: { kind: "health", endpoint, check } };
 }
 
-function parseOpenApi([version, ...rest]: readonly string[]): Target {
-  if (version === "v2" && rest.length === 0) {
+function parseOpenApi([version, ...segments]: readonly string[]): RequestTarget {
+  if (version === "v2" && segments.length === 0) {
     return { kind: "openapi", document: { kind: "whole" } };
   }
   if (version !== "v3") return NOT_FOUND_TEXT;
-  if (rest.length === 0) return { kind: "openapi", document: { kind: "index" } };
-  return { kind: "openapi", document: { kind: "group", path: rest.join("/") } };
+  if (segments.length === 0) return { kind: "openapi", document: { kind: "index" } };
+  return { kind: "openapi", document: { kind: "group", path: segments.join("/") } };
 }
 
-function parseCore([version, ...rest]: readonly string[], catalogue: Catalogue): Target {
-  if (version === undefined) return discovery({ kind: "core-versions" });
+function parseCore([version, ...segments]: readonly string[], catalogue: Catalogue): RequestTarget {
+  if (version === undefined) return discoveryTarget({ kind: "core-versions" });
   if (version !== "v1") return NOT_FOUND_STATUS;
-  return parseGroupVersion({ group: "", version, rest }, catalogue);
+  return parseGroupVersion({ group: "", version, segments }, catalogue);
 }
 
-function parseGroup([group, version, ...rest]: readonly string[], catalogue: Catalogue): Target {
-  if (group === undefined) return discovery({ kind: "groups" });
-  const members = catalogue.resources().filter((each) => each.group === group);
-  if (group === "" || members.length === 0) return NOT_FOUND_TEXT;
-  if (version === undefined) return discovery({ kind: "group", group });
-  if (!members.some((each) => each.version === version)) return notFoundIn(members);
-  return parseGroupVersion({ group, version, rest }, catalogue);
+function parseGroup(
+  [group, version, ...segments]: readonly string[],
+  catalogue: Catalogue,
+): RequestTarget {
+  if (group === undefined) return discoveryTarget({ kind: "groups" });
+  const groupResources = catalogue.resources().filter((each) => each.group === group);
+  if (group === "" || groupResources.length === 0) return NOT_FOUND_TEXT;
+  if (version === undefined) return discoveryTarget({ kind: "group", group });
+  if (!groupResources.some((each) => each.version === version))
+    return notFoundTarget(groupResources);
+  return parseGroupVersion({ group, version, segments }, catalogue);
 }
 
 function parseGroupVersion(
-  { group, version, rest }: GroupVersionPath,
+  { group, version, segments }: GroupVersionPath,
   catalogue: Catalogue,
-): Target {
-  const members = catalogue
+): RequestTarget {
+  const groupResources = catalogue
     .resources()
     .filter((each) => each.group === group && each.version === version);
-  const isCustom = members.every((each) => each.isCustom);
-  if (rest.length === 0) return discovery({ kind: "resources", group, version, isCustom });
-  const isWatch = rest[0] === "watch" && rest.length > 1;
-  const found = parseObjects(isWatch ? rest.slice(1) : rest, (plural) =>
+  const isCustom = groupResources.every((each) => each.isCustom);
+  if (segments.length === 0)
+    return discoveryTarget({ kind: "resources", group, version, isCustom });
+  const isWatch = segments[0] === "watch" && segments.length > 1;
+  const parsed = parseObjects(isWatch ? segments.slice(1) : segments, (plural) =>
     catalogue.find({ group, version, plural }),
   );
-  if (found === undefined) return notFoundIn(members);
-  return { ...found, isWatch };
+  if (parsed === undefined) return notFoundTarget(groupResources);
+  return { ...parsed, isWatch };
 }
 
-function discovery(document: Discovery): Target {
+function discoveryTarget(document: DiscoveryDocument): RequestTarget {
   return { kind: "discovery", document };
 }
 
-function notFoundIn(members: readonly Resource[]): Target {
-  return members.every((each) => each.isCustom) ? NOT_FOUND_TEXT : NOT_FOUND_STATUS;
+function notFoundTarget(groupResources: readonly Resource[]): RequestTarget {
+  return groupResources.every((each) => each.isCustom) ? NOT_FOUND_TEXT : NOT_FOUND_STATUS;
 }
 
-type Objects = Omit<ObjectsTarget, "isWatch">;
+type ObjectsPath = Omit<ObjectsTarget, "isWatch">;
 
 type FindResource = (plural: string) => Resource | undefined;
 
@@ -94,34 +99,41 @@ type FindResource = (plural: string) => Resource | undefined;
  * Parses the path after the API version. `namespaces/NS` is either a Namespace, or the prefix of a
  * namespaced path.
  */
-function parseObjects(parts: readonly string[], find: FindResource): Objects | undefined {
+function parseObjects(
+  parts: readonly string[],
+  findResource: FindResource,
+): ObjectsPath | undefined {
   const [first = "", second = "", third = ""] = parts;
-  const isPrefix = first === "namespaces" && parts.length >= 3 && !isOfNamespace(find, third);
-  const found = parseResource(isPrefix ? parts.slice(2) : parts, find);
-  if (found === undefined || !isInScope(found, isPrefix)) return undefined;
-  return { ...found, namespace: isPrefix ? second : "" };
+  const hasNamespacePrefix =
+    first === "namespaces" && parts.length >= 3 && !isNamespaceSubresource(findResource, third);
+  const parsed = parseResource(hasNamespacePrefix ? parts.slice(2) : parts, findResource);
+  if (parsed === undefined || !isInScope(parsed, hasNamespacePrefix)) return undefined;
+  return { ...parsed, namespace: hasNamespacePrefix ? second : "" };
 }
 
 /** Parses the part of a path that follows the namespace. */
 function parseResource(
   parts: readonly string[],
-  find: FindResource,
-): Omit<Objects, "namespace"> | undefined {
-  const [plural = "", ...rest] = parts;
-  const [name = "", ...subresource] = rest;
-  const resource = find(plural);
-  if (resource === undefined || rest.includes("")) return undefined;
+  findResource: FindResource,
+): Omit<ObjectsPath, "namespace"> | undefined {
+  const [plural = "", ...segments] = parts;
+  const [name = "", ...subresource] = segments;
+  const resource = findResource(plural);
+  if (resource === undefined || segments.includes("")) return undefined;
   if (subresource.length > 1 && !resource.isCustom) return undefined;
   return { kind: "objects", resource, name, subresource: subresource.join("/") };
 }
 
 /** Whether `part` is a subresource of Namespace, as in `namespaces/NS/status`. */
-function isOfNamespace(find: FindResource, part: string): boolean {
-  return find("namespaces")?.subresources.some((each) => each.name === part) ?? false;
+function isNamespaceSubresource(findResource: FindResource, part: string): boolean {
+  return findResource("namespaces")?.subresources.some((each) => each.name === part) ?? false;
 }
 
 /** Only the whole collection of a namespaced kind can be named without a namespace. */
-function isInScope({ resource, name }: Omit<Objects, "namespace">, isPrefix: boolean): boolean {
-  if (!resource.isNamespaced) return !isPrefix;
-  return isPrefix || (name === "" && resource.verbs.includes("list"));
+function isInScope(
+  { resource, name }: Omit<ObjectsPath, "namespace">,
+  hasNamespacePrefix: boolean,
+): boolean {
+  if (!resource.isNamespaced) return !hasNamespacePrefix;
+  return hasNamespacePrefix || (name === "" && resource.verbs.includes("list"));
 }

@@ -6,7 +6,7 @@ import { parseAccept } from "./http/negotiation.ts";
 import { type Reply, textReply } from "./http/reply.ts";
 import type { ServerInfo } from "./http/target.ts";
 
-const OTHER_PATHS = [
+const STATIC_PATHS = [
   "/api",
   "/api/v1",
   "/apis",
@@ -19,7 +19,7 @@ const OTHER_PATHS = [
   "/version",
 ];
 
-const VERSION: JsonObject = {
+const VERSION_INFO: JsonObject = {
   major: "1",
   minor: "34",
   emulationMajor: "1",
@@ -46,7 +46,7 @@ export function handleServerInfo(
       return documentReply({ paths: pathsOf(resources) });
     case "version":
       checkVersionRequest(request);
-      return documentReply(VERSION);
+      return documentReply(VERSION_INFO);
     case "health":
       return textReply(200, info.check === "" ? renderHealth(info.endpoint, request.query) : "ok");
   }
@@ -71,7 +71,7 @@ function pathsOf(resources: readonly Resource[]): readonly string[] {
     `/apis/${group}`,
     `/apis/${group}/${version}`,
   ]);
-  return [...new Set([...OTHER_PATHS, ...paths])].toSorted();
+  return [...new Set([...STATIC_PATHS, ...paths])].toSorted();
 }
 
 function documentReply(body: JsonObject): Reply {

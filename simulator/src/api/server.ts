@@ -5,9 +5,9 @@ import { EmbeddedError, type EmbeddedErrorCode } from "../base/embedded-error.ts
 import type { ClusterContext } from "../kinds/model/resource.ts";
 import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import type { Certificate } from "./credentials/certificate.ts";
-import { OpenApi } from "./discovery/open-api.ts";
-import { isTooLong } from "./http/api-request.ts";
-import { openBacklog } from "./http/response-writer.ts";
+import { OpenApiCache } from "./discovery/open-api.ts";
+import { isContentLengthTooLarge } from "./http/api-request.ts";
+import { createMemoryBudget } from "./http/response-writer.ts";
 import { ProtobufDecoder } from "./protobuf/protobuf-decoder.ts";
 import { handleRequest, type RequestContext } from "./request-handler.ts";
 import { WatchLineCache } from "./watch/watch-events.ts";
@@ -41,7 +41,7 @@ const LIMITS = {
 } as const;
 
 /** The hosts that the certificate covers. */
-const LOOPBACK = ["127.0.0.1", "::1", "localhost"];
+const LOOPBACK_HOSTS = ["127.0.0.1", "::1", "localhost"];
 
 interface ListenFailure {
   readonly code: EmbeddedErrorCode;
@@ -81,10 +81,10 @@ const LISTEN_FAILURES = new Map<string, ListenFailure>([
  */
 export async function startApiServer(options: ApiServerOptions): Promise<RunningApiServer> {
   const { host, port } = options.listen;
-  if (!LOOPBACK.includes(host)) {
+  if (!LOOPBACK_HOSTS.includes(host)) {
     throw new EmbeddedError(
       "no-such-address",
-      `the embedded cluster only listens on loopback: ${host} is not one of ${LOOPBACK.join(", ")}; set cluster.embedded.listen to one of them`,
+      `the embedded cluster only listens on loopback: ${host} is not one of ${LOOPBACK_HOSTS.join(", ")}; set cluster.embedded.listen to one of them`,
     );
   }
   const server = createServer({
@@ -100,30 +100,30 @@ export async function startApiServer(options: ApiServerOptions): Promise<Running
   server.maxConnections = LIMITS.connections;
   const watches = new Set<() => void>();
   await listenOn(server, { host, port });
-  const opened = portOf(server);
+  const boundPort = portOf(server);
   const context: RequestContext = {
-    context: options.context,
-    openApi: new OpenApi(options.context),
+    cluster: options.context,
+    openApi: new OpenApiCache(options.context),
     protobuf: new ProtobufDecoder(loadKubernetesTypes()),
-    address: `${host.includes(":") ? `[${host}]` : host}:${opened}`,
-    isAllowed: tokenCheck(options.token),
+    address: `${host.includes(":") ? `[${host}]` : host}:${boundPort}`,
+    isAuthorized: createTokenCheck(options.token),
     onInternalError: options.onInternalError,
-    backlog: openBacklog(),
+    memoryBudget: createMemoryBudget(),
     lineCache: new WatchLineCache(),
     watches,
   };
-  serve(server, context);
-  return { port: opened, close: async () => closeServer(server, watches) };
+  registerHandlers(server, context);
+  return { port: boundPort, close: async () => closeServer(server, watches) };
 }
 
-function serve(server: Server, context: RequestContext): void {
+function registerHandlers(server: Server, context: RequestContext): void {
   function handle(message: IncomingMessage, response: ServerResponse): void {
     void handleRequest(message, response, context);
   }
   server.on("request", handle);
   // With `Expect: 100-continue`, an oversized body is rejected before it is sent.
   server.on("checkContinue", (message: IncomingMessage, response: ServerResponse) => {
-    if (!isTooLong(message)) response.writeContinue();
+    if (!isContentLengthTooLarge(message)) response.writeContinue();
     handle(message, response);
   });
   // There is no `upgrade` listener, so exec, attach and port-forward arrive as ordinary requests
@@ -160,11 +160,11 @@ function portOf(server: Server): number {
  * Returns the bearer token check. It compares digests, because a constant-time comparison needs
  * inputs of equal length.
  */
-function tokenCheck(token: string): RequestContext["isAllowed"] {
+function createTokenCheck(token: string): RequestContext["isAuthorized"] {
   const expected = digestOf(token);
   return (authorization) => {
-    const sent = /^bearer +(?<token>\S+) *$/i.exec(authorization)?.groups?.["token"];
-    return sent !== undefined && timingSafeEqual(digestOf(sent), expected);
+    const bearerToken = /^bearer +(?<token>\S+) *$/i.exec(authorization)?.groups?.["token"];
+    return bearerToken !== undefined && timingSafeEqual(digestOf(bearerToken), expected);
   };
 }
 
@@ -173,15 +173,15 @@ function digestOf(text: string): Buffer {
 }
 
 async function closeServer(server: Server, watches: Set<() => void>): Promise<void> {
-  const cut = setTimeout(() => {
+  const forceCloseTimer = setTimeout(() => {
     server.closeAllConnections();
   }, LIMITS.closeMs);
   await new Promise<void>((resolve) => {
     server.close(() => {
       resolve();
     });
-    for (const end of watches) end();
+    for (const stopWatch of watches) stopWatch();
     server.closeIdleConnections();
   });
-  clearTimeout(cut);
+  clearTimeout(forceCloseTimer);
 }

@@ -4,7 +4,7 @@ import {
   listAt,
   textAt,
 } from "../../../src/core/model/object/json.ts";
-import { timeText } from "./time-text.ts";
+import { formatTimestamp } from "./time-text.ts";
 
 export function conditionsOf(object: JsonObject | undefined): readonly JsonObject[] {
   return listAt(object, "status", "conditions").filter(isJsonObject);
@@ -37,15 +37,15 @@ export function setCondition(
   const type = textAt(condition, "type") ?? "";
   const old = findCondition(conditions, type);
   if (old === undefined) return [...conditions, condition];
-  const next = keepTransition(old, condition);
+  const next = keepTransitionTime(old, condition);
   return conditions.map((each) => (each === old ? next : each));
 }
 
 /** Keeps the old `lastTransitionTime`, unless the status changes. */
-export function keepTransition(old: JsonObject | undefined, condition: JsonObject): JsonObject {
-  const kept = old?.["lastTransitionTime"];
-  if (kept === undefined || old?.["status"] !== condition["status"]) return condition;
-  return { ...condition, lastTransitionTime: kept };
+export function keepTransitionTime(old: JsonObject | undefined, condition: JsonObject): JsonObject {
+  const oldTransitionTime = old?.["lastTransitionTime"];
+  if (oldTransitionTime === undefined || old?.["status"] !== condition["status"]) return condition;
+  return { ...condition, lastTransitionTime: oldTransitionTime };
 }
 
 export interface ConditionUpdate {
@@ -56,12 +56,12 @@ export interface ConditionUpdate {
 }
 
 /** The conditions of an object after applying updates at `now`. */
-export function conditionsWith(
+export function applyConditionUpdates(
   object: JsonObject,
   updates: readonly ConditionUpdate[],
   now: number,
 ): readonly JsonObject[] {
-  const lastTransitionTime = timeText(now);
+  const lastTransitionTime = formatTimestamp(now);
   return updates
     .map(
       ({ type, status, reason, message }): JsonObject => ({

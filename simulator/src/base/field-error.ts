@@ -1,6 +1,6 @@
 import type { Json } from "../../../src/core/model/object/json.ts";
-import { quotedText } from "./quoted-text.ts";
-import { detailsOf, groupKind, StatusError } from "./status-error.ts";
+import { goQuote } from "./quoted-text.ts";
+import { statusDetails, groupKind, StatusError } from "./status-error.ts";
 
 /** One validation error in a 422 response, like apimachinery's `field.Error`. */
 export interface FieldError {
@@ -45,7 +45,7 @@ export function duplicate(field: string, value: Json): FieldError {
   return { kind: "duplicate", field, value, detail: "" };
 }
 
-export function missing(field: string, value: Json): FieldError {
+export function valueNotFound(field: string, value: Json): FieldError {
   return { kind: "not-found", field, value, detail: "" };
 }
 
@@ -81,7 +81,7 @@ const REASONS: Readonly<Record<FieldError["kind"], string>> = {
   immutable: "FieldValueInvalid",
 };
 
-const TYPE_TEXTS: Readonly<Record<FieldError["kind"], string>> = {
+const ERROR_TYPE_LABELS: Readonly<Record<FieldError["kind"], string>> = {
   required: "Required value",
   invalid: "Invalid value",
   "not-supported": "Unsupported value",
@@ -95,7 +95,7 @@ const TYPE_TEXTS: Readonly<Record<FieldError["kind"], string>> = {
 };
 
 /** The error kinds that print `null` for a missing value. */
-const NULL_SHOWN: ReadonlySet<FieldError["kind"]> = new Set([
+const KINDS_PRINTING_NULL: ReadonlySet<FieldError["kind"]> = new Set([
   "invalid",
   "not-supported",
   "duplicate",
@@ -104,7 +104,7 @@ const NULL_SHOWN: ReadonlySet<FieldError["kind"]> = new Set([
   "immutable",
 ]);
 /** The error kinds that never print their value. */
-const VALUE_HIDDEN: ReadonlySet<FieldError["kind"]> = new Set([
+const KINDS_HIDING_VALUE: ReadonlySet<FieldError["kind"]> = new Set([
   "required",
   "forbidden",
   "too-long",
@@ -115,36 +115,41 @@ const VALUE_HIDDEN: ReadonlySet<FieldError["kind"]> = new Set([
  * in the causes.
  */
 export function invalidObject(object: InvalidObject, errors: readonly FieldError[]): StatusError {
-  const messages = [...new Set(errors.map((error) => `${error.field}: ${fieldErrorText(error)}`))];
-  const all = messages.length === 1 ? (messages[0] ?? "") : `[${messages.join(", ")}]`;
+  const messages = [
+    ...new Set(errors.map((error) => `${error.field}: ${formatFieldError(error)}`)),
+  ];
+  const summary = messages.length === 1 ? (messages[0] ?? "") : `[${messages.join(", ")}]`;
   return new StatusError(422, {
     reason: "Invalid",
-    message: `${groupKind(object)} "${object.name}" is invalid: ${all}`,
-    details: detailsOf(object, { causes: errors.map(causeOf) }),
+    message: `${groupKind(object)} "${object.name}" is invalid: ${summary}`,
+    details: statusDetails(object, { causes: errors.map(causeOf) }),
   });
 }
 
 function causeOf(error: FieldError): { reason: string; message: string; field: string } {
-  return { reason: REASONS[error.kind], message: fieldErrorText(error), field: error.field };
+  return { reason: REASONS[error.kind], message: formatFieldError(error), field: error.field };
 }
 
 /** The API server's text for an error, without the field path. */
-export function fieldErrorText(error: FieldError): string {
-  return error.detail === "" ? headOf(error) : `${headOf(error)}: ${error.detail}`;
+export function formatFieldError(error: FieldError): string {
+  return error.detail === ""
+    ? formatTypeAndValue(error)
+    : `${formatTypeAndValue(error)}: ${error.detail}`;
 }
 
-function headOf({ kind, value, supported }: FieldError): string {
-  const head = TYPE_TEXTS[kind];
-  if (VALUE_HIDDEN.has(kind) || (value === undefined && !NULL_SHOWN.has(kind))) return head;
-  return `${head}: ${valueText(value)}${kind === "not-supported" ? supportedText(supported) : ""}`;
+function formatTypeAndValue({ kind, value, supported }: FieldError): string {
+  const label = ERROR_TYPE_LABELS[kind];
+  if (KINDS_HIDING_VALUE.has(kind) || (value === undefined && !KINDS_PRINTING_NULL.has(kind)))
+    return label;
+  return `${label}: ${formatValue(value)}${kind === "not-supported" ? formatSupportedValues(supported) : ""}`;
 }
 
-function supportedText(supported: readonly string[] | undefined): string {
+function formatSupportedValues(supported: readonly string[] | undefined): string {
   if (supported === undefined || supported.length === 0) return "";
-  return `: supported values: ${supported.map((value) => quotedText(value)).join(", ")}`;
+  return `: supported values: ${supported.map((value) => goQuote(value)).join(", ")}`;
 }
 
-function valueText(value: Json | undefined): string {
+function formatValue(value: Json | undefined): string {
   if (value === undefined) return "null";
-  return typeof value === "string" ? quotedText(value) : JSON.stringify(value);
+  return typeof value === "string" ? goQuote(value) : JSON.stringify(value);
 }

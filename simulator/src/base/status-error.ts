@@ -2,7 +2,7 @@ import { type Json, type JsonObject, textAt } from "../../../src/core/model/obje
 import { isTerminating } from "../../../src/core/model/object/live-object.ts";
 
 /** The content of an error response, without its status code. */
-interface StatusText {
+interface StatusFields {
   /** Such as `NotFound`, `Conflict`, `Invalid`. */
   readonly reason: string;
   readonly message: string;
@@ -27,8 +27,8 @@ export class StatusError extends Error {
   readonly metadata: JsonObject;
   readonly warnings: readonly string[];
 
-  constructor(code: number, text: StatusText) {
-    const { reason, message, details, metadata = {}, warnings = [] } = text;
+  constructor(code: number, fields: StatusFields) {
+    const { reason, message, details, metadata = {}, warnings = [] } = fields;
     super(message);
     this.code = code;
     this.reason = reason;
@@ -50,7 +50,7 @@ export class StatusError extends Error {
   }
 }
 
-export function statusOf(error: StatusError): JsonObject {
+export function toStatus(error: StatusError): JsonObject {
   const details: Json | undefined = error.details;
   return {
     kind: "Status",
@@ -80,15 +80,15 @@ export function groupKind({ group, kind }: { group: string; kind: string }): str
 }
 
 /** The `details` of a `Status`. As on the real server, empty fields are omitted. */
-export function detailsOf(
+export function statusDetails(
   { group, kind, name }: { group: string; kind: string; name: string },
-  more: JsonObject = {},
+  extra: JsonObject = {},
 ): JsonObject {
   return {
     ...(name === "" ? {} : { name }),
     ...(group === "" ? {} : { group }),
     ...(kind === "" ? {} : { kind }),
-    ...more,
+    ...extra,
   };
 }
 
@@ -97,13 +97,13 @@ export function badRequest(message: string): StatusError {
 }
 
 /** A 500 without a reason, which the server sends for unclassified errors. */
-export function internalError(message: string): StatusError {
+export function unclassifiedError(message: string): StatusError {
   return new StatusError(500, { reason: "", message });
 }
 
 /** The error for an object above etcd's size limit. */
 export function tooLargeToStore(): StatusError {
-  return internalError("etcdserver: request is too large");
+  return unclassifiedError("etcdserver: request is too large");
 }
 
 /** A 500 with the reason `InternalError`. */
@@ -119,7 +119,7 @@ export function notFound(resource: NamedResource, name: string): StatusError {
   return new StatusError(404, {
     reason: "NotFound",
     message: `${groupResource(resource)} "${name}" not found`,
-    details: detailsOf({ group: resource.group, kind: resource.plural, name }),
+    details: statusDetails({ group: resource.group, kind: resource.plural, name }),
   });
 }
 
@@ -140,44 +140,45 @@ export function methodNotAllowed(): StatusError {
   });
 }
 
-/** @param other The existing object. */
-export function alreadyExists(resource: NamedResource, other: JsonObject): StatusError {
-  const name = textAt(other, "metadata", "name") ?? "";
-  const prefix = isTerminating(other) ? "object is being deleted: " : "";
+/** @param existing The existing object. */
+export function alreadyExists(resource: NamedResource, existing: JsonObject): StatusError {
+  const name = textAt(existing, "metadata", "name") ?? "";
+  const prefix = isTerminating(existing) ? "object is being deleted: " : "";
   return new StatusError(409, {
     reason: "AlreadyExists",
     message: `${prefix}${groupResource(resource)} "${name}" already exists`,
-    details: detailsOf({ group: resource.group, kind: resource.plural, name }),
+    details: statusDetails({ group: resource.group, kind: resource.plural, name }),
   });
 }
 
 export function conflict(
   resource: NamedResource,
-  { name, why }: { name: string; why: string },
+  { name, detail }: { name: string; detail: string },
 ): StatusError {
   return new StatusError(409, {
     reason: "Conflict",
-    message: `Operation cannot be fulfilled on ${groupResource(resource)} "${name}": ${why}`,
-    details: detailsOf({ group: resource.group, kind: resource.plural, name }),
+    message: `Operation cannot be fulfilled on ${groupResource(resource)} "${name}": ${detail}`,
+    details: statusDetails({ group: resource.group, kind: resource.plural, name }),
   });
 }
 
 /** The 409 for a stale resourceVersion. */
-export function outdated(resource: NamedResource, name: string): StatusError {
+export function staleVersionConflict(resource: NamedResource, name: string): StatusError {
   return conflict(resource, {
     name,
-    why: "the object has been modified; please apply your changes to the latest version and try again",
+    detail:
+      "the object has been modified; please apply your changes to the latest version and try again",
   });
 }
 
 export function forbidden(
   resource: NamedResource,
-  { name, why, causes }: { name: string; why: string; causes?: readonly JsonObject[] },
+  { name, detail, causes }: { name: string; detail: string; causes?: readonly JsonObject[] },
 ): StatusError {
   return new StatusError(403, {
     reason: "Forbidden",
-    message: `${groupResource(resource)} "${name}" is forbidden: ${why}`,
-    details: detailsOf(
+    message: `${groupResource(resource)} "${name}" is forbidden: ${detail}`,
+    details: statusDetails(
       { group: resource.group, kind: resource.plural, name },
       causes === undefined ? {} : { causes },
     ),
@@ -185,7 +186,7 @@ export function forbidden(
 }
 
 /** The 415 for an unsupported content type. */
-export function unknownFormat(accepted: readonly string[]): StatusError {
+export function unsupportedMediaType(accepted: readonly string[]): StatusError {
   return new StatusError(415, {
     reason: "UnsupportedMediaType",
     message: `the body of the request was in an unknown format - accepted media types include: ${accepted.join(", ")}`,

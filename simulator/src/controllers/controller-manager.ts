@@ -49,9 +49,9 @@ export interface ControllerOptions {
  */
 export function startControllers(options: ControllerOptions): { stop(): void } {
   const { context, timers, onInternalError } = options;
-  if (options.scope !== "api-server") seed(context);
+  if (options.scope !== "api-server") seedObjects(context);
   return runControllers({
-    api: { context, answer: handleCall },
+    api: { context, handleCall },
     timers,
     controllers: allControllers(options),
     onInternalError: onInternalError ?? (() => {}),
@@ -59,9 +59,9 @@ export function startControllers(options: ControllerOptions): { stop(): void } {
 }
 
 /** Creates the initial objects, unless the cluster already has a node. */
-function seed(context: ClusterContext): void {
+function seedObjects(context: ClusterContext): void {
   if (context.store.list(NODES).items.length > 0) return;
-  const api = { context, answer: handleCall };
+  const api = { context, handleCall };
   for (const object of SEED_OBJECTS) {
     executeWrite({ kind: "create", object }, "kube-controller-manager", api);
   }

@@ -6,7 +6,7 @@ import type { StackStatus } from "../../../src/core/report/documents/status-docu
 export interface DemoAgent {
   start(): void;
   /** Rejects with the error if the agent fails. It never resolves. */
-  failed(): Promise<never>;
+  waitForFailure(): Promise<never>;
   /** Stops the agent, if it was started. */
   stop(): Promise<void>;
 }
@@ -15,31 +15,33 @@ export function openDemoAgent(
   { stack, lease }: OpenedStack,
   { feed, context }: { readonly feed: StatusFeed; readonly context: CommandContext },
 ): DemoAgent {
-  const stopping = new AbortController();
-  const failure = new AbortController();
+  const stopController = new AbortController();
+  const failureController = new AbortController();
   let running: Promise<void> = Promise.resolve();
   return {
     start() {
       running = runStack(stack, {
-        signal: stopping.signal,
+        signal: stopController.signal,
         schedule: context.schedule,
         lease,
         onStatus: (status) => {
-          feed.take(status);
+          feed.publish(status);
         },
       });
       running.catch((error: unknown) => {
-        failure.abort(error);
+        failureController.abort(error);
       });
     },
-    failed: async () =>
+    waitForFailure: async () =>
       new Promise((_resolve, reject) => {
         // The agent may have failed between two acts.
-        if (failure.signal.aborted) reject(failure.signal.reason);
-        failure.signal.addEventListener("abort", () => reject(failure.signal.reason));
+        if (failureController.signal.aborted) reject(failureController.signal.reason);
+        failureController.signal.addEventListener("abort", () =>
+          reject(failureController.signal.reason),
+        );
       }),
     async stop() {
-      stopping.abort();
+      stopController.abort();
       await running;
     },
   };
@@ -49,7 +51,7 @@ type Listener = (status: StackStatus) => void;
 
 /** A stream of a running stack's statuses. */
 export interface StatusFeed {
-  take(status: StackStatus): void;
+  publish(status: StackStatus): void;
   /** The latest status. */
   current(): StackStatus | undefined;
   /** Calls the listener for each later status, until the returned function is called. */
@@ -60,7 +62,7 @@ export interface StatusFeed {
 
 export function openStatusFeed(): StatusFeed {
   const listeners = new Set<Listener>();
-  let last: StackStatus | undefined;
+  let latestStatus: StackStatus | undefined;
 
   function watch(listener: Listener): () => void {
     listeners.add(listener);
@@ -70,16 +72,16 @@ export function openStatusFeed(): StatusFeed {
   }
 
   return {
-    take(status) {
-      last = status;
+    publish(status) {
+      latestStatus = status;
       for (const listener of listeners) listener(status);
     },
-    current: () => last,
+    current: () => latestStatus,
     watch,
     until: async (predicate) =>
       new Promise((resolve) => {
-        if (last !== undefined && predicate(last)) {
-          resolve(last);
+        if (latestStatus !== undefined && predicate(latestStatus)) {
+          resolve(latestStatus);
           return;
         }
         const stop = watch((status) => {

@@ -7,7 +7,7 @@ import type { Narrator } from "./narrator.ts";
 
 /** What the acts of the demo use. */
 export interface DemoContext {
-  readonly stage: DemoEnvironment;
+  readonly environment: DemoEnvironment;
   readonly repository: string;
   readonly kubeconfig: string;
   readonly stack: Reconciler;
@@ -25,23 +25,23 @@ export interface DemoContext {
 /**
  * Prints events until a status matches.
  *
- * @param since The last status that was printed. Changes since then are printed first.
+ * @param lastPrinted The last status that was printed. Changes since then are printed first.
  */
 export async function narrateUntil(
   { feed, narrator }: DemoContext,
-  since: StackStatus | undefined,
+  lastPrinted: StackStatus | undefined,
   predicate: (status: StackStatus) => boolean,
 ): Promise<StackStatus> {
-  let last = since;
+  let last = lastPrinted;
   function narrate(next: StackStatus): void {
-    if (next !== last) narrator.news(findEvents(last, next));
+    if (next !== last) narrator.printEvents(findEvents(last, next));
     last = next;
   }
-  const present = feed.current();
-  if (present !== undefined) narrate(present);
+  const currentStatus = feed.current();
+  if (currentStatus !== undefined) narrate(currentStatus);
   const stop = feed.watch(narrate);
   const status = await feed.until(predicate);
   stop();
-  narrator.show([]);
+  narrator.printLines([]);
   return status;
 }

@@ -4,7 +4,7 @@ import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import { reportPaths } from "../../../src/core/report/plan.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 
-const EDITOR = "kubectl-edit";
+const EDIT_MANAGER = "kubectl-edit";
 
 const BEFORE_EDIT = [
   "A user bypasses Git and edits the live web Deployment, changing the image and adding an environment variable.",
@@ -34,33 +34,33 @@ const PATCH: JsonObject = {
 /** Act 3: a manual edit of a live object is reverted. */
 export async function runManualEdit(demo: DemoContext): Promise<undefined> {
   const { narrator, feed } = demo;
-  await narrator.say(BEFORE_EDIT);
-  narrator.command("kubectl -n shop edit deployment web");
-  narrator.show(EDIT);
-  narrator.mark();
+  await narrator.printParagraphs(BEFORE_EDIT);
+  narrator.printCommand("kubectl -n shop edit deployment web");
+  narrator.printLines(EDIT);
+  narrator.resetClock();
   const before = feed.current();
-  const tookMs = await writeAndWait(demo, { manager: EDITOR, patch: PATCH });
-  await feed.until(({ drift }) => drift.some(({ manager }) => manager === EDITOR));
+  const tookMs = await writeAndWait(demo, { manager: EDIT_MANAGER, patch: PATCH });
+  await feed.until(({ drift }) => drift.some(({ manager }) => manager === EDIT_MANAGER));
   await narrateUntil(demo, before, ({ inSync }) => inSync);
-  await narrator.say([
+  await narrator.printParagraphs([
     `${tookMs} ms after the edit, the Deployment matched Git again. The added variable is gone too, which a plain “kubectl apply” would have kept. The agent also commits a drift report to a separate branch. Who changed what, and when, comes from the object's managedFields:`,
   ]);
-  const { command, text } = await readReport(demo, EDITOR);
-  narrator.command(command);
-  narrator.quote(excerptReport(text));
-  await narrator.say([
+  const { command, text } = await readReport(demo, EDIT_MANAGER);
+  narrator.printCommand(command);
+  narrator.printQuote(excerptReport(text));
+  await narrator.printParagraphs([
     "To keep such a change, commit it to the repository. It then rolls out in dependency order, like any other.",
   ]);
   return undefined;
 }
 
-const SCALER = "night-scaler";
-const WRITES = 6;
+const SCALER_MANAGER = "night-scaler";
+const WRITE_COUNT = 6;
 /** The pause between two writes, about as fast as a controller reacts to a revert. */
 const WRITE_INTERVAL_MS = 400;
 
 const BEFORE_FIGHT = [
-  `This time another controller, ${SCALER}, makes the change. Git specifies three replicas of web, but the controller sets one, and does so again after every revert:`,
+  `This time another controller, ${SCALER_MANAGER}, makes the change. Git specifies three replicas of web, but the controller sets one, and does so again after every revert:`,
 ];
 
 const AFTER_FIGHT = [
@@ -70,27 +70,27 @@ const AFTER_FIGHT = [
 /** Act 4: another controller keeps writing the same field, until it exceeds the fight budget. */
 export async function runFight(demo: DemoContext): Promise<undefined> {
   const { narrator, feed, pause } = demo;
-  await narrator.say(BEFORE_FIGHT);
-  narrator.mark();
-  for (let count = 1; count <= WRITES; count += 1) {
+  await narrator.printParagraphs(BEFORE_FIGHT);
+  narrator.resetClock();
+  for (let count = 1; count <= WRITE_COUNT; count += 1) {
     const tookMs = await writeAndWait(demo, {
-      manager: SCALER,
+      manager: SCALER_MANAGER,
       patch: { spec: { replicas: 1 } },
     });
-    narrator.news([
+    narrator.printEvents([
       {
         label: "drift",
         tone: "bad",
-        text: `${SCALER} sets replicas to 1; reverted to 3 after ${tookMs} ms`,
+        text: `${SCALER_MANAGER} sets replicas to 1; reverted to 3 after ${tookMs} ms`,
       },
     ]);
     await pause(WRITE_INTERVAL_MS);
   }
-  narrator.show([]);
-  await narrator.say(AFTER_FIGHT);
-  const { command, text } = await readReport(demo, SCALER);
-  narrator.command(command);
-  narrator.quote(rowsNaming(SCALER, text).join("\n"));
+  narrator.printLines([]);
+  await narrator.printParagraphs(AFTER_FIGHT);
+  const { command, text } = await readReport(demo, SCALER_MANAGER);
+  narrator.printCommand(command);
+  narrator.printQuote(rowsForManager(SCALER_MANAGER, text).join("\n"));
   await feed.until(({ inSync }) => inSync);
   return undefined;
 }
@@ -107,9 +107,9 @@ async function writeAndWait(
   demo: DemoContext,
   write: { readonly manager: string; readonly patch: JsonObject },
 ): Promise<number> {
-  const { stage, kubeconfig, now, pause } = demo;
+  const { environment, kubeconfig, now, pause } = demo;
   const before = await readWebSpec(demo);
-  await stage.patchAs({ ...write, kubeconfig, target: WEB_TARGET });
+  await environment.patchAs({ ...write, kubeconfig, target: WEB_TARGET });
   const writtenAtMs = now();
   while (!isJsonEqual(await readWebSpec(demo), before)) {
     await pause(POLL_MS);
@@ -152,7 +152,7 @@ async function readReport(demo: DemoContext, manager: string): Promise<ShownRepo
   const { branch, path } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   for (;;) {
-    const text = (await ports.ledger.readFiles([markdown])).get(markdown) ?? "";
+    const text = (await ports.reportBranch.readFiles([markdown])).get(markdown) ?? "";
     if (text.includes(manager)) return { command: `git show ${branch}:${markdown}`, text };
     await demo.pause(REPORT_POLL_MS);
   }
@@ -165,6 +165,6 @@ export function excerptReport(markdown: string): string {
 }
 
 /** The rows of the report's tables that name a field manager. */
-export function rowsNaming(manager: string, markdown: string): readonly string[] {
+export function rowsForManager(manager: string, markdown: string): readonly string[] {
   return markdown.split("\n").filter((line) => line.startsWith("|") && line.includes(manager));
 }

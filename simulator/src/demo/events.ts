@@ -1,4 +1,4 @@
-import { driftState, findNew } from "../../../src/cli/status/descriptions.ts";
+import { driftKey, findNew } from "../../../src/cli/status/descriptions.ts";
 import type { Tone } from "../../../src/cli/terminal/palette.ts";
 import { countText, shortCommit } from "../../../src/core/model/base/text.ts";
 import type {
@@ -37,24 +37,24 @@ export function findEvents(
   next: StackStatus,
 ): readonly DemoEvent[] {
   const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
-  const step = { before, previous, next, name: nameObjects(next) };
+  const change = { before, previous, next, name: nameObjects(next) };
   return [
-    ...settledEvents(step),
-    ...appliedEvents(step),
-    ...waitEvents(step),
-    ...stallEvents(step),
-    ...driftEvents(step),
-    ...inSyncEvents(step),
+    ...settledEvents(change),
+    ...appliedEvents(change),
+    ...waitEvents(change),
+    ...stallEvents(change),
+    ...driftEvents(change),
+    ...inSyncEvents(change),
   ];
 }
 
 function settledEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, members]) => {
     const settled = members.filter((object) => {
-      const earlier = before.get(object.id);
-      return isSettled(object) && earlier !== undefined && !isSettled(earlier);
+      const previousObject = before.get(object.id);
+      return isSettled(object) && previousObject !== undefined && !isSettled(previousObject);
     });
-    return joined(
+    return combinedEvent(
       "running",
       "good",
       settled.map(({ id, version }) => withVersion(name(id), version)),
@@ -71,7 +71,7 @@ function appliedEvents({ before, next, name }: StatusChange): readonly DemoEvent
     const applied = members.filter(
       ({ id, appliedRevision }) => appliedRevision !== (before.get(id)?.appliedRevision ?? ""),
     );
-    return joined(
+    return combinedEvent(
       "applied",
       "strong",
       applied.map((object) => withVersionChange(name(object.id), object, before.get(object.id))),
@@ -90,7 +90,7 @@ function withVersionChange(
   return from === "" || to === "" || from === to ? name : `${name} ${from} → ${to}`;
 }
 
-function joined(
+function combinedEvent(
   label: DemoEvent["label"],
   tone: Tone,
   names: readonly string[],
@@ -122,7 +122,7 @@ function stallEvents({ before, next, name }: StatusChange): readonly DemoEvent[]
 }
 
 function driftEvents({ previous, next, name }: StatusChange): readonly DemoEvent[] {
-  return findNew(next.drift, previous?.drift, driftState).map((each) => ({
+  return findNew(next.drift, previous?.drift, driftKey).map((each) => ({
     label: "drift",
     tone: "bad",
     text: `${name(each.id)}: ${explainChange(each)}: ${explainAction(each)}`,

@@ -6,19 +6,19 @@ import type { DemoEvent } from "./events.ts";
 /** Prints the demo's text. */
 export interface Narrator {
   /** Prints the heading of an act. */
-  title(text: string): void;
+  printTitle(text: string): void;
   /** Prints paragraphs, and pauses long enough to read them. */
-  say(paragraphs: readonly string[]): Promise<void>;
+  printParagraphs(paragraphs: readonly string[]): Promise<void>;
   /** Prints lines indented and without wrapping. */
-  show(lines: readonly Line[]): void;
+  printLines(lines: readonly Line[]): void;
   /** Prints a shell command after a prompt. */
-  command(text: string): void;
+  printCommand(text: string): void;
   /** Prints quoted text, and wraps its long lines. */
-  quote(text: string): void;
+  printQuote(text: string): void;
   /** Restarts the clock for the times of events. */
-  mark(): void;
+  resetClock(): void;
   /** Prints events, each with the time since `resetClock`. */
-  news(events: readonly DemoEvent[]): void;
+  printEvents(events: readonly DemoEvent[]): void;
 }
 
 interface NarratorOptions {
@@ -64,27 +64,27 @@ export function openNarrator({ print, palette, columns, now, pause }: NarratorOp
   }
 
   return {
-    title(text) {
+    printTitle(text) {
       write([[], [{ text, tone: "strong" }], []]);
     },
-    async say(paragraphs) {
+    async printParagraphs(paragraphs) {
       write(paragraphs.flatMap((text) => [...indented(text, "  "), []]));
       await pause(paragraphs.join(" ").split(" ").length * WORD_MS);
     },
-    show(lines) {
+    printLines(lines) {
       write([...lines.map((line): Line => ["      ", ...line]), []]);
     },
-    command(text) {
+    printCommand(text) {
       write([["    ", { text: `$ ${text}`, tone: "strong" }]]);
     },
-    quote(text) {
+    printQuote(text) {
       const lines = text.trimEnd().split("\n");
       write([...lines.flatMap(quoted), []]);
     },
-    mark() {
+    resetClock() {
       startedAtMs = now();
     },
-    news(events) {
+    printEvents(events) {
       write(events.flatMap(eventLines));
     },
   };

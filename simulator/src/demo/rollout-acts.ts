@@ -18,12 +18,12 @@ const BEFORE_INSTALL = [
   "The agent starts on an empty cluster. The repository contains two small applications; an arrow means “depends on”:",
 ];
 
-const ORDER = [
+const DEPENDENCY_DIAGRAM = [
   ["web → api → db                       by the annotation lockstep.dev/after"],
   ["APM Server → Kibana → Elasticsearch  by their reference fields"],
 ];
 
-const WATCH = [
+const INSTALL_HINT = [
   "Watch the order. An object is applied only once its dependencies are running; each “waits” line shows what it waits for, and why.",
 ];
 
@@ -34,17 +34,17 @@ const AFTER_INSTALL = [
 /** Act 1: the agent installs the example on an empty cluster. */
 export async function runInstall(demo: DemoContext): Promise<undefined> {
   const { agent, narrator } = demo;
-  await narrator.say(BEFORE_INSTALL);
-  narrator.show(ORDER);
-  await narrator.say(WATCH);
-  narrator.mark();
+  await narrator.printParagraphs(BEFORE_INSTALL);
+  narrator.printLines(DEPENDENCY_DIAGRAM);
+  await narrator.printParagraphs(INSTALL_HINT);
+  narrator.resetClock();
   agent.start();
   await narrateUntil(demo, undefined, ({ inSync }) => inSync);
-  await narrator.say(AFTER_INSTALL);
+  await narrator.printParagraphs(AFTER_INSTALL);
   return undefined;
 }
 
-const MESSAGE = "Upgrade every component";
+const COMMIT_MESSAGE = "Upgrade every component";
 
 const BEFORE_UPGRADE = [
   "One commit upgrades every component. If all were applied at once, the new web would run against the old db.",
@@ -53,29 +53,30 @@ const BEFORE_UPGRADE = [
 
 /** Act 2: everything gets a new version in one commit. */
 export async function runUpgrade(demo: DemoContext): Promise<string | undefined> {
-  const { stage, narrator, repository, feed } = demo;
-  await narrator.say(BEFORE_UPGRADE);
+  const { environment, narrator, repository, feed } = demo;
+  await narrator.printParagraphs(BEFORE_UPGRADE);
   const edges = edgesOf(demo);
-  const ahead = new Set<string>();
-  let checks = 0;
+  const skewedIds = new Set<string>();
+  let checkCount = 0;
   const stop = feed.watch((status) => {
-    checks += 1;
-    for (const id of findAhead(status, edges)) ahead.add(id);
+    checkCount += 1;
+    for (const id of findVersionSkew(status, edges)) skewedIds.add(id);
   });
   const before = feed.current();
-  const { commit, changes } = await stage.commitEdit({
+  const { commit, changes } = await environment.commitEdit({
     repository,
-    message: MESSAGE,
+    message: COMMIT_MESSAGE,
     edit: raiseVersions,
   });
-  narrator.mark();
-  narrator.command(`git commit -am "${MESSAGE}"`);
-  narrator.show(changedLines(changes));
+  narrator.resetClock();
+  narrator.printCommand(`git commit -am "${COMMIT_MESSAGE}"`);
+  narrator.printLines(changedLines(changes));
   await narrateUntil(demo, before, ({ inSync, revision }) => inSync && revision === commit);
   stop();
-  if (ahead.size > 0) return `${[...ahead].join(", ")} ran a newer version than its dependency`;
-  await narrator.say([
-    `In ${checks} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
+  if (skewedIds.size > 0)
+    return `${[...skewedIds].join(", ")} ran a newer version than its dependency`;
+  await narrator.printParagraphs([
+    `In ${checkCount} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
   ]);
   return undefined;
 }
@@ -93,13 +94,13 @@ export function changedLines(files: readonly EditedFile[]): readonly Line[] {
   return files.flatMap(({ path, before, after }) => {
     const lines = after.split("\n");
     return before.split("\n").flatMap((line, index): readonly Line[] => {
-      const now = lines[index] ?? "";
-      if (now === line) return [];
+      const newLine = lines[index] ?? "";
+      if (newLine === line) return [];
       return [
         [
           `${path.padEnd(width)}  `,
           { text: line.trim(), tone: "faint" },
-          ` → ${newPart(line, now)}`,
+          ` → ${changedSuffix(line, newLine)}`,
         ],
       ];
     });
@@ -107,18 +108,20 @@ export function changedLines(files: readonly EditedFile[]): readonly Line[] {
 }
 
 /** The changed end of a line, from the last separator before the first difference. */
-function newPart(before: string, now: string): string {
-  let same = 0;
-  while (same < now.length && now[same] === before[same]) same += 1;
-  const from = Math.max(now.lastIndexOf(":", same), now.lastIndexOf(" ", same)) + 1;
-  return now.slice(from);
+function changedSuffix(before: string, newLine: string): string {
+  let commonLength = 0;
+  while (commonLength < newLine.length && newLine[commonLength] === before[commonLength])
+    commonLength += 1;
+  const from =
+    Math.max(newLine.lastIndexOf(":", commonLength), newLine.lastIndexOf(" ", commonLength)) + 1;
+  return newLine.slice(from);
 }
 
 /**
  * The dependents on `lockstep` edges that run a higher version than the lowest one of their target.
  * There must never be any.
  */
-export function findAhead(
+export function findVersionSkew(
   { objects }: StackStatus,
   edges: GraphDocument["edges"],
 ): readonly string[] {

@@ -17,14 +17,14 @@ import { runInstall, runUpgrade } from "./rollout-acts.ts";
 interface Act {
   readonly title: string;
   /** Runs the act, and returns a message if it failed. */
-  readonly play: (demo: DemoContext) => Promise<string | undefined>;
+  readonly run: (demo: DemoContext) => Promise<string | undefined>;
 }
 
 const ACTS: readonly Act[] = [
-  { title: "Act 1: install", play: runInstall },
-  { title: "Act 2: upgrade everything in one commit", play: runUpgrade },
-  { title: "Act 3: revert a manual edit", play: runManualEdit },
-  { title: "Act 4: a fight with another controller", play: runFight },
+  { title: "Act 1: install", run: runInstall },
+  { title: "Act 2: upgrade everything in one commit", run: runUpgrade },
+  { title: "Act 3: revert a manual edit", run: runManualEdit },
+  { title: "Act 4: a fight with another controller", run: runFight },
 ];
 
 const OPENING = [
@@ -48,13 +48,13 @@ const COLUMNS_MAX = 100;
  */
 export async function runDemoActs(
   { isFast }: { readonly isFast: boolean },
-  stage: DemoEnvironment,
+  environment: DemoEnvironment,
   context: CommandContext,
 ): Promise<string | undefined> {
   const podStartMs = isFast ? POD_START_FAST_MS : POD_START_MS;
-  const { config, stack } = demoConfig({ folder: stage.folder, podStartMs });
+  const { config, stack } = demoConfig({ folder: environment.folder, podStartMs });
   const { branch, url: repository } = stack.source;
-  await stage.makeRepository({ repository, branch });
+  await environment.createRepository({ repository, branch });
   const { kubeconfig } = await context.openEmbedded(config);
   const [failure] = await withStacks({ config, stacks: [stack] }, context, async (opened) => {
     const feed = openStatusFeed();
@@ -71,7 +71,17 @@ export async function runDemoActs(
     const { stack: reconciler } = opened;
     try {
       return await runActs(
-        { stage, repository, kubeconfig, stack: reconciler, agent, feed, narrator, now, pause },
+        {
+          environment,
+          repository,
+          kubeconfig,
+          stack: reconciler,
+          agent,
+          feed,
+          narrator,
+          now,
+          pause,
+        },
         context.signal,
       );
     } finally {
@@ -83,19 +93,19 @@ export async function runDemoActs(
 
 async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string | undefined> {
   const stopped = whenAborted(signal);
-  await Promise.race([demo.narrator.say(OPENING), stopped]);
-  for (const { title, play } of ACTS) {
+  await Promise.race([demo.narrator.printParagraphs(OPENING), stopped]);
+  for (const { title, run } of ACTS) {
     if (signal.aborted) return STOPPED;
-    demo.narrator.title(title);
+    demo.narrator.printTitle(title);
     const failure = await Promise.race([
-      play(demo),
+      run(demo),
       stopped,
-      demo.agent.failed(),
+      demo.agent.waitForFailure(),
       actTimeout(demo),
     ]);
     if (failure !== undefined) return failure === STOPPED ? failure : `${title}: ${failure}`;
   }
-  await Promise.race([demo.narrator.say(CLOSING), stopped]);
+  await Promise.race([demo.narrator.printParagraphs(CLOSING), stopped]);
   return undefined;
 }
 
@@ -143,7 +153,7 @@ export function demoConfig({
   readonly folder: string;
   readonly podStartMs: number;
 }): { readonly config: AgentConfig; readonly stack: StackConfig } {
-  const written = {
+  const rawConfig = {
     cluster: { name: "demo", connect: "embedded", embedded: { podStart: `${podStartMs}ms` } },
     agent: { workDir: folder },
     stacks: [
@@ -158,7 +168,7 @@ export function demoConfig({
     ],
   };
   // JSON is valid YAML, and escapes any characters in the path.
-  const parsed = parseConfig(JSON.stringify(written), "the demo's configuration");
+  const parsed = parseConfig(JSON.stringify(rawConfig), "the demo's configuration");
   invariant(parsed.ok, "the demo's configuration is invalid");
   const { config } = parsed.value;
   const [stack] = config.stacks;

@@ -8,20 +8,20 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { withAnnotations, withMetadata, withoutStatus } from "../base/fields.ts";
 import { forbidden, groupKind } from "../base/status-error.ts";
-import { timeText } from "../base/time-text.ts";
+import { formatTimestamp } from "../base/time-text.ts";
 import type { Schema } from "../schema/schema.ts";
 import { warningsOf } from "./admission/object-warnings.ts";
 import { admitPod, admitPodUpdate } from "./admission/pod-admission.ts";
 import { claimTemplateErrors } from "./apps/workload-checks.ts";
 import { applyBuiltInDefaults } from "./defaults/built-in-defaults.ts";
-import { TEMPLATE_GENERATION } from "./defaults/object-defaults.ts";
+import { TEMPLATE_GENERATION_ANNOTATION } from "./defaults/object-defaults.ts";
 import { crdNameErrors } from "./extensions/crd-checks.ts";
 import { STORAGE_CLASSES, VOLUME_CLAIMS } from "./model/collections.ts";
 import { quantityNanos } from "./model/quantity.ts";
 import {
   type ClusterContext,
-  makeStrategy,
-  type ResourceRow,
+  createStrategy,
+  type ApiResource,
   type Strategy,
 } from "./model/resource.ts";
 import { allocateService, reallocateService } from "./network/allocation.ts";
@@ -39,11 +39,11 @@ const STRATEGY_OVERRIDES: ReadonlyMap<string, StrategyOverrides> = new Map<
     "CustomResourceDefinition.apiextensions.k8s.io",
     {
       prepareCreate: withoutStatus,
-      prepareUpdate: keepStoredVersions,
+      prepareUpdate: addStoredVersion,
       validateCreate: crdNameErrors,
     },
   ],
-  ["DaemonSet.apps", { prepareCreate: prepareDaemonSet, prepareUpdate: keepTemplateGeneration }],
+  ["DaemonSet.apps", { prepareCreate: prepareDaemonSet, prepareUpdate: updateTemplateGeneration }],
   ["Ingress.networking.k8s.io", { prepareCreate: prepareIngress }],
   ["Job.batch", { prepareCreate: prepareJob }],
   ["Namespace", { prepareCreate: prepareNamespace, prepareUpdate: keepSpec }],
@@ -96,15 +96,15 @@ const withStorageClass = withDefaultClass({
 });
 
 /** The strategy of a built-in kind: schema defaults, plus its overrides. */
-export function chooseStrategy(row: ResourceRow, schema: Schema): Strategy {
+export function chooseStrategy(row: ApiResource, schema: Schema): Strategy {
   const key = groupKind(row);
-  return makeStrategy({
+  return createStrategy({
     setDefaults: (object) => applyBuiltInDefaults(object, schema),
     prepareCreate: schema.properties.has("status") ? withoutStatus : (object) => object,
     generation: GENERATION_RULES.get(key) ?? "none",
     validate: validatorOf(key),
     validateUpdate: updateValidatorOf(key),
-    warn: warningsOf(key),
+    warnings: warningsOf(key),
     ...STRATEGY_OVERRIDES.get(key),
   });
 }
@@ -114,8 +114,8 @@ function prepareIngress(object: JsonObject, context: ClusterContext): JsonObject
 }
 
 function prepareClaim(object: JsonObject, context: ClusterContext): JsonObject {
-  const classed = withStorageClass(withoutStatus(object), context);
-  return withFinalizer("kubernetes.io/pvc-protection")(classed, context);
+  const withClass = withStorageClass(withoutStatus(object), context);
+  return withFinalizer("kubernetes.io/pvc-protection")(withClass, context);
 }
 
 function preparePersistentVolume(object: JsonObject, context: ClusterContext): JsonObject {
@@ -124,7 +124,7 @@ function preparePersistentVolume(object: JsonObject, context: ClusterContext): J
 
 type Prepare = Strategy["prepareCreate"];
 
-const NOT_READY: JsonObject = { key: "node.kubernetes.io/not-ready", effect: "NoSchedule" };
+const NOT_READY_TAINT: JsonObject = { key: "node.kubernetes.io/not-ready", effect: "NoSchedule" };
 
 /** Adds a protection finalizer to a new object. */
 function withFinalizer(name: string): Prepare {
@@ -136,7 +136,7 @@ function withFinalizer(name: string): Prepare {
 }
 
 /** Sets the class to the one annotated as default. If there are several, the newest wins. */
-function withDefaultClass(classes: {
+function withDefaultClass(classKind: {
   readonly group: string;
   readonly plural: string;
   readonly annotation: string;
@@ -144,22 +144,22 @@ function withDefaultClass(classes: {
 }): Prepare {
   return (object, context) => {
     const spec = objectAt(object, "spec") ?? {};
-    const [chosen] = context.store
-      .list(classes)
+    const [defaultClass] = context.store
+      .list(classKind)
       .items.filter(
-        (each) => textAt(each, "metadata", "annotations", classes.annotation) === "true",
+        (each) => textAt(each, "metadata", "annotations", classKind.annotation) === "true",
       )
       .toSorted(newestFirst);
-    if (chosen === undefined || spec[classes.field] !== undefined) return object;
+    if (defaultClass === undefined || spec[classKind.field] !== undefined) return object;
     return {
       ...object,
-      spec: { ...spec, [classes.field]: textAt(chosen, "metadata", "name") ?? "" },
+      spec: { ...spec, [classKind.field]: textAt(defaultClass, "metadata", "name") ?? "" },
     };
   };
 }
 
 function prepareVolume(object: JsonObject, context: ClusterContext): JsonObject {
-  const status = { phase: "Pending", lastPhaseTransitionTime: timeText(context.now()) };
+  const status = { phase: "Pending", lastPhaseTransitionTime: formatTimestamp(context.now()) };
   return { ...object, status };
 }
 
@@ -181,7 +181,7 @@ function keepSpec(next: JsonObject, live: JsonObject): JsonObject {
 }
 
 /** Adds the current storage version to `status.storedVersions`. */
-function keepStoredVersions(next: JsonObject, live: JsonObject): JsonObject {
+function addStoredVersion(next: JsonObject, live: JsonObject): JsonObject {
   const stored = listAt(live, "status", "storedVersions");
   const version = listAt(next, "spec", "versions").find(
     (each) => objectAt(each)?.["storage"] === true,
@@ -196,10 +196,11 @@ function keepStoredVersions(next: JsonObject, live: JsonObject): JsonObject {
 function prepareNode(object: JsonObject): JsonObject {
   const taints = listAt(object, "spec", "taints").filter(isJsonObject);
   const isTainted = taints.some(
-    (each) => each["key"] === NOT_READY["key"] && each["effect"] === NOT_READY["effect"],
+    (each) =>
+      each["key"] === NOT_READY_TAINT["key"] && each["effect"] === NOT_READY_TAINT["effect"],
   );
   if (isTainted) return object;
-  return { ...object, spec: { ...objectAt(object, "spec"), taints: [...taints, NOT_READY] } };
+  return { ...object, spec: { ...objectAt(object, "spec"), taints: [...taints, NOT_READY_TAINT] } };
 }
 
 /** Sets the generation to 1, for a kind that never increments it. */
@@ -217,17 +218,19 @@ function prepareDaemonSet(object: JsonObject): JsonObject {
 }
 
 /** Increments the template generation annotation when the template changes. */
-function keepTemplateGeneration(next: JsonObject, live: JsonObject): JsonObject {
-  const count = Number(textAt(live, "metadata", "annotations", TEMPLATE_GENERATION) ?? "0");
-  const isSame = isJsonEqual(
+function updateTemplateGeneration(next: JsonObject, live: JsonObject): JsonObject {
+  const generation = Number(
+    textAt(live, "metadata", "annotations", TEMPLATE_GENERATION_ANNOTATION) ?? "0",
+  );
+  const isUnchanged = isJsonEqual(
     objectAt(next, "spec", "template"),
     objectAt(live, "spec", "template"),
   );
-  return withTemplateGeneration(next, isSame ? count : count + 1);
+  return withTemplateGeneration(next, isUnchanged ? generation : generation + 1);
 }
 
-function withTemplateGeneration(object: JsonObject, count: number): JsonObject {
-  return withAnnotations(object, { [TEMPLATE_GENERATION]: String(count) });
+function withTemplateGeneration(object: JsonObject, generation: number): JsonObject {
+  return withAnnotations(object, { [TEMPLATE_GENERATION_ANNOTATION]: String(generation) });
 }
 
 /** Orders objects by creation time, newest first, and then by name. */
@@ -245,8 +248,8 @@ function newestFirst(a: JsonObject, b: JsonObject): number {
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-labels
  */
-function prepareJob(written: JsonObject): JsonObject {
-  const job = withoutStatus(written);
+function prepareJob(object: JsonObject): JsonObject {
+  const job = withoutStatus(object);
   const spec = objectAt(job, "spec") ?? {};
   if (spec["manualSelector"] === true) return job;
   const uid = textAt(job, "metadata", "uid") ?? "";
@@ -258,16 +261,16 @@ function prepareJob(written: JsonObject): JsonObject {
     "job-name": name,
   };
   const template = objectAt(spec, "template") ?? {};
-  const ownLabels = objectAt(template, "metadata", "labels");
+  const templateLabels = objectAt(template, "metadata", "labels");
   const selector = objectAt(spec, "selector") ?? {};
   // On the real server, labels that were defaulted from the template share its map, so both get the
   // additions.
-  const areShared = isJsonEqual(objectAt(job, "metadata", "labels"), ownLabels);
+  const sharesTemplateLabels = isJsonEqual(objectAt(job, "metadata", "labels"), templateLabels);
   return {
     ...job,
     metadata: {
       ...objectAt(job, "metadata"),
-      ...(areShared ? { labels: { ...labels, ...ownLabels } } : {}),
+      ...(sharesTemplateLabels ? { labels: { ...labels, ...templateLabels } } : {}),
     },
     spec: {
       ...spec,
@@ -280,13 +283,13 @@ function prepareJob(written: JsonObject): JsonObject {
       },
       template: {
         ...template,
-        metadata: { ...objectAt(template, "metadata"), labels: { ...labels, ...ownLabels } },
+        metadata: { ...objectAt(template, "metadata"), labels: { ...labels, ...templateLabels } },
       },
     },
   };
 }
 
-const NOT_RESIZED =
+const RESIZE_FORBIDDEN_MESSAGE =
   "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize";
 
 /**
@@ -297,16 +300,16 @@ const NOT_RESIZED =
  */
 function admitClaimUpdate(next: JsonObject, live: JsonObject, context: ClusterContext): JsonObject {
   const isBound = textAt(live, "status", "phase") === "Bound";
-  if (!isBound || sizeOf(next) <= sizeOf(live)) return next;
+  if (!isBound || requestedStorage(next) <= requestedStorage(live)) return next;
   const name = textAt(live, "spec", "storageClassName") ?? "";
   const location = { ...STORAGE_CLASSES, namespace: "", name };
   if (objectAt(context.store.get(location))?.["allowVolumeExpansion"] === true) return next;
   throw forbidden(VOLUME_CLAIMS, {
     name: textAt(live, "metadata", "name") ?? "",
-    why: NOT_RESIZED,
+    detail: RESIZE_FORBIDDEN_MESSAGE,
   });
 }
 
-function sizeOf(claim: JsonObject): bigint {
+function requestedStorage(claim: JsonObject): bigint {
   return quantityNanos(textAt(claim, "spec", "resources", "requests", "storage") ?? "0");
 }

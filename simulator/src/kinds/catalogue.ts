@@ -6,8 +6,8 @@ import { builtInColumns } from "../tables/built-in-columns.ts";
 import { chooseStrategy } from "./built-in-strategies.ts";
 import { customResources } from "./custom-resources.ts";
 import { CRDS } from "./model/collections.ts";
-import type { Catalogue, Resource, ResourceRow, ScalePaths } from "./model/resource.ts";
-import { readResourceRows } from "./resource-row.ts";
+import type { Catalogue, Resource, ApiResource, ScalePaths } from "./model/resource.ts";
+import { readApiResources } from "./resource-row.ts";
 import { reviewHandlerOf } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
 
@@ -19,28 +19,28 @@ import { compareVersions } from "./version-order.ts";
 export function openCatalogue(store: ObjectStore): Catalogue {
   const builtIn = builtInResources();
   const custom = new Map<string, readonly Resource[]>();
-  let served = builtIn;
-  let index = indexOf(served);
+  let servedResources = builtIn;
+  let index = indexOf(servedResources);
 
   function addCrd(crd: JsonObject): void {
     custom.set(textAt(crd, "metadata", "name") ?? "", customResources(crd));
   }
 
   function refresh(): void {
-    served = [...builtIn, ...inOrderOfDiscovery([...custom.values()].flat())];
-    index = indexOf(served);
+    servedResources = [...builtIn, ...sortForDiscovery([...custom.values()].flat())];
+    index = indexOf(servedResources);
   }
 
   store.list(CRDS).items.forEach(addCrd);
   refresh();
   store.watch((change) => {
-    if (change.kind === "deleted") custom.delete(change.place.name);
+    if (change.kind === "deleted") custom.delete(change.location.name);
     else addCrd(change.object);
     refresh();
   }, CRDS);
 
   return {
-    resources: () => served,
+    resources: () => servedResources,
     find: ({ group, version, plural }) => index.get(`plural ${group}/${version}/${plural}`),
     ofKind: ({ group, version, kind }) => index.get(`kind ${group}/${version}/${kind}`),
   };
@@ -59,16 +59,20 @@ function indexOf(resources: readonly Resource[]): ReadonlyMap<string, Resource> 
  * Sorts custom resources for discovery. Their groups have equal priority, so the real server orders
  * them by the name of their first APIService.
  */
-function inOrderOfDiscovery(resources: readonly Resource[]): readonly Resource[] {
-  const rank = new Map<string, string>();
+function sortForDiscovery(resources: readonly Resource[]): readonly Resource[] {
+  const firstServiceByGroup = new Map<string, string>();
   for (const { group, version } of resources) {
     const service = `${version}.${group}`;
-    const before = rank.get(group);
-    if (before === undefined || service < before) rank.set(group, service);
+    const firstService = firstServiceByGroup.get(group);
+    if (firstService === undefined || service < firstService)
+      firstServiceByGroup.set(group, service);
   }
   return resources.toSorted(
     (a, b) =>
-      compareUtf16(rank.get(a.group) ?? "", rank.get(b.group) ?? "") ||
+      compareUtf16(
+        firstServiceByGroup.get(a.group) ?? "",
+        firstServiceByGroup.get(b.group) ?? "",
+      ) ||
       compareVersions(a.version, b.version) ||
       compareUtf16(a.plural, b.plural),
   );
@@ -82,15 +86,15 @@ const WORKLOAD_SCALE: ScalePaths = {
 
 /** Every built-in kind, in the order of discovery. @throws {Error} when a table cannot be read. */
 function builtInResources(): readonly Resource[] {
-  return readResourceRows().map(resourceOf);
+  return readApiResources().map(resourceOf);
 }
 
-function resourceOf(row: ResourceRow): Resource {
+function resourceOf(row: ApiResource): Resource {
   const schema = loadKubernetesTypes().ofKind(row);
   if (schema === undefined) {
     throw new Error(`no type of ${row.kind} in ${row.group}/${row.version}`);
   }
-  const answer = reviewHandlerOf(row.kind);
+  const handleReview = reviewHandlerOf(row.kind);
   return {
     ...row,
     listKind: `${row.kind}List`,
@@ -99,6 +103,6 @@ function resourceOf(row: ResourceRow): Resource {
     isCustom: false,
     columns: builtInColumns(row),
     strategy: chooseStrategy(row, schema),
-    ...(answer === undefined ? {} : { answer }),
+    ...(handleReview === undefined ? {} : { handleReview }),
   };
 }

@@ -11,11 +11,11 @@ import { schemaOfCrd } from "../schema/crd-schema.ts";
 import { decodeTyped } from "../schema/decoding/typed-decoder.ts";
 import { fillDefaults } from "../schema/default-values.ts";
 import type { Schema } from "../schema/schema.ts";
-import { checkValues } from "../schema/validation/object-checks.ts";
+import { validateCustomResource } from "../schema/validation/object-checks.ts";
 import { columnsOfCrd } from "../tables/crd-columns.ts";
 import { isEstablished } from "./extensions/crd-checks.ts";
 import {
-  makeStrategy,
+  createStrategy,
   type Resource,
   type ScalePaths,
   type Strategy,
@@ -82,8 +82,8 @@ function resourceOf(crd: JsonObject, version: JsonObject): Resource {
  */
 function deprecationOf(crd: JsonObject, version: JsonObject): { readonly deprecation?: string } {
   if (version["deprecated"] !== true) return {};
-  const own = textAt(version, "deprecationWarning");
-  if (own !== undefined) return { deprecation: own };
+  const customWarning = textAt(version, "deprecationWarning");
+  if (customWarning !== undefined) return { deprecation: customWarning };
   const name = textAt(version, "name") ?? "";
   const kind = textAt(crd, "spec", "names", "kind") ?? "";
   const group = textAt(crd, "spec", "group") ?? "";
@@ -101,7 +101,7 @@ function subresourcesOf(
   version: JsonObject,
   owner: { readonly group: string; readonly version: string; readonly kind: string },
 ): readonly Subresource[] {
-  const written = objectAt(version, "subresources");
+  const declared = objectAt(version, "subresources");
   const status: Subresource = { name: "status", ...owner, verbs: SUBRESOURCE_VERBS };
   const scale: Subresource = {
     name: "scale",
@@ -111,8 +111,8 @@ function subresourcesOf(
     verbs: SUBRESOURCE_VERBS,
   };
   return [
-    ...(objectAt(written, "status") === undefined ? [] : [status]),
-    ...(objectAt(written, "scale") === undefined ? [] : [scale]),
+    ...(objectAt(declared, "status") === undefined ? [] : [status]),
+    ...(objectAt(declared, "scale") === undefined ? [] : [scale]),
   ];
 }
 
@@ -146,20 +146,21 @@ interface CustomKind {
  * limit also applies.
  */
 export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
-  return makeStrategy({
+  return createStrategy({
     setDefaults: (object) =>
       withTimeLimit(
-        () => fillDefaults(withPlainMetadata(object, kind.schema), kind.schema),
+        () => fillDefaults(withNormalizedMetadata(object, kind.schema), kind.schema),
         timeMsMax,
       ),
     prepareCreate: (object) => (kind.hasStatus ? withoutStatus(object) : object),
-    validate: (object) => withTimeLimit(() => checkValues(object, kind.schema), timeMsMax),
+    validate: (object) =>
+      withTimeLimit(() => validateCustomResource(object, kind.schema), timeMsMax),
     generation: "spec",
   });
 }
 
 /** Normalizes metadata through the `ObjectMeta` Go struct, which drops nulls and empty maps. */
-function withPlainMetadata(object: JsonObject, schema: Schema): JsonObject {
+function withNormalizedMetadata(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.properties.get("metadata");
   const metadata = objectAt(object, "metadata");
   if (type === undefined || metadata === undefined) return object;

@@ -6,12 +6,12 @@ import {
   textAt,
   textsAt,
 } from "../../../src/core/model/object/json.ts";
-import type { ResourceRow, Subresource } from "./model/resource.ts";
+import type { ApiResource, Subresource } from "./model/resource.ts";
 
 /**
  * The table of built-in resources. It stays in the source folder, where the bundle also finds it.
  */
-const TABLE = new URL("./resources.json", import.meta.url);
+const RESOURCES_URL = new URL("./resources.json", import.meta.url);
 
 const ALL_VERBS = [
   "create",
@@ -38,17 +38,17 @@ const SUBRESOURCES: readonly Subresource["name"][] = [
 ];
 
 /** The built-in kinds in the order of discovery, from the table beside this file. @throws {Error} when it cannot be read. */
-export function readResourceRows(): readonly ResourceRow[] {
-  const table: unknown = JSON.parse(readFileSync(TABLE, "utf8"));
+export function readApiResources(): readonly ApiResource[] {
+  const table: unknown = JSON.parse(readFileSync(RESOURCES_URL, "utf8"));
   const versions = Array.isArray(table) ? table.filter(isJsonObject) : [];
   return versions.flatMap((each) =>
     listAt(each, "resources")
       .filter(isJsonObject)
-      .map((row) => rowOf(row, each)),
+      .map((row) => parseResource(row, each)),
   );
 }
 
-function rowOf(row: JsonObject, version: JsonObject): ResourceRow {
+function parseResource(row: JsonObject, version: JsonObject): ApiResource {
   const groupVersion = {
     group: textAt(version, "group") ?? "",
     version: textAt(version, "version") ?? "",
@@ -64,24 +64,24 @@ function rowOf(row: JsonObject, version: JsonObject): ResourceRow {
     categories: textsAt(row, "categories"),
     isNamespaced: row["clusterScoped"] !== true,
     verbs: row["verbs"] === undefined ? ALL_VERBS : textsAt(row, "verbs"),
-    subresources: subresources.flatMap((each) => subresourceOf(each, { ...groupVersion, kind })),
+    subresources: subresources.flatMap((each) => parseSubresource(each, { ...groupVersion, kind })),
   };
 }
 
 /** Parses a subresource. The table omits its kind and version if they are those of the object. */
-function subresourceOf(
-  written: JsonObject,
+function parseSubresource(
+  entry: JsonObject,
   owner: { readonly group: string; readonly version: string; readonly kind: string },
 ): Subresource[] {
-  const name = SUBRESOURCES.find((each) => each === textAt(written, "name"));
+  const name = SUBRESOURCES.find((each) => each === textAt(entry, "name"));
   if (name === undefined) return [];
   return [
     {
       name,
-      kind: textAt(written, "kind") ?? owner.kind,
-      group: textAt(written, "group") ?? owner.group,
-      version: textAt(written, "version") ?? owner.version,
-      verbs: written["verbs"] === undefined ? SUBRESOURCE_VERBS : textsAt(written, "verbs"),
+      kind: textAt(entry, "kind") ?? owner.kind,
+      group: textAt(entry, "group") ?? owner.group,
+      version: textAt(entry, "version") ?? owner.version,
+      verbs: entry["verbs"] === undefined ? SUBRESOURCE_VERBS : textsAt(entry, "verbs"),
     },
   ];
 }

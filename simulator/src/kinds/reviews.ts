@@ -3,12 +3,12 @@ import { invalidObject } from "../base/field-error.ts";
 import { locationIn, PODS } from "./model/collections.ts";
 import type { Resource } from "./model/resource.ts";
 
-type ReviewHandler = NonNullable<Resource["answer"]>;
+type ReviewHandler = NonNullable<Resource["handleReview"]>;
 
 /** The result of every access review. The embedded cluster has no authorization. */
-const ALLOWED: JsonObject = { allowed: true };
+const ALLOWED_STATUS: JsonObject = { allowed: true };
 
-const EVERYTHING: JsonObject = {
+const ALLOW_ALL_RULES: JsonObject = {
   resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
   nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
   incomplete: false,
@@ -21,7 +21,7 @@ const HANDLERS: ReadonlyMap<string, ReviewHandler> = new Map<string, ReviewHandl
   ["SelfSubjectAccessReview", reviewAccess],
   ["LocalSubjectAccessReview", reviewAccess],
   ["SubjectAccessReview", reviewAccess],
-  ["SelfSubjectRulesReview", (object) => ({ ...object, status: EVERYTHING })],
+  ["SelfSubjectRulesReview", (object) => ({ ...object, status: ALLOW_ALL_RULES })],
   ["SelfSubjectReview", (object) => ({ ...object, status: { userInfo: USER } })],
   [
     "TokenReview",
@@ -39,7 +39,7 @@ export function reviewHandlerOf(kind: string): ReviewHandler | undefined {
 function reviewAccess(object: JsonObject): JsonObject {
   const spec = objectAt(object, "spec") ?? {};
   const attributes = ["resourceAttributes", "nonResourceAttributes"].filter((each) => spec[each]);
-  if (attributes.length === 1) return { ...object, status: ALLOWED };
+  if (attributes.length === 1) return { ...object, status: ALLOWED_STATUS };
   const field = attributes.length === 0 ? "spec.resourceAttributes" : "spec.nonResourceAttributes";
   const detail =
     attributes.length === 0

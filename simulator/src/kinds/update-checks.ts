@@ -5,7 +5,7 @@ import {
   objectAt,
 } from "../../../src/core/model/object/json.ts";
 import { type FieldError, forbidden, invalid } from "../base/field-error.ts";
-import { jobTaskErrors, jobUpdateErrors } from "./batch/job-checks.ts";
+import { jobSpecAndSelectorErrors, jobUpdateErrors } from "./batch/job-checks.ts";
 import {
   clusterRoleBindingErrors,
   clusterRoleErrors,
@@ -22,7 +22,7 @@ import { immutableField } from "./syntax/field-checks.ts";
 
 type Check = Strategy["validateUpdate"];
 
-const STATEFUL_SET_TEXT =
+const STATEFUL_SET_MESSAGE =
   "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
 const STATEFUL_SET_MUTABLE = new Set([
@@ -113,7 +113,7 @@ function nodeUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldErr
  * for roles.
  */
 function revalidatedJobErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
-  return [...jobTaskErrors(next), ...jobUpdateErrors(next, live)];
+  return [...jobSpecAndSelectorErrors(next), ...jobUpdateErrors(next, live)];
 }
 
 function roleReferenceErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
@@ -130,10 +130,10 @@ function roleReferenceErrors(next: JsonObject, live: JsonObject): readonly Field
 /** A ConfigMap or Secret with `immutable: true` cannot change its data or that flag. */
 function immutableDataErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   if (live["immutable"] !== true) return [];
-  const text = "field is immutable when `immutable` is set";
+  const detail = "field is immutable when `immutable` is set";
   return [
-    ...(next["immutable"] === true ? [] : [forbidden("immutable", text)]),
-    ...changed(next, live, ["data", "binaryData"]).map((field) => forbidden(field, text)),
+    ...(next["immutable"] === true ? [] : [forbidden("immutable", detail)]),
+    ...changedFields(next, live, ["data", "binaryData"]).map((field) => forbidden(field, detail)),
   ];
 }
 
@@ -142,23 +142,23 @@ function secretErrors(next: JsonObject, live: JsonObject): readonly FieldError[]
 }
 
 function statefulSetErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
-  const isSame = isJsonEqual(
-    without(objectAt(next, "spec") ?? {}, STATEFUL_SET_MUTABLE),
-    without(objectAt(live, "spec") ?? {}, STATEFUL_SET_MUTABLE),
+  const isUnchanged = isJsonEqual(
+    omitFields(objectAt(next, "spec") ?? {}, STATEFUL_SET_MUTABLE),
+    omitFields(objectAt(live, "spec") ?? {}, STATEFUL_SET_MUTABLE),
   );
-  return isSame ? [] : [forbidden("spec", STATEFUL_SET_TEXT)];
+  return isUnchanged ? [] : [forbidden("spec", STATEFUL_SET_MESSAGE)];
 }
 
 function volumeErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
-  const isSame = isJsonEqual(
-    without(spec, VOLUME_NON_SOURCE_FIELDS),
-    without(previous, VOLUME_NON_SOURCE_FIELDS),
+  const isUnchanged = isJsonEqual(
+    omitFields(spec, VOLUME_NON_SOURCE_FIELDS),
+    omitFields(previous, VOLUME_NON_SOURCE_FIELDS),
   );
   const field = "spec.persistentvolumesource";
   return [
-    ...(isSame ? [] : [forbidden(field, `${field} is immutable after creation`)]),
+    ...(isUnchanged ? [] : [forbidden(field, `${field} is immutable after creation`)]),
     ...(isJsonEqual(spec["volumeMode"], previous["volumeMode"])
       ? []
       : [invalid("volumeMode", spec["volumeMode"] ?? null, "field is immutable")]),
@@ -167,7 +167,7 @@ function volumeErrors(next: JsonObject, live: JsonObject): readonly FieldError[]
 
 function priorityClassErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   return [
-    ...changed(next, live, ["value"]).map((field) =>
+    ...changedFields(next, live, ["value"]).map((field) =>
       forbidden(field, "may not be changed in an update."),
     ),
     ...immutableField("preemptionPolicy")(next, live),
@@ -176,18 +176,22 @@ function priorityClassErrors(next: JsonObject, live: JsonObject): readonly Field
 
 function storageClassErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   return [
-    ...changed(next, live, ["parameters", "provisioner", "reclaimPolicy"]).map((field) =>
+    ...changedFields(next, live, ["parameters", "provisioner", "reclaimPolicy"]).map((field) =>
       forbidden(field, `updates to ${field} are forbidden.`),
     ),
     ...immutableField("volumeBindingMode")(next, live),
   ];
 }
 
-function changed(next: JsonObject, live: JsonObject, fields: readonly string[]): readonly string[] {
+function changedFields(
+  next: JsonObject,
+  live: JsonObject,
+  fields: readonly string[],
+): readonly string[] {
   return fields.filter((field) => !isJsonEqual(next[field], live[field]));
 }
 
-function without(object: JsonObject, fields: ReadonlySet<string>): JsonObject {
-  const rest = Object.entries(object).filter(([field]: [string, Json]) => !fields.has(field));
-  return Object.fromEntries(rest);
+function omitFields(object: JsonObject, fields: ReadonlySet<string>): JsonObject {
+  const entries = Object.entries(object).filter(([field]: [string, Json]) => !fields.has(field));
+  return Object.fromEntries(entries);
 }

@@ -10,9 +10,9 @@ const STAGES = ["", "beta", "alpha"];
  */
 export function compareVersions(a: string, b: string): number {
   const ranks = [rankOf(a), rankOf(b)];
-  const [ofA = [], ofB = []] = ranks;
-  for (const [index, each] of ofA.entries()) {
-    const difference = each - (ofB[index] ?? 0);
+  const [rankA = [], rankB = []] = ranks;
+  for (const [index, each] of rankA.entries()) {
+    const difference = each - (rankB[index] ?? 0);
     if (difference !== 0) return difference;
   }
   return compareUtf16(a, b);

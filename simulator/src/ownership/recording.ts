@@ -10,11 +10,11 @@ import {
 import { compareText } from "../../../src/core/model/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
-import { internalError } from "../base/status-error.ts";
+import { unclassifiedError } from "../base/status-error.ts";
 import {
   type Conflict,
-  type Identity,
-  limitUpdaters,
+  type ManagerIdentity,
+  capUpdateManagers,
   type Manager,
   type Managers,
   managerIdentity,
@@ -24,22 +24,22 @@ import {
 import {
   type Endpoint,
   type TrackedResource,
-  trackedPart,
+  ownableFieldsOf,
   type Writer,
 } from "./tracked-resource.ts";
 import { type Comparison, compareValues } from "./values/comparison.ts";
-import { fieldPathOf, fitSet, ownedSet } from "./values/field-sets.ts";
+import { fieldPathOf, collapseAtomicPaths, toFieldSet } from "./values/field-sets.ts";
 import { mergeValues } from "./values/merge.ts";
-import { pruneDropped } from "./values/pruning.ts";
+import { pruneDroppedFields } from "./values/pruning.ts";
 
 /** The inputs of an apply. */
-interface ApplyRecord extends Writer {
+interface ApplyInput extends Writer {
   readonly live: JsonObject;
   readonly config: JsonObject;
 }
 
 /** The result of an apply, as if it were forced. */
-interface Applied {
+interface ApplyResult {
   readonly object: JsonObject;
   /** The managers after conflicting fields were taken from their owners. */
   readonly managers: Managers;
@@ -51,42 +51,48 @@ interface Applied {
  * Merges an applied configuration and computes the new ownership.
  * @throws {StatusError} 500 if a custom resource has an entry of an unknown version.
  */
-export function recordApply(before: Managers, apply: ApplyRecord): Applied {
+export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
   const { live, config, resource, now } = apply;
-  const managers = readableManagers(before, resource);
-  const self = identityOf(apply, "Apply");
-  const identity = managerIdentity(self);
-  const last = managers.get(identity);
-  const fields = trackedPart(ownedSet(config, resource.schema), apply);
-  const claimed = new Map<string, Manager>([
+  const managers = requireReconciledManagers(before, resource);
+  const writerIdentity = identityOf(apply, "Apply");
+  const identity = managerIdentity(writerIdentity);
+  const previousEntry = managers.get(identity);
+  const fields = ownableFieldsOf(toFieldSet(config, resource.schema), apply);
+  const managersWithApplier = new Map<string, Manager>([
     ...managers,
-    [identity, { ...self, seconds: last?.seconds, fields }],
+    [identity, { ...writerIdentity, timeSeconds: previousEntry?.timeSeconds, fields }],
   ]);
-  const others = [...managers].flatMap(([other, each]) =>
+  const otherFieldSets = [...managers].flatMap(([other, each]) =>
     other === identity ? [] : [each.fields],
   );
   const merged = mergeValues(live, config, resource.schema);
-  const object = pruneDropped(
+  const object = pruneDroppedFields(
     merged,
-    { last: last?.fields ?? EMPTY_SET, own: fields, others },
+    { previousFields: previousEntry?.fields ?? EMPTY_SET, applierFields: fields, otherFieldSets },
     resource.schema,
   );
-  const compared = compareValues(live, object, resource.schema);
-  const changes = trackedChanges(compared, apply);
+  const comparison = compareValues(live, object, resource.schema);
+  const changes = trackedChanges(comparison, apply);
   const changed = unionSets(changes.added, changes.modified);
-  const remaining = new Map(removeChangedFields(claimed, changes, identity));
-  const stripped = withoutNeverOwned(fields);
-  const seconds = isJsonEqual(live, object) ? last?.seconds : Math.floor(now / 1000);
-  if (isEmptySet(stripped)) remaining.delete(identity);
-  else remaining.set(identity, { ...self, seconds, fields: stripped });
-  return { object, managers: remaining, conflicts: findConflicts(claimed, { identity, changed }) };
+  const remaining = new Map(removeChangedFields(managersWithApplier, changes, identity));
+  const ownableFields = withoutNeverOwned(fields);
+  const timeSeconds = isJsonEqual(live, object)
+    ? previousEntry?.timeSeconds
+    : Math.floor(now / 1000);
+  if (isEmptySet(ownableFields)) remaining.delete(identity);
+  else remaining.set(identity, { ...writerIdentity, timeSeconds, fields: ownableFields });
+  return {
+    object,
+    managers: remaining,
+    conflicts: findConflicts(managersWithApplier, { identity, changed }),
+  };
 }
 
-function readableManagers(managers: Managers, resource: TrackedResource): Managers {
-  const current = currentManagers(managers, resource);
+function requireReconciledManagers(managers: Managers, resource: TrackedResource): Managers {
+  const current = reconcileWithSchema(managers, resource);
   if (current.kind === "managers") return current.managers;
   const message = `request to convert CR to an invalid group/version: ${current.apiVersion}`;
-  throw internalError(message);
+  throw unclassifiedError(message);
 }
 
 function findConflicts(
@@ -101,7 +107,7 @@ function findConflicts(
 }
 
 /** The inputs of any write other than an apply. */
-interface UpdateRecord extends Writer {
+interface UpdateInput extends Writer {
   readonly live: JsonObject;
   readonly next: JsonObject;
 }
@@ -112,33 +118,35 @@ interface UpdateRecord extends Writer {
  *
  * All ownership is dropped if a custom resource has an entry of an unknown version.
  */
-export function recordUpdate(managers: Managers, update: UpdateRecord): Managers {
+export function recordUpdate(managers: Managers, update: UpdateInput): Managers {
   const { live, next, resource, now } = update;
-  const current = currentManagers(managers, resource);
+  const current = reconcileWithSchema(managers, resource);
   if (current.kind === "unknown") return NO_MANAGERS;
   const changes = trackedChanges(compareValues(live, next, resource.schema), update);
   const remaining = removeChangedFields(current.managers, changes, "");
-  const taken = withoutNeverOwned(unionSets(changes.modified, changes.added));
-  if (isEmptySet(taken)) return limitUpdaters(remaining);
-  const self = identityOf(update, "Update");
-  const identity = managerIdentity(self);
+  const gainedFields = withoutNeverOwned(unionSets(changes.modified, changes.added));
+  if (isEmptySet(gainedFields)) return capUpdateManagers(remaining);
+  const writerIdentity = identityOf(update, "Update");
+  const identity = managerIdentity(writerIdentity);
   const before = remaining.get(identity);
-  const fields = before === undefined ? taken : unionSets(taken, before.fields);
-  const seconds = Math.floor(now / 1000);
-  return limitUpdaters(new Map([...remaining, [identity, { ...self, seconds, fields }]]));
+  const fields = before === undefined ? gainedFields : unionSets(gainedFields, before.fields);
+  const timeSeconds = Math.floor(now / 1000);
+  return capUpdateManagers(
+    new Map([...remaining, [identity, { ...writerIdentity, timeSeconds, fields }]]),
+  );
 }
 
 /** Limits a comparison to the fields that this endpoint can write. */
 function trackedChanges(changes: Comparison, endpoint: Endpoint): Comparison {
   return {
-    added: trackedPart(changes.added, endpoint),
-    modified: trackedPart(changes.modified, endpoint),
-    removed: trackedPart(changes.removed, endpoint),
+    added: ownableFieldsOf(changes.added, endpoint),
+    modified: ownableFieldsOf(changes.modified, endpoint),
+    removed: ownableFieldsOf(changes.removed, endpoint),
   };
 }
 
 /** The managers under the current schema, or the unknown version that prevents computing them. */
-type Current =
+type ReconciledManagers =
   | { readonly kind: "managers"; readonly managers: Managers }
   | { readonly kind: "unknown"; readonly apiVersion: string };
 
@@ -146,13 +154,13 @@ type Current =
  * Adapts the managers' field sets to the current schema. For a built-in kind, entries of an
  * unserved version are dropped. For a custom kind, a version that the CRD lacks is an error.
  */
-function currentManagers(managers: Managers, resource: TrackedResource): Current {
+function reconcileWithSchema(managers: Managers, resource: TrackedResource): ReconciledManagers {
   const current = new Map<string, Manager>();
   for (const [identity, manager] of managers) {
     const { apiVersion, fields } = manager;
     if (isKnownVersion(apiVersion, resource)) {
-      const fitted = fitSet(fields, resource.schema);
-      current.set(identity, fitted === fields ? manager : { ...manager, fields: fitted });
+      const collapsed = collapseAtomicPaths(fields, resource.schema);
+      current.set(identity, collapsed === fields ? manager : { ...manager, fields: collapsed });
     } else if (resource.isCustom) return { kind: "unknown", apiVersion };
   }
   return { kind: "managers", managers: current };
@@ -168,7 +176,7 @@ export function isKnownVersion(
   return versions.some((each) => apiVersionOf({ group, version: each }) === apiVersion);
 }
 
-const OF_METADATA = [
+const SYSTEM_METADATA_FIELDS = [
   "name",
   "namespace",
   "creationTimestamp",
@@ -183,7 +191,7 @@ const OF_METADATA = [
 /** Identity fields and server-set metadata, which no entry ever owns. */
 const NEVER_OWNED = fieldSetOf([
   ...["apiVersion", "kind", "metadata"].map((name) => fieldPathOf(name)),
-  ...OF_METADATA.map((name) => fieldPathOf("metadata", name)),
+  ...SYSTEM_METADATA_FIELDS.map((name) => fieldPathOf("metadata", name)),
 ]);
 
 /** Removes the paths that are never owned. Other children of `metadata` are kept. */
@@ -193,8 +201,8 @@ function withoutNeverOwned(set: FieldSet): FieldSet {
 
 function identityOf(
   { manager, subresource, resource }: Writer,
-  operation: Identity["operation"],
-): Identity {
+  operation: ManagerIdentity["operation"],
+): ManagerIdentity {
   const name = manager === "" ? "unknown" : manager;
   return { name, operation, subresource, apiVersion: apiVersionOf(resource) };
 }

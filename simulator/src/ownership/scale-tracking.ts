@@ -14,8 +14,8 @@ import {
   valueAt,
 } from "../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
-import { internalError } from "../base/status-error.ts";
-import { makeSchema } from "../schema/schema.ts";
+import { unclassifiedError } from "../base/status-error.ts";
+import { createSchema } from "../schema/schema.ts";
 import {
   conflictError,
   type Manager,
@@ -50,14 +50,14 @@ const SCALE: TrackedResource = {
   kind: "Scale",
   isCustom: false,
   subresources: [],
-  schema: makeSchema({
+  schema: createSchema({
     type: "object",
     properties: new Map([
       [
         "spec",
-        makeSchema({
+        createSchema({
           type: "object",
-          properties: new Map([["replicas", makeSchema({ type: "integer" })]]),
+          properties: new Map([["replicas", createSchema({ type: "integer" })]]),
         }),
       ],
     ]),
@@ -90,24 +90,27 @@ export function trackScaleUpdate(update: ScaleUpdate): JsonObject {
  */
 export function trackScaleApply(apply: ScaleApply): JsonObject {
   const { live, config, resource, subresource, manager, now, force } = apply;
-  const before = scaleOf(live, resource);
+  const liveScale = scaleOf(live, resource);
   const { parent, owners } = ownersOf(apply);
-  const unknown = { manager: UNKNOWN_MANAGER, resource: SCALE, subresource, now };
-  if (owners.size === 0) rejectCustomKind(resource, FIRST_FAILURE);
-  const known =
-    owners.size === 0 ? recordUpdate(owners, { ...unknown, live: {}, next: before }) : owners;
+  const unknownWriter = { manager: UNKNOWN_MANAGER, resource: SCALE, subresource, now };
+  if (owners.size === 0) rejectCustomKind(resource, FIRST_APPLY_FAILURE);
+  const initialOwners =
+    owners.size === 0
+      ? recordUpdate(owners, { ...unknownWriter, live: {}, next: liveScale })
+      : owners;
   const replicas = replicasOf(config, resource);
   const scaleConfig: JsonObject = replicas === undefined ? {} : { spec: { replicas } };
-  const applied = recordApply(known, {
+  const applied = recordApply(initialOwners, {
     resource: SCALE,
     subresource,
     manager,
     now,
-    live: before,
+    live: liveScale,
     config: scaleConfig,
   });
   if (applied.conflicts.length > 0 && !force) throw conflictError(applied.conflicts);
-  if (!isJsonEqual(before, applied.object)) rejectCustomKind(resource, failureOf(config));
+  if (!isJsonEqual(liveScale, applied.object))
+    rejectCustomKind(resource, conversionFailure(config));
   const next = withReplicas(live, resource, valueAt(applied.object, "spec", "replicas") ?? 0);
   const scale = applied.managers;
   return withManagers(next, ownersAfterScale({ parent, scale }, resource));
@@ -131,10 +134,10 @@ function replicasOf(object: JsonObject, { scale }: TrackedResource): Json | unde
   return valueAt(object, ...(scale?.specReplicas ?? []));
 }
 
-const FIRST_FAILURE =
+const FIRST_APPLY_FAILURE =
   "failed to create manager for existing fields: failed to convert live object (/; autoscaling/v1, Kind=Scale)";
 
-function failureOf(config: JsonObject): string {
+function conversionFailure(config: JsonObject): string {
   const namespace = textAt(config, "metadata", "namespace") ?? "";
   const name = textAt(config, "metadata", "name") ?? "";
   return `failed to convert new object (${namespace}/${name}; autoscaling/v1, Kind=Scale)`;
@@ -142,20 +145,20 @@ function failureOf(config: JsonObject): string {
 
 function rejectCustomKind({ isCustom }: TrackedResource, failure: string): void {
   if (!isCustom) return;
-  const why = "request to convert CR to an invalid group/version: autoscaling/v1";
-  throw internalError(`${failure} to proper version: ${why}`);
+  const detail = "request to convert CR to an invalid group/version: autoscaling/v1";
+  throw unclassifiedError(`${failure} to proper version: ${detail}`);
 }
 
 const SCALE_VERSION = "autoscaling/v1";
-const IN_SCALE = fieldPathOf("spec", "replicas");
+const SCALE_REPLICAS_PATH = fieldPathOf("spec", "replicas");
 
 /** The owners of an object's replica count, as managers of its `Scale`. */
 function scaleOwners(parent: Managers, resource: TrackedResource): Managers {
   const path = replicasPath(resource);
-  const owners = knownOf(parent, resource)
+  const owners = managersOfKnownVersions(parent, resource)
     .filter(({ fields }) => hasPath(fields, path))
     .map((manager): Manager => {
-      return { ...manager, apiVersion: SCALE_VERSION, fields: fieldSetOf([IN_SCALE]) };
+      return { ...manager, apiVersion: SCALE_VERSION, fields: fieldSetOf([SCALE_REPLICAS_PATH]) };
     });
   return new Map(owners.map((manager) => [managerIdentity(manager), manager]));
 }
@@ -171,25 +174,28 @@ function ownersAfterScale(
 ): readonly Manager[] {
   const path = replicasPath(resource);
   const replicas = fieldSetOf([path]);
-  const scalers = new Map(scale);
-  const kept = knownOf(parent, resource).flatMap((manager) => {
+  const scaleManagers = new Map(scale);
+  const existingManagers = managersOfKnownVersions(parent, resource).flatMap((manager) => {
     if (!hasPath(manager.fields, path)) return [manager];
     // An Update's identity includes its API version, which differs for `Scale`, so only Apply
     // entries match.
-    if (scalers.delete(managerIdentity(manager))) return [manager];
+    if (scaleManagers.delete(managerIdentity(manager))) return [manager];
     const fields = differenceSets(manager.fields, replicas);
     return isEmptySet(fields) ? [] : [{ ...manager, fields }];
   });
-  const added = [...scalers.values()]
-    .filter(({ fields }) => hasPath(fields, IN_SCALE))
+  const added = [...scaleManagers.values()]
+    .filter(({ fields }) => hasPath(fields, SCALE_REPLICAS_PATH))
     .map((manager): Manager => {
       const apiVersion = apiVersionOf(resource);
-      return { ...manager, apiVersion, seconds: undefined, fields: replicas };
+      return { ...manager, apiVersion, timeSeconds: undefined, fields: replicas };
     });
-  return [...kept, ...added];
+  return [...existingManagers, ...added];
 }
 
-function knownOf(managers: Managers, resource: TrackedResource): readonly Manager[] {
+function managersOfKnownVersions(
+  managers: Managers,
+  resource: TrackedResource,
+): readonly Manager[] {
   return [...managers.values()].filter(({ apiVersion }) => isKnownVersion(apiVersion, resource));
 }
 
@@ -207,8 +213,8 @@ export function withReplicas(
 }
 
 function withValue(object: JsonObject, path: readonly string[], value: Json): JsonObject {
-  const [field, ...rest] = path;
+  const [field, ...remainingPath] = path;
   if (field === undefined) return object;
-  if (rest.length === 0) return { ...object, [field]: value };
-  return { ...object, [field]: withValue(objectAt(object, field) ?? {}, rest, value) };
+  if (remainingPath.length === 0) return { ...object, [field]: value };
+  return { ...object, [field]: withValue(objectAt(object, field) ?? {}, remainingPath, value) };
 }

@@ -57,7 +57,7 @@ const STATUS_RESET_PATHS: ReadonlyMap<string, FieldSet> = new Map([
  * has one, and the spec only through the object itself.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
-export function trackedPart(set: FieldSet, endpoint: Endpoint): FieldSet {
+export function ownableFieldsOf(set: FieldSet, endpoint: Endpoint): FieldSet {
   return excludePaths(set, resetPaths(endpoint));
 }
 

@@ -16,8 +16,8 @@ import {
   valueAt,
 } from "../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
-import { badRequest, internalError } from "../base/status-error.ts";
-import { goJsonText } from "../schema/scalars/go-text.ts";
+import { badRequest, unclassifiedError } from "../base/status-error.ts";
+import { marshalGoJson } from "../schema/scalars/go-text.ts";
 import { zeroOf } from "../schema/zero-value.ts";
 import {
   type Conflict,
@@ -26,15 +26,15 @@ import {
   NO_MANAGERS,
   UNKNOWN_MANAGER,
 } from "./entries/field-manager.ts";
-import { managersOf, readManagers, withManagers } from "./entries/managed-fields.ts";
+import { managersOf, decodeManagedFields, withManagers } from "./entries/managed-fields.ts";
 import { recordApply, recordUpdate } from "./recording.ts";
 import { trackScaleApply, trackScaleUpdate } from "./scale-tracking.ts";
 import type { TrackedResource, Writer } from "./tracked-resource.ts";
 import { compareValues } from "./values/comparison.ts";
-import { ownedSet } from "./values/field-sets.ts";
+import { toFieldSet } from "./values/field-sets.ts";
 import { findTypeErrors } from "./values/type-errors.ts";
 
-interface Apply extends Writer {
+interface ApplyRequest extends Writer {
   /** `undefined` for a create. */
   readonly live: JsonObject | undefined;
   /** The configuration as sent, without defaults. */
@@ -51,21 +51,21 @@ interface Apply extends Writer {
  * schema.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
-export function trackApply(apply: Apply): JsonObject {
+export function trackApply(apply: ApplyRequest): JsonObject {
   checkConfig(apply);
   const { config } = apply;
   if (apply.subresource === "scale" && apply.live !== undefined) {
     return trackScaleApply({ ...apply, live: apply.live });
   }
   const live = apply.live === undefined ? {} : withManagers(apply.live, []);
-  const applied = recordApply(ownersBefore(apply, live), { ...apply, live });
+  const applied = recordApply(initialManagers(apply, live), { ...apply, live });
   const conflicts = apply.force ? [] : blockingConflicts(apply, applied.conflicts);
   if (conflicts.length > 0) throw conflictError(conflicts);
   const object = withManagers(applied.object, [...applied.managers.values()]);
-  return apply.manager === KUBECTL_APPLIER ? keepLastApplied(object, config) : object;
+  return apply.manager === KUBECTL_APPLIER ? updateLastApplied(object, config) : object;
 }
 
-function checkConfig({ live, config, resource }: Apply): void {
+function checkConfig({ live, config, resource }: ApplyRequest): void {
   const version = textAt(config, "apiVersion") ?? "";
   const expected = apiVersionOf(resource);
   if (version !== expected) {
@@ -81,8 +81,11 @@ function checkConfig({ live, config, resource }: Apply): void {
 }
 
 function checkTypes(
-  which: "patch" | "live",
-  { object, resource }: { readonly object: JsonObject; readonly resource: Apply["resource"] },
+  objectRole: "patch" | "live",
+  {
+    object,
+    resource,
+  }: { readonly object: JsonObject; readonly resource: ApplyRequest["resource"] },
   options: { readonly isLive: boolean },
 ): void {
   const errors = findTypeErrors(object, resource.schema, options);
@@ -90,15 +93,18 @@ function checkTypes(
   const namespace = textAt(object, "metadata", "namespace") ?? "";
   const name = textAt(object, "metadata", "name") ?? "";
   const kind = `${resource.group}/${resource.version}, Kind=${resource.kind}`;
-  const what = errors.length === 1 ? errors.join("") : ["errors:", ...errors].join("\n  ");
+  const detail = errors.length === 1 ? errors.join("") : ["errors:", ...errors].join("\n  ");
   // The real server reports this as an internal error without a reason.
-  throw internalError(
-    `failed to create typed ${which} object (${namespace}/${name}; ${kind}): ${what}`,
+  throw unclassifiedError(
+    `failed to create typed ${objectRole} object (${namespace}/${name}; ${kind}): ${detail}`,
   );
 }
 
 /** The managers of the live object. If it has none, `before-first-apply` gets all its fields. */
-function ownersBefore({ live, resource, subresource, now }: Apply, body: JsonObject): Managers {
+function initialManagers(
+  { live, resource, subresource, now }: ApplyRequest,
+  body: JsonObject,
+): Managers {
   const managers = managersOf(live);
   if (managers.size > 0 || live === undefined) return managers;
   return recordUpdate(managers, {
@@ -116,7 +122,7 @@ function ownersBefore({ live, resource, subresource, now }: Apply, body: JsonObj
  * client-side applies.
  */
 function blockingConflicts(
-  { live, manager, resource }: Apply,
+  { live, manager, resource }: ApplyRequest,
   conflicts: readonly Conflict[],
 ): readonly Conflict[] {
   if (manager !== KUBECTL_APPLIER || live === undefined) return conflicts;
@@ -127,7 +133,7 @@ function blockingConflicts(
     .filter(({ fields }) => !isEmptySet(fields));
 }
 
-interface Update extends Writer {
+interface UpdateRequest extends Writer {
   /** `undefined` for a create. */
   readonly live: JsonObject | undefined;
   /** The new object, with defaults. */
@@ -140,7 +146,7 @@ interface Update extends Writer {
  * `next` are the scaled object.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
-export function trackUpdate(update: Update): JsonObject {
+export function trackUpdate(update: UpdateRequest): JsonObject {
   const { live, resource, subresource } = update;
   if (subresource === "scale" && live !== undefined) return trackScaleUpdate({ ...update, live });
   const next = withManagers(update.next, []);
@@ -155,11 +161,11 @@ export function trackUpdate(update: Update): JsonObject {
  * Uses the request's `managedFields`, unless they are missing or invalid, or the request is for a
  * subresource.
  */
-function chooseManagers({ live, next, subresource, resource }: Update): Managers {
-  const given = valueAt(next, "metadata", "managedFields");
+function chooseManagers({ live, next, subresource, resource }: UpdateRequest): Managers {
+  const requestedFields = valueAt(next, "metadata", "managedFields");
   if (subresource === "") {
-    if (isReset(given, resource)) return NO_MANAGERS;
-    const managers = readManagers(given);
+    if (isReset(requestedFields, resource)) return NO_MANAGERS;
+    const managers = decodeManagedFields(requestedFields);
     if (managers !== undefined && managers.size > 0) return managers;
   }
   return managersOf(live);
@@ -170,9 +176,9 @@ function chooseManagers({ live, next, subresource, resource }: Update): Managers
  * kind.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
-function isReset(given: Json | undefined, { isCustom }: TrackedResource): boolean {
-  if (!isJsonList(given)) return false;
-  const [first, ...others] = given;
+function isReset(requestedFields: Json | undefined, { isCustom }: TrackedResource): boolean {
+  if (!isJsonList(requestedFields)) return false;
+  const [first, ...others] = requestedFields;
   if (first === undefined) return !isCustom;
   return others.length === 0 && isJsonObject(first) && Object.keys(first).length === 0;
 }
@@ -187,7 +193,7 @@ function zeroObject({ isCustom, schema }: TrackedResource): JsonObject {
 }
 
 /** The annotation in which client-side `kubectl apply` stores its last configuration. */
-const ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
+const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration";
 const ANNOTATIONS_MAX_BYTES = 256 * 1024;
 
 /**
@@ -203,35 +209,36 @@ const KUBECTL_APPLIER = "kubectl";
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply
  */
 function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet | undefined {
-  const last = objectAt(parseJson(annotationOf(live)));
-  if (last === undefined || textAt(last, "apiVersion") !== apiVersionOf(resource)) return undefined;
+  const lastApplied = objectAt(parseJson(lastAppliedAnnotation(live)));
+  if (lastApplied === undefined || textAt(lastApplied, "apiVersion") !== apiVersionOf(resource))
+    return undefined;
   const { schema } = resource;
-  if (findTypeErrors(last, schema, { isLive: false }).length > 0) return undefined;
-  const { added, modified, removed } = compareValues(last, live, schema);
+  if (findTypeErrors(lastApplied, schema, { isLive: false }).length > 0) return undefined;
+  const { added, modified, removed } = compareValues(lastApplied, live, schema);
   const differing = unionSets(unionSets(added, modified), removed);
-  return differenceSets(ownedSet(last, schema), differing);
+  return differenceSets(toFieldSet(lastApplied, schema), differing);
 }
 
 /** Updates the last-applied annotation as a client-side apply would, if the object has one. */
-function keepLastApplied(object: JsonObject, config: JsonObject): JsonObject {
-  if (annotationOf(object) === "") return object;
-  const text = `${goJsonText(withoutAnnotation(config))}\n`;
+function updateLastApplied(object: JsonObject, config: JsonObject): JsonObject {
+  if (lastAppliedAnnotation(object) === "") return object;
+  const serializedConfig = `${marshalGoJson(withoutAnnotation(config))}\n`;
   const metadata = objectAt(object, "metadata") ?? {};
-  const { [ANNOTATION]: _, ...others } = objectAt(metadata, "annotations") ?? {};
-  const annotations = { ...others, [ANNOTATION]: text };
+  const { [LAST_APPLIED_ANNOTATION]: _, ...others } = objectAt(metadata, "annotations") ?? {};
+  const annotations = { ...others, [LAST_APPLIED_ANNOTATION]: serializedConfig };
   const isTooLong = sizeOf(annotations) > ANNOTATIONS_MAX_BYTES;
   return { ...object, metadata: { ...metadata, annotations: isTooLong ? others : annotations } };
 }
 
-function annotationOf(object: JsonObject): string {
-  return textAt(object, "metadata", "annotations", ANNOTATION) ?? "";
+function lastAppliedAnnotation(object: JsonObject): string {
+  return textAt(object, "metadata", "annotations", LAST_APPLIED_ANNOTATION) ?? "";
 }
 
 function withoutAnnotation(config: JsonObject): JsonObject {
   const metadata = objectAt(config, "metadata");
   const annotations = objectAt(metadata, "annotations");
   if (annotations === undefined) return config;
-  const { [ANNOTATION]: _, ...others } = annotations;
+  const { [LAST_APPLIED_ANNOTATION]: _, ...others } = annotations;
   return { ...config, metadata: { ...metadata, annotations: others } };
 }
 

@@ -19,22 +19,22 @@ import { finalizeNamespace, updateObject } from "./write/update.ts";
  * @throws {StatusError}
  */
 export function handleCall(call: ObjectCall, context: ClusterContext): CallResult {
-  const deprecated = deprecationOf(call.resource);
-  return withWarnings(deprecated === undefined ? [] : [deprecated], () =>
+  const deprecationWarning = deprecationOf(call.resource);
+  return withWarnings(deprecationWarning === undefined ? [] : [deprecationWarning], () =>
     // Only writes share one time limit. A list needs a separate one for each object.
-    WRITES.has(call.verb)
+    WRITE_VERBS.has(call.verb)
       ? withSharedTimeLimit(() => dispatch(call, context))
       : dispatch(call, context),
   );
 }
 
-const WRITES: ReadonlySet<string> = new Set(["create", "update", "patch"]);
+const WRITE_VERBS: ReadonlySet<string> = new Set(["create", "update", "patch"]);
 
 type Handler = (call: ObjectCall, context: ClusterContext) => CallResult;
 
 const HANDLERS: Readonly<Record<ObjectCall["verb"], Handler>> = {
   get: readObject,
-  list: (call, context) => listObjects(call, context).answer,
+  list: (call, context) => listObjects(call, context).result,
   create: createObject,
   update: updateObject,
   patch: handlePatch,
@@ -44,7 +44,7 @@ const HANDLERS: Readonly<Record<ObjectCall["verb"], Handler>> = {
 
 function dispatch(call: ObjectCall, context: ClusterContext): CallResult {
   if (call.subresource !== "") return handleSubresource(call, context);
-  if (!isAllowed(call)) throw methodNotAllowed();
+  if (!isVerbAllowed(call)) throw methodNotAllowed();
   return HANDLERS[call.verb](call, context);
 }
 
@@ -52,10 +52,10 @@ function dispatch(call: ObjectCall, context: ClusterContext): CallResult {
  * Whether the path supports the verb. An object's path allows no create, and a path across
  * namespaces allows only list.
  */
-function isAllowed({ verb, resource, namespace, name }: ObjectCall): boolean {
+function isVerbAllowed({ verb, resource, namespace, name }: ObjectCall): boolean {
   if (!resource.verbs.includes(verb)) return false;
-  const isOne = !["list", "create", "deletecollection"].includes(verb);
-  if (isOne !== (name !== "")) return false;
+  const needsName = !["list", "create", "deletecollection"].includes(verb);
+  if (needsName !== (name !== "")) return false;
   return verb === "list" || !resource.isNamespaced || namespace !== "";
 }
 
@@ -107,12 +107,12 @@ function readLog(call: ObjectCall, context: ClusterContext): CallResult {
 }
 
 /** The warnings of deprecated built-in kinds, by group, version and kind. */
-const DEPRECATED: ReadonlyMap<string, string> = new Map([
+const DEPRECATION_WARNINGS: ReadonlyMap<string, string> = new Map([
   ["/v1/Endpoints", "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"],
 ]);
 
 /** The warning for each request about a deprecated kind, or `undefined`. */
 export function deprecationOf(resource: Resource): string | undefined {
   const { group, version, kind, deprecation } = resource;
-  return deprecation ?? DEPRECATED.get(`${group}/${version}/${kind}`);
+  return deprecation ?? DEPRECATION_WARNINGS.get(`${group}/${version}/${kind}`);
 }

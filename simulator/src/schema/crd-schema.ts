@@ -7,14 +7,14 @@ import {
   textsAt,
 } from "../../../src/core/model/object/json.ts";
 import { loadKubernetesTypes } from "./kubernetes-types.ts";
-import { listTypeOf, makeSchema, plainTypeOf, type Schema } from "./schema.ts";
+import { listTypeOf, createSchema, basicTypeOf, type Schema } from "./schema.ts";
 
 const OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
-const MARK = "x-kubernetes-";
-const EXPRESSIONS = `${MARK}validations`;
+const EXTENSION_PREFIX = "x-kubernetes-";
+const CEL_RULES_KEYWORD = `${EXTENSION_PREFIX}validations`;
 
 /** The keywords that are not validation rules, or that have their own field in `Schema`. */
-const NO_RULES: ReadonlySet<string> = new Set(
+const NON_RULE_KEYWORDS: ReadonlySet<string> = new Set(
   (
     "type format properties additionalProperties items required default nullable " +
     "description title example externalDocs"
@@ -25,7 +25,7 @@ const NO_RULES: ReadonlySet<string> = new Set(
  * The values of `additionalProperties: true`. Anything is allowed, but an object's fields are all
  * unknown.
  */
-const ANY_VALUE = makeSchema({ type: "any" });
+const ANY_VALUE = createSchema({ type: "any" });
 
 /**
  * The schema for the objects of a custom kind.
@@ -36,83 +36,89 @@ const ANY_VALUE = makeSchema({ type: "any" });
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
 export function schemaOfCrd(openApi: JsonObject): Schema {
-  const written = schemaOfValue(openApi);
-  return { ...written, ...asObject(written), type: "object" };
+  const declared = fromOpenApiSchema(openApi);
+  return { ...declared, ...withImplicitProperties(declared), type: "object" };
 }
 
 /** Converts one OpenAPI schema of a CRD. */
-export function schemaOfValue(written: Json): Schema {
-  const type = typeOf(written);
-  const schema = makeSchema({
+export function fromOpenApiSchema(declared: Json): Schema {
+  const type = typeOf(declared);
+  const schema = createSchema({
     type,
-    format: textAt(written, "format") ?? "",
-    properties: propertiesOf(written),
-    required: textsAt(written, "required"),
-    values: valuesOf(written),
-    items: itemsOf(written),
-    listType: listTypeOf(textAt(written, `${MARK}list-type`)),
-    mapKeys: textsAt(written, `${MARK}list-map-keys`),
-    isAtomic: textAt(written, `${MARK}map-type`) === "atomic",
-    defaultValue: objectAt(written)?.["default"],
-    isOpen: isSet(written, `${MARK}preserve-unknown-fields`),
-    isEmbeddedObject: isSet(written, `${MARK}embedded-resource`),
-    isNullable: isSet(written, "nullable"),
-    rules: rulesOf(written),
+    format: textAt(declared, "format") ?? "",
+    properties: propertiesOf(declared),
+    required: textsAt(declared, "required"),
+    values: valuesOf(declared),
+    items: itemsOf(declared),
+    listType: listTypeOf(textAt(declared, `${EXTENSION_PREFIX}list-type`)),
+    mapKeys: textsAt(declared, `${EXTENSION_PREFIX}list-map-keys`),
+    isAtomic: textAt(declared, `${EXTENSION_PREFIX}map-type`) === "atomic",
+    defaultValue: objectAt(declared)?.["default"],
+    preservesUnknownFields: isSet(declared, `${EXTENSION_PREFIX}preserve-unknown-fields`),
+    isEmbeddedObject: isSet(declared, `${EXTENSION_PREFIX}embedded-resource`),
+    isNullable: isSet(declared, "nullable"),
+    rules: rulesOf(declared),
   });
-  return schema.isEmbeddedObject ? { ...schema, ...asObject(schema) } : schema;
+  return schema.isEmbeddedObject ? { ...schema, ...withImplicitProperties(schema) } : schema;
 }
 
 /** Adds the implicit `apiVersion`, `kind` and `metadata`. */
-function asObject(schema: Schema): Pick<Schema, "properties"> {
+function withImplicitProperties(schema: Schema): Pick<Schema, "properties"> {
   const properties = new Map(schema.properties);
-  const text = makeSchema({ type: "string" });
-  properties.set("apiVersion", schema.properties.get("apiVersion") ?? text);
-  properties.set("kind", schema.properties.get("kind") ?? text);
+  const stringSchema = createSchema({ type: "string" });
+  properties.set("apiVersion", schema.properties.get("apiVersion") ?? stringSchema);
+  properties.set("kind", schema.properties.get("kind") ?? stringSchema);
   properties.set("metadata", metadataOf(schema.properties.get("metadata")));
   return { properties };
 }
 
 /** The `ObjectMeta` schema, with any constraints that the CRD adds to `name` and `generateName`. */
-function metadataOf(written: Schema | undefined): Schema {
-  const known = loadKubernetesTypes().named(OBJECT_META) ?? makeSchema({ type: "object" });
-  const properties = new Map(known.properties);
-  for (const [name, { rules, format }] of written?.properties ?? []) {
+function metadataOf(declared: Schema | undefined): Schema {
+  const objectMeta = loadKubernetesTypes().byName(OBJECT_META) ?? createSchema({ type: "object" });
+  const properties = new Map(objectMeta.properties);
+  for (const [name, { rules, format }] of declared?.properties ?? []) {
     const field = properties.get(name);
     if (field !== undefined) properties.set(name, { ...field, rules, format });
   }
-  return { ...known, properties, rules: written?.rules ?? {}, required: written?.required ?? [] };
+  return {
+    ...objectMeta,
+    properties,
+    rules: declared?.rules ?? {},
+    required: declared?.required ?? [],
+  };
 }
 
-function typeOf(written: Json): Schema["type"] {
-  if (isSet(written, `${MARK}int-or-string`)) return "int-or-string";
-  return plainTypeOf(textAt(written, "type"));
+function typeOf(declared: Json): Schema["type"] {
+  if (isSet(declared, `${EXTENSION_PREFIX}int-or-string`)) return "int-or-string";
+  return basicTypeOf(textAt(declared, "type"));
 }
 
-function propertiesOf(written: Json): ReadonlyMap<string, Schema> {
-  const properties = Object.entries(objectAt(written, "properties") ?? {});
-  return new Map(properties.map(([name, field]) => [name, schemaOfValue(field)]));
+function propertiesOf(declared: Json): ReadonlyMap<string, Schema> {
+  const properties = Object.entries(objectAt(declared, "properties") ?? {});
+  return new Map(properties.map(([name, field]) => [name, fromOpenApiSchema(field)]));
 }
 
-function valuesOf(written: Json): Schema | undefined {
-  const values = objectAt(written)?.["additionalProperties"];
-  if (isJsonObject(values)) return schemaOfValue(values);
+function valuesOf(declared: Json): Schema | undefined {
+  const values = objectAt(declared)?.["additionalProperties"];
+  if (isJsonObject(values)) return fromOpenApiSchema(values);
   return values === true ? ANY_VALUE : undefined;
 }
 
-function itemsOf(written: Json): Schema | undefined {
-  const items = objectAt(written, "items");
-  return items === undefined ? undefined : schemaOfValue(items);
+function itemsOf(declared: Json): Schema | undefined {
+  const items = objectAt(declared, "items");
+  return items === undefined ? undefined : fromOpenApiSchema(items);
 }
 
-function rulesOf(written: Json): JsonObject {
+function rulesOf(declared: Json): JsonObject {
   return Object.fromEntries(
-    Object.entries(objectAt(written) ?? {}).filter(
+    Object.entries(objectAt(declared) ?? {}).filter(
       ([keyword]) =>
-        keyword === EXPRESSIONS || !(NO_RULES.has(keyword) || keyword.startsWith(MARK)),
+        keyword === CEL_RULES_KEYWORD ||
+        !(NON_RULE_KEYWORDS.has(keyword) || keyword.startsWith(EXTENSION_PREFIX)),
     ),
   );
 }
 
-function isSet(written: Json, keyword: string): boolean {
-  return objectAt(written)?.[keyword] === true;
+function isSet(declared: Json, keyword: string): boolean {
+  return objectAt(declared)?.[keyword] === true;
 }

@@ -14,20 +14,20 @@ import type { Schema } from "./schema.ts";
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
  */
 export function fillDefaults(object: JsonObject, schema: Schema): JsonObject {
-  const present = Object.entries(object).map(([name, value]) => {
+  const existingFields = Object.entries(object).map(([name, value]) => {
     const field = schema.properties.get(name) ?? schema.values;
     return [name, field === undefined ? value : fillField(value, field)] as const;
   });
-  const missing = [...schema.properties].flatMap(([name, field]) => {
-    const given = Object.hasOwn(object, name) ? undefined : defaultOf(field);
-    return given === undefined ? [] : [[name, fillValue(given, field)] as const];
+  const defaultedFields = [...schema.properties].flatMap(([name, field]) => {
+    const defaultValue = Object.hasOwn(object, name) ? undefined : defaultOf(field);
+    return defaultValue === undefined ? [] : [[name, fillValue(defaultValue, field)] as const];
   });
-  return Object.fromEntries([...present, ...missing]);
+  return Object.fromEntries([...existingFields, ...defaultedFields]);
 }
 
 function fillField(value: Json, field: Schema): Json {
-  const given = isPrunableNull(value, field) ? defaultOf(field) : undefined;
-  return fillValue(given ?? value, field);
+  const defaultValue = isPrunableNull(value, field) ? defaultOf(field) : undefined;
+  return fillValue(defaultValue ?? value, field);
 }
 
 function fillValue(value: Json, schema: Schema): Json {
@@ -50,6 +50,11 @@ function defaultOf({ defaultValue, go }: Schema): Json | undefined {
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
  */
-export function isPrunableNull(value: Json, { go, isNullable, type, isOpen }: Schema): boolean {
-  return value === null && go === undefined && !isNullable && (type !== "any" || isOpen);
+export function isPrunableNull(
+  value: Json,
+  { go, isNullable, type, preservesUnknownFields }: Schema,
+): boolean {
+  return (
+    value === null && go === undefined && !isNullable && (type !== "any" || preservesUnknownFields)
+  );
 }

@@ -8,7 +8,7 @@ import {
   textAt,
   textsAt,
 } from "../../../src/core/model/object/json.ts";
-import { type GoField, listTypeOf, makeSchema, plainTypeOf, type Schema } from "./schema.ts";
+import { type GoField, listTypeOf, createSchema, basicTypeOf, type Schema } from "./schema.ts";
 
 interface GroupVersionKind {
   /** Empty for the core group. */
@@ -20,43 +20,43 @@ interface GroupVersionKind {
 /** The types of the built-in kinds. */
 export interface KubernetesTypes {
   /** `undefined` for a kind that is not built in. */
-  ofKind(of: GroupVersionKind): Schema | undefined;
+  ofKind(groupVersionKind: GroupVersionKind): Schema | undefined;
   /** By the name in the OpenAPI document, such as `io.k8s.api.core.v1.PodSpec`. */
-  named(typeName: string): Schema | undefined;
+  byName(typeName: string): Schema | undefined;
   /** All type names, sorted. The script that generates the protobuf field table uses them. */
   readonly names: readonly string[];
 }
 
-const TABLE = new URL("./kubernetes-types.json", import.meta.url);
+const TYPES_URL = new URL("./kubernetes-types.json", import.meta.url);
 
 const META = "io.k8s.apimachinery.pkg.apis.meta.v1";
 const EXTENSIONS = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1";
 
 /** Types with a custom JSON encoding, which the OpenAPI document does not describe fully. */
-const SPECIAL: ReadonlyMap<string, Partial<Schema> & Pick<Schema, "type">> = new Map([
+const CUSTOM_ENCODED_TYPES: ReadonlyMap<string, Partial<Schema> & Pick<Schema, "type">> = new Map([
   ["io.k8s.apimachinery.pkg.api.resource.Quantity", { type: "string", format: "quantity" }],
   ["io.k8s.apimachinery.pkg.util.intstr.IntOrString", { type: "int-or-string" }],
-  ["io.k8s.apimachinery.pkg.runtime.RawExtension", { type: "any", isOpen: true }],
+  ["io.k8s.apimachinery.pkg.runtime.RawExtension", { type: "any", preservesUnknownFields: true }],
   [`${META}.Time`, { type: "string", format: "date-time" }],
   [`${META}.MicroTime`, { type: "string", format: "date-time-micro" }],
-  [`${META}.FieldsV1`, { type: "any", isOpen: true }],
-  [`${META}.Patch`, { type: "any", isOpen: true }],
-  [`${EXTENSIONS}.JSON`, { type: "any", isOpen: true }],
-  [`${EXTENSIONS}.JSONSchemaPropsOrArray`, { type: "any", isOpen: true }],
-  [`${EXTENSIONS}.JSONSchemaPropsOrBool`, { type: "any", isOpen: true }],
-  [`${EXTENSIONS}.JSONSchemaPropsOrStringArray`, { type: "any", isOpen: true }],
+  [`${META}.FieldsV1`, { type: "any", preservesUnknownFields: true }],
+  [`${META}.Patch`, { type: "any", preservesUnknownFields: true }],
+  [`${EXTENSIONS}.JSON`, { type: "any", preservesUnknownFields: true }],
+  [`${EXTENSIONS}.JSONSchemaPropsOrArray`, { type: "any", preservesUnknownFields: true }],
+  [`${EXTENSIONS}.JSONSchemaPropsOrBool`, { type: "any", preservesUnknownFields: true }],
+  [`${EXTENSIONS}.JSONSchemaPropsOrStringArray`, { type: "any", preservesUnknownFields: true }],
 ]);
 
-let loaded: KubernetesTypes | undefined;
+let cachedTypes: KubernetesTypes | undefined;
 
 /** Loads the table that `npm run type-table` generates. The result is cached. */
 export function loadKubernetesTypes(): KubernetesTypes {
-  loaded ??= buildTypes(readTable());
-  return loaded;
+  cachedTypes ??= buildTypes(readTable());
+  return cachedTypes;
 }
 
 function readTable(): JsonObject {
-  const table: unknown = JSON.parse(readFileSync(TABLE, "utf8"));
+  const table: unknown = JSON.parse(readFileSync(TYPES_URL, "utf8"));
   return isJsonObject(table) ? table : {};
 }
 
@@ -66,34 +66,34 @@ function readTable(): JsonObject {
  */
 function buildTypes(table: JsonObject): KubernetesTypes {
   const types = new Map<string, Schema>();
-  const filled: { readonly properties: Map<string, Schema>; readonly row: Json }[] = [];
+  const pendingTypes: { readonly properties: Map<string, Schema>; readonly row: Json }[] = [];
   const kinds = new Map<string, Schema>();
   for (const [typeName, row] of Object.entries(table)) {
     const properties = new Map<string, Schema>();
     const type = typeOf(row, { typeName, properties });
     types.set(typeName, type);
-    filled.push({ properties, row });
+    pendingTypes.push({ properties, row });
     for (const kind of listAt(row, "kinds")) kinds.set(JSON.stringify(kind), type);
   }
-  for (const { properties, row } of filled) {
+  for (const { properties, row } of pendingTypes) {
     for (const [name, field] of Object.entries(objectAt(row, "fields") ?? {})) {
       properties.set(name, fieldOf(field, types));
     }
   }
   return {
     ofKind: ({ group, version, kind }) => kinds.get(JSON.stringify([group, version, kind])),
-    named: (typeName) => types.get(typeName),
+    byName: (typeName) => types.get(typeName),
     names: [...types.keys()],
   };
 }
 
-function typeOf(row: Json, own: Pick<Schema, "typeName" | "properties">): Schema {
-  const special = SPECIAL.get(own.typeName);
-  const go: GoField = { type: goNameOf(own.typeName), zero: "shown" };
-  if (special !== undefined) return makeSchema({ ...special, ...own, go });
-  return makeSchema({
+function typeOf(row: Json, base: Pick<Schema, "typeName" | "properties">): Schema {
+  const special = CUSTOM_ENCODED_TYPES.get(base.typeName);
+  const go: GoField = { type: goNameOf(base.typeName), zero: "shown" };
+  if (special !== undefined) return createSchema({ ...special, ...base, go });
+  return createSchema({
     type: "object",
-    ...own,
+    ...base,
     required: textsAt(row, "required"),
     isAtomic: textAt(row, "mapType") === "atomic",
     go,
@@ -111,18 +111,21 @@ function fieldOf(field: Json, types: ReadonlyMap<string, Schema>): Schema {
     patchStrategies: strategy === undefined ? [] : strategy.split(","),
     patchMergeKey: textAt(field, "mergeKey"),
     defaultValue: objectAt(field)?.["default"],
-    go: { type: textAt(field, "goType") ?? goTypeOf(shape), zero: zeroOf(textAt(field, "zero")) },
-    ...itemsOf(shape, textAt(field, "goType")),
+    go: {
+      type: textAt(field, "goType") ?? goTypeOf(shape),
+      zero: zeroHandlingOf(textAt(field, "zero")),
+    },
+    ...elementGoTypes(shape, textAt(field, "goType")),
   };
 }
 
 function shapeOf(field: Json, types: ReadonlyMap<string, Schema>): Schema {
   const ref = textAt(field, "ref");
-  if (ref !== undefined) return types.get(ref) ?? makeSchema({ type: "any", typeName: ref });
+  if (ref !== undefined) return types.get(ref) ?? createSchema({ type: "any", typeName: ref });
   const items = objectAt(field, "items");
   const values = objectAt(field, "values");
-  const shape = makeSchema({
-    type: plainTypeOf(textAt(field, "type")),
+  const shape = createSchema({
+    type: basicTypeOf(textAt(field, "type")),
     format: textAt(field, "format") ?? "",
     items: items === undefined ? undefined : shapeOf(items, types),
     values: values === undefined ? undefined : shapeOf(values, types),
@@ -131,7 +134,7 @@ function shapeOf(field: Json, types: ReadonlyMap<string, Schema>): Schema {
 }
 
 /** Derives the Go type of a list's items or a map's values from the field's Go type. */
-function itemsOf(shape: Schema, goType: string | undefined): Partial<Schema> {
+function elementGoTypes(shape: Schema, goType: string | undefined): Partial<Schema> {
   if (goType === undefined) return {};
   if (shape.items?.go !== undefined && goType.startsWith("[]")) {
     return {
@@ -158,7 +161,7 @@ function goNameOf(typeName: string): string {
   return typeName.split(".").slice(-2).join(".");
 }
 
-function zeroOf(zero: string | undefined): GoField["zero"] {
+function zeroHandlingOf(zero: string | undefined): GoField["zero"] {
   return zero === "kept" || zero === "shown" || zero === "null" ? zero : "dropped";
 }
 

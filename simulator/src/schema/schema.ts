@@ -44,7 +44,7 @@ export interface Schema {
   readonly patchMergeKey: string | undefined;
   readonly defaultValue: Json | undefined;
   /** Unknown fields are kept (`x-kubernetes-preserve-unknown-fields`). */
-  readonly isOpen: boolean;
+  readonly preservesUnknownFields: boolean;
   /** A whole object with apiVersion, kind and metadata (`x-kubernetes-embedded-resource`). */
   readonly isEmbeddedObject: boolean;
   readonly isNullable: boolean;
@@ -65,9 +65,9 @@ export interface GoField {
   readonly zero: "dropped" | "kept" | "shown" | "null";
 }
 
-const PLAIN_TYPES = ["object", "array", "string", "integer", "number", "boolean"] as const;
+const BASIC_TYPES = ["object", "array", "string", "integer", "number", "boolean"] as const;
 
-const PLAIN: Schema = {
+const EMPTY_SCHEMA: Schema = {
   type: "any",
   format: "",
   typeName: "",
@@ -81,20 +81,20 @@ const PLAIN: Schema = {
   patchStrategies: [],
   patchMergeKey: undefined,
   defaultValue: undefined,
-  isOpen: false,
+  preservesUnknownFields: false,
   isEmbeddedObject: false,
   isNullable: false,
   rules: {},
 };
 
 /** Fills in neutral values for the fields that are not given. */
-export function makeSchema(fields: Partial<Schema> & Pick<Schema, "type">): Schema {
-  return { ...PLAIN, ...fields };
+export function createSchema(fields: Partial<Schema> & Pick<Schema, "type">): Schema {
+  return { ...EMPTY_SCHEMA, ...fields };
 }
 
 /** The declared type, or `any`. */
-export function plainTypeOf(type: string | undefined): Schema["type"] {
-  return PLAIN_TYPES.find((each) => each === type) ?? "any";
+export function basicTypeOf(type: string | undefined): Schema["type"] {
+  return BASIC_TYPES.find((each) => each === type) ?? "any";
 }
 
 /** The declared list type, or `atomic`. */

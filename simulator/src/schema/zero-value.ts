@@ -6,7 +6,7 @@ import type { GoField, Schema } from "./schema.ts";
  *
  * @param value `undefined` for null or a missing field.
  */
-export function keepField(value: Json | undefined, field: Schema): Json | undefined {
+export function serializeField(value: Json | undefined, field: Schema): Json | undefined {
   const zero = field.go?.zero ?? "kept";
   if (value === undefined) return WHEN_ABSENT[zero](field);
   if (zero === "dropped" && isZero(value, field)) return undefined;
@@ -31,7 +31,7 @@ const ZEROS: Readonly<Record<Exclude<Schema["type"], "object">, Json>> = {
 };
 
 /** The zero values of string formats with a custom encoding. */
-const ZERO_TEXTS: ReadonlyMap<string, Json> = new Map([
+const FORMAT_ZERO_VALUES: ReadonlyMap<string, Json> = new Map([
   ["date-time", null],
   ["date-time-micro", null],
   ["quantity", "0"],
@@ -40,16 +40,16 @@ const ZERO_TEXTS: ReadonlyMap<string, Json> = new Map([
 /** Go's serialized zero value. A struct includes its fields without `omitempty`. */
 export function zeroOf(schema: Schema): Json {
   if (schema.type === "object") return schema.values === undefined ? zeroStruct(schema) : null;
-  return ZERO_TEXTS.has(schema.format)
-    ? (ZERO_TEXTS.get(schema.format) ?? null)
+  return FORMAT_ZERO_VALUES.has(schema.format)
+    ? (FORMAT_ZERO_VALUES.get(schema.format) ?? null)
     : ZEROS[schema.type];
 }
 
 function zeroStruct(schema: Schema): Json {
   return Object.fromEntries(
     [...schema.properties].flatMap(([name, field]) => {
-      const kept = keepField(undefined, field);
-      return kept === undefined ? [] : [[name, kept]];
+      const serialized = serializeField(undefined, field);
+      return serialized === undefined ? [] : [[name, serialized]];
     }),
   );
 }

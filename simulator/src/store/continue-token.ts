@@ -8,7 +8,7 @@ const TOKEN_VERSION = "meta.k8s.io/v1";
  * The revision in a token that continues from the latest state, which gives up consistency between
  * pages.
  */
-const LATEST = -1;
+const LATEST_REVISION = -1;
 
 /** Where the next page of a list begins. */
 export interface ListPosition {
@@ -22,26 +22,26 @@ export interface ListPosition {
 }
 
 /** Identifies an object within a list. */
-interface Listed {
+interface ListItem {
   /** The namespace of the list. It is empty for all namespaces, and for cluster-scoped kinds. */
-  readonly within: string;
+  readonly listNamespace: string;
   /** The namespace of the object. It is empty for a cluster-scoped one. */
   readonly namespace: string;
   readonly name: string;
 }
 
 /** The position just after an object. */
-export function positionAfter(revision: number | undefined, last: Listed): ListPosition {
-  return { revision, start: `${listedKey(last)}\0` };
+export function positionAfter(revision: number | undefined, last: ListItem): ListPosition {
+  return { revision, start: `${itemKey(last)}\0` };
 }
 
 /** Whether an object sorts at or after `start`, in the store's key order. */
-export function isFrom({ start }: ListPosition, item: Listed): boolean {
-  return Buffer.compare(Buffer.from(listedKey(item)), Buffer.from(start)) >= 0;
+export function isAtOrAfter({ start }: ListPosition, item: ListItem): boolean {
+  return Buffer.compare(Buffer.from(itemKey(item)), Buffer.from(start)) >= 0;
 }
 
 /** The query parameter `continue` for a position: unpadded base64url, as the API server writes it. */
-export function encodeContinueToken({ revision = LATEST, start }: ListPosition): string {
+export function encodeContinueToken({ revision = LATEST_REVISION, start }: ListPosition): string {
   const text = JSON.stringify({ v: TOKEN_VERSION, rv: revision, start });
   return Buffer.from(text, "utf8").toString("base64url");
 }
@@ -51,15 +51,15 @@ export function decodeContinueToken(token: string): ListPosition {
   const value = parseToken(token);
   const version = textAt(value, "v") ?? "";
   if (version !== TOKEN_VERSION) {
-    throw notValid(`server does not recognize this encoded version ${version}`);
+    throw invalidTokenError(`server does not recognize this encoded version ${version}`);
   }
   const revision = numberAt(value, "rv") ?? 0;
   const start = textAt(value, "start") ?? "";
   if (revision === 0) {
-    throw notValid(`incorrect encoded start resourceVersion (version ${version})`);
+    throw invalidTokenError(`incorrect encoded start resourceVersion (version ${version})`);
   }
-  if (start === "") throw notValid(`encoded start key empty (version ${version})`);
-  if (!isClean(start)) throw notValid(start);
+  if (start === "") throw invalidTokenError(`encoded start key empty (version ${version})`);
+  if (!isCleanPath(start)) throw invalidTokenError(start);
   return {
     revision: revision < 0 ? undefined : revision,
     start: start.startsWith("/") ? start : `/${start}`,
@@ -70,7 +70,7 @@ export function decodeContinueToken(token: string): ListPosition {
  * The 410 for a token whose revision was compacted. It includes a token for continuing
  * inconsistently.
  */
-export function expiredToken({ start }: ListPosition): StatusError {
+export function expiredTokenError({ start }: ListPosition): StatusError {
   return new StatusError(410, {
     reason: "Expired",
     message:
@@ -79,13 +79,14 @@ export function expiredToken({ start }: ListPosition): StatusError {
   });
 }
 
-function listedKey({ within, namespace, name }: Listed): string {
-  return within !== "" || namespace === "" ? `/${name}` : `/${namespace}/${name}`;
+function itemKey({ listNamespace, namespace, name }: ListItem): string {
+  return listNamespace !== "" || namespace === "" ? `/${name}` : `/${namespace}/${name}`;
 }
 
 function parseToken(token: string): Json {
-  const wrongAt = token.search(/[^A-Za-z0-9_-]/);
-  if (wrongAt !== -1) throw notValid(`illegal base64 data at input byte ${String(wrongAt)}`);
+  const invalidOffset = token.search(/[^A-Za-z0-9_-]/);
+  if (invalidOffset !== -1)
+    throw invalidTokenError(`illegal base64 data at input byte ${String(invalidOffset)}`);
   const bytes = Buffer.from(token, "base64url");
   try {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
@@ -93,24 +94,26 @@ function parseToken(token: string): Json {
   } catch {
     // Imitate Go's JSON decoder for the common case of text that is not JSON at all.
     const first = bytes.toString("latin1").trimStart().slice(0, 1);
-    if (first === "" || first === "{") throw notValid("unexpected end of JSON input");
-    throw notValid(`invalid character '${goEscape(first)}' looking for beginning of value`);
+    if (first === "" || first === "{") throw invalidTokenError("unexpected end of JSON input");
+    throw invalidTokenError(
+      `invalid character '${goEscape(first)}' looking for beginning of value`,
+    );
   }
 }
 
 /** A character as Go quotes it. */
 function goEscape(character: string): string {
   const code = character.charCodeAt(0);
-  const isShown = (code >= 0x20 && code < 0x7f) || code > 0xa0;
-  return isShown ? character : `\\u${code.toString(16).padStart(4, "0")}`;
+  const isPrintable = (code >= 0x20 && code < 0x7f) || code > 0xa0;
+  return isPrintable ? character : `\\u${code.toString(16).padStart(4, "0")}`;
 }
 
 /** Rejects segments such as `..`, which would escape the list's key range. */
-function isClean(start: string): boolean {
+function isCleanPath(start: string): boolean {
   const parts = start.replace(/^\//, "").split("/");
   return parts.every((part) => part !== "" && part !== "." && part !== "..");
 }
 
-function notValid(why: string): StatusError {
-  return badRequest(`invalid continue token: continue key is not valid: ${why}`);
+function invalidTokenError(detail: string): StatusError {
+  return badRequest(`invalid continue token: continue key is not valid: ${detail}`);
 }

@@ -2,29 +2,29 @@ import { closeSync, constants, fstatSync, openSync, readFileSync } from "node:fs
 import { EmbeddedError } from "../base/embedded-error.ts";
 
 /** The result of reading a path. */
-export type FoundFile =
+export type ReadFileResult =
   | { readonly kind: "absent" }
   /** A folder, pipe, socket or device, or a file above the size limit. */
   | { readonly kind: "odd" }
-  | { readonly kind: "file"; readonly bytes: Buffer; readonly changedMs: number };
+  | { readonly kind: "file"; readonly bytes: Buffer; readonly modifiedMs: number };
 
 /**
  * Reads a file after checking its type and size, because reading a pipe would never end. File
  * system errors are thrown unchanged.
  */
-export function readRegularFile(path: string, bytesMax: number): FoundFile {
+export function readRegularFile(path: string, bytesMax: number): ReadFileResult {
   const file = openToRead(path);
   if (typeof file !== "number") return file;
   try {
-    const found = fstatSync(file);
-    if (!found.isFile() || found.size > bytesMax) return { kind: "odd" };
-    return { kind: "file", bytes: readFileSync(file), changedMs: found.mtimeMs };
+    const stats = fstatSync(file);
+    if (!stats.isFile() || stats.size > bytesMax) return { kind: "odd" };
+    return { kind: "file", bytes: readFileSync(file), modifiedMs: stats.mtimeMs };
   } finally {
     closeSync(file);
   }
 }
 
-function openToRead(path: string): number | FoundFile {
+function openToRead(path: string): number | ReadFileResult {
   try {
     // Without O_NONBLOCK, opening a pipe would block until it has a writer.
     return openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -37,7 +37,7 @@ function openToRead(path: string): number | FoundFile {
 }
 
 /** The system error codes that mean a path is not writable. */
-const CODES = [
+const NOT_WRITABLE_CODES = [
   "EACCES",
   "EPERM",
   "EROFS",
@@ -56,18 +56,18 @@ const CODES = [
  * unchanged.
  * @param targetPhrase Such as `into its folder /x`.
  */
-export function notWritable(error: unknown, where: string): unknown {
+export function toNotWritableError(error: unknown, targetPhrase: string): unknown {
   const code = systemCode(error);
-  if (code === undefined || !CODES.includes(code)) return error;
+  if (code === undefined || !NOT_WRITABLE_CODES.includes(code)) return error;
   return new EmbeddedError(
     "folder-not-writable",
-    `The embedded cluster cannot write ${where} (${code}): make it writable, or change agent.workDir.`,
+    `The embedded cluster cannot write ${targetPhrase} (${code}): make it writable, or change agent.workDir.`,
     error,
   );
 }
 
 /** The error for a path that should be a small regular file and is not. */
-export function notRegularFile(path: string): EmbeddedError {
+export function notRegularFileError(path: string): EmbeddedError {
   return new EmbeddedError(
     "folder-not-writable",
     `The embedded cluster cannot use ${path}, which is not a regular file or is too large: remove it, or change agent.workDir.`,

@@ -4,7 +4,7 @@ import { closeSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { isJsonObject, numberAt, parseJson, textAt } from "../../../src/core/model/object/json.ts";
 import { EmbeddedError } from "../base/embedded-error.ts";
-import { notRegularFile, readRegularFile, systemCode } from "./file-access.ts";
+import { notRegularFileError, readRegularFile, systemCode } from "./file-access.ts";
 
 /** The number of attempts to take a lock that keeps changing. */
 const TRIES_MAX = 5;
@@ -38,9 +38,9 @@ export function lockFolder(folder: string): () => void {
   });
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
     if (createLock(path, text)) return () => removeLock(path, text);
-    clearDeadLock(path, token);
+    clearStaleLock(path, token);
   }
-  throw inUse(path, undefined);
+  throw inUseError(path, undefined);
 }
 
 /** @returns `false` if a lock already exists. */
@@ -60,39 +60,40 @@ function createLock(path: string, text: string): boolean {
  * Removes the lock of a dead process.
  * @throws {EmbeddedError} If the holder is still running.
  */
-function clearDeadLock(path: string, token: string): void {
-  const found = readLock(path);
-  if (found === undefined) return;
-  const holder = parseHolder(found.text);
+function clearStaleLock(path: string, token: string): void {
+  const lock = readLock(path);
+  if (lock === undefined) return;
+  const holder = parseHolder(lock.text);
   const isHeld =
     holder === undefined
-      ? Math.abs(Date.now() - found.changedMs) < WRITING_MS_MAX
+      ? Math.abs(Date.now() - lock.modifiedMs) < WRITING_MS_MAX
       : processStartTime(holder.pid) === holder.birth;
-  if (isHeld) throw inUse(path, holder);
-  moveAway(path, { aside: `${path}.${token}`, text: found.text });
+  if (isHeld) throw inUseError(path, holder);
+  removeStaleLock(path, { movedPath: `${path}.${token}`, text: lock.text });
 }
 
 /**
  * Removes a stale lock by renaming it first. If another process has just replaced it, that live
  * lock is put back.
  */
-function moveAway(path: string, dead: { aside: string; text: string }): void {
+function removeStaleLock(path: string, staleLock: { movedPath: string; text: string }): void {
   try {
-    renameSync(path, dead.aside);
+    renameSync(path, staleLock.movedPath);
   } catch (error) {
     if (systemCode(error) === "ENOENT") return;
     throw error;
   }
-  if (readLock(dead.aside)?.text === dead.text) rmSync(dead.aside, { force: true });
-  else renameSync(dead.aside, path);
+  if (readLock(staleLock.movedPath)?.text === staleLock.text)
+    rmSync(staleLock.movedPath, { force: true });
+  else renameSync(staleLock.movedPath, path);
 }
 
 /** @throws {EmbeddedError} If the path is not a small regular file. */
-function readLock(path: string): { text: string; changedMs: number } | undefined {
-  const found = readRegularFile(path, LOCK_BYTES_MAX);
-  if (found.kind === "odd") throw notRegularFile(path);
-  if (found.kind === "absent") return undefined;
-  return { text: found.bytes.toString("utf8"), changedMs: found.changedMs };
+function readLock(path: string): { text: string; modifiedMs: number } | undefined {
+  const lock = readRegularFile(path, LOCK_BYTES_MAX);
+  if (lock.kind === "odd") throw notRegularFileError(path);
+  if (lock.kind === "absent") return undefined;
+  return { text: lock.bytes.toString("utf8"), modifiedMs: lock.modifiedMs };
 }
 
 function parseHolder(text: string): Holder | undefined {
@@ -107,16 +108,16 @@ function removeLock(path: string, text: string): void {
   if (readLock(path)?.text === text) rmSync(path, { force: true });
 }
 
-function inUse(path: string, holder: Holder | undefined): EmbeddedError {
-  const who = holder === undefined ? "another process" : `process ${String(holder.pid)}`;
+function inUseError(path: string, holder: Holder | undefined): EmbeddedError {
+  const holderName = holder === undefined ? "another process" : `process ${String(holder.pid)}`;
   return new EmbeddedError(
     "in-use",
-    `The embedded cluster's folder is in use by ${who} (${path}): stop it, or change agent.workDir.`,
+    `The embedded cluster's folder is in use by ${holderName} (${path}): stop it, or change agent.workDir.`,
   );
 }
 
 /** How long `ps` may take, in milliseconds. */
-const PS_MS_MAX = 2000;
+const PS_TIMEOUT_MS = 2000;
 
 /**
  * The start time of a process, in a system-specific format, which distinguishes it from an earlier
@@ -144,16 +145,16 @@ function isAlive(pid: number): boolean {
  * @see https://man7.org/linux/man-pages/man5/proc_pid_stat.5.html
  */
 function linuxStartTime(pid: number): string | undefined {
-  const stat = textOf(`/proc/${String(pid)}/stat`);
+  const stat = tryReadFile(`/proc/${String(pid)}/stat`);
   if (stat === undefined) return undefined;
   // The program name is in parentheses, and may itself contain spaces and parentheses.
   const [state, ...fields] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   if (state === "Z" || state === "X") return undefined;
-  const boot = textOf("/proc/sys/kernel/random/boot_id") ?? "";
+  const boot = tryReadFile("/proc/sys/kernel/random/boot_id") ?? "";
   return `${boot.trim()} ${fields[18] ?? ""}`;
 }
 
-function textOf(path: string): string | undefined {
+function tryReadFile(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
   } catch {
@@ -167,7 +168,7 @@ function unixStartTime(pid: number): string | undefined {
     const output = execFileSync("ps", ["-o", "lstart=", "-p", String(pid)], {
       encoding: "utf8",
       stdio: ["ignore", "pipe", "ignore"],
-      timeout: PS_MS_MAX,
+      timeout: PS_TIMEOUT_MS,
     });
     return output.trim();
   } catch {

@@ -9,7 +9,7 @@ import {
   withRevision,
 } from "./object-store.ts";
 import { StateFile } from "./state-file.ts";
-import { stateChange, stateHeader, stateObject } from "./state-format.ts";
+import { encodeChange, encodeHeader, encodeSnapshotObject } from "./state-format.ts";
 import { type HistoryLimits, StoredCollection } from "./stored-collection.ts";
 
 /**
@@ -52,9 +52,9 @@ class Store implements ObjectStore {
   readonly #collections = new Map<string, StoredCollection>();
   readonly #feed = new ChangeFeed();
   /** The revision at which the store was opened. Earlier changes are unknown. */
-  readonly #openedAt: number;
+  readonly #openedAtRevision: number;
   #revision = FIRST_REVISION;
-  #objects = 0;
+  #objectCount = 0;
   #bytes = 0;
 
   constructor(options: StoreOptions) {
@@ -68,10 +68,10 @@ class Store implements ObjectStore {
         report,
         ...(logBytesMin === undefined ? {} : { logBytesMin }),
       });
-      this.#revision = this.#file.found.revision;
+      this.#revision = this.#file.initialState.revision;
     }
-    this.#openedAt = this.#revision;
-    for (const { place: location, object, sizeBytes } of this.#file?.found.changes ?? []) {
+    this.#openedAtRevision = this.#revision;
+    for (const { location, object, sizeBytes } of this.#file?.initialState.changes ?? []) {
       this.#set(location, object, sizeBytes);
     }
   }
@@ -81,31 +81,36 @@ class Store implements ObjectStore {
   }
 
   get(location: ObjectLocation): JsonObject | undefined {
-    return this.#find(location)?.table.get(location)?.object;
+    return this.#findCollection(location)?.table.get(location)?.object;
   }
 
   list(collection: Collection, namespace = ""): Listing {
-    const entries = this.#find(collection)?.table.entries(namespace) ?? [];
+    const entries = this.#findCollection(collection)?.table.entries(namespace) ?? [];
     return { items: entries.map(({ object }) => object), revision: this.#revision };
   }
 
-  listAt(collection: Collection, at: { namespace: string; revision: number }): Listing | undefined {
-    if (at.revision > this.#revision) return undefined;
-    const found = this.#find(collection);
-    if (found === undefined) {
-      return at.revision < this.#openedAt ? undefined : { items: [], revision: at.revision };
+  listAt(
+    collection: Collection,
+    query: { namespace: string; revision: number },
+  ): Listing | undefined {
+    if (query.revision > this.#revision) return undefined;
+    const storedCollection = this.#findCollection(collection);
+    if (storedCollection === undefined) {
+      return query.revision < this.#openedAtRevision
+        ? undefined
+        : { items: [], revision: query.revision };
     }
-    const items = found.itemsAt(at);
-    return items === undefined ? undefined : { items, revision: at.revision };
+    const items = storedCollection.itemsAt(query);
+    return items === undefined ? undefined : { items, revision: query.revision };
   }
 
   put(location: ObjectLocation, object: JsonObject): JsonObject {
     const revision = this.#revision + 1;
     const stored = withRevision(object, revision);
-    const line = stateChange(revision, location, stored);
-    const before = this.#find(location)?.table.get(location);
+    const line = encodeChange(revision, location, stored);
+    const before = this.#findCollection(location)?.table.get(location);
     checkLimits(this.#limits, {
-      objects: this.#objects + (before === undefined ? 1 : 0),
+      objects: this.#objectCount + (before === undefined ? 1 : 0),
       objectBytes: line.length,
       bytes: this.#bytes + line.length - (before?.sizeBytes ?? 0),
     });
@@ -113,7 +118,7 @@ class Store implements ObjectStore {
     this.#set(location, stored, line.length);
     const kind = before === undefined ? "added" : "modified";
     this.#publish(
-      { kind, place: location, object: stored, before: before?.object, revision },
+      { kind, location, object: stored, before: before?.object, revision },
       line.length,
     );
     return stored;
@@ -124,21 +129,18 @@ class Store implements ObjectStore {
     if (before === undefined) return undefined;
     const revision = this.#revision + 1;
     const removed = withRevision(before, revision);
-    const line = stateChange(revision, location, undefined);
-    const sizeBytes = this.#find(location)?.table.get(location)?.sizeBytes ?? 0;
+    const line = encodeChange(revision, location, undefined);
+    const sizeBytes = this.#findCollection(location)?.table.get(location)?.sizeBytes ?? 0;
     this.#write(line);
     this.#set(location, undefined, 0);
-    this.#publish(
-      { kind: "deleted", place: location, object: removed, before, revision },
-      sizeBytes,
-    );
+    this.#publish({ kind: "deleted", location, object: removed, before, revision }, sizeBytes);
     return removed;
   }
 
   changesSince(collection: Collection, revision: number): readonly Change[] | undefined {
-    const found = this.#find(collection);
-    if (found !== undefined) return found.history.since(revision);
-    return revision < this.#openedAt ? undefined : [];
+    const storedCollection = this.#findCollection(collection);
+    if (storedCollection !== undefined) return storedCollection.history.since(revision);
+    return revision < this.#openedAtRevision ? undefined : [];
   }
 
   watch(listener: (change: Change) => void, collection?: Collection): () => void {
@@ -155,37 +157,38 @@ class Store implements ObjectStore {
   }
 
   *#snapshot(): Generator<Buffer> {
-    yield stateHeader({ revision: this.#revision, objects: this.#objects });
+    yield encodeHeader({ revision: this.#revision, objects: this.#objectCount });
     for (const { table } of this.#collections.values()) {
-      for (const { place: location, object } of table.entries("")) {
-        yield stateObject(location, object);
+      for (const { location, object } of table.entries("")) {
+        yield encodeSnapshotObject(location, object);
       }
     }
   }
 
   #set(location: ObjectLocation, object: JsonObject | undefined, sizeBytes: number): void {
-    const { table } = this.#collection(location);
+    const { table } = this.#ensureCollection(location);
     const before = table.get(location);
     if (object === undefined) table.delete(location);
-    else table.set({ place: location, object, sizeBytes });
-    this.#objects += (object === undefined ? 0 : 1) - (before === undefined ? 0 : 1);
+    else table.set({ location, object, sizeBytes });
+    this.#objectCount += (object === undefined ? 0 : 1) - (before === undefined ? 0 : 1);
     this.#bytes += (object === undefined ? 0 : sizeBytes) - (before?.sizeBytes ?? 0);
   }
 
   #publish(change: Change, sizeBytes: number): void {
     this.#revision = change.revision;
-    this.#collection(change.place).history.add(change, sizeBytes);
-    this.#feed.tell(change);
+    this.#ensureCollection(change.location).history.add(change, sizeBytes);
+    this.#feed.publish(change);
   }
 
-  #find({ group, plural }: Collection): StoredCollection | undefined {
+  #findCollection({ group, plural }: Collection): StoredCollection | undefined {
     return this.#collections.get(`${group}/${plural}`);
   }
 
-  #collection(at: Collection): StoredCollection {
-    const found = this.#find(at) ?? new StoredCollection(this.#openedAt, this.#limits);
-    this.#collections.set(`${at.group}/${at.plural}`, found);
-    return found;
+  #ensureCollection(query: Collection): StoredCollection {
+    const storedCollection =
+      this.#findCollection(query) ?? new StoredCollection(this.#openedAtRevision, this.#limits);
+    this.#collections.set(`${query.group}/${query.plural}`, storedCollection);
+    return storedCollection;
   }
 }
 
@@ -206,13 +209,14 @@ function checkLimits(
 ): void {
   if (next.objectBytes > limits.objectBytesMax) throw tooLargeToStore();
   if (next.objects > limits.objectsMax) {
-    throw full(`more than ${String(limits.objectsMax)} objects`);
+    throw storeFullError(`more than ${String(limits.objectsMax)} objects`);
   }
-  if (next.bytes > limits.bytesMax) throw full(`more than ${String(limits.bytesMax)} bytes`);
+  if (next.bytes > limits.bytesMax)
+    throw storeFullError(`more than ${String(limits.bytesMax)} bytes`);
 }
 
-function full(what: string): StatusError {
-  const message = `the embedded cluster does not store ${what}: delete some objects first`;
+function storeFullError(description: string): StatusError {
+  const message = `the embedded cluster does not store ${description}: delete some objects first`;
   return new StatusError(507, { reason: "InsufficientStorage", message });
 }
 
@@ -227,7 +231,7 @@ interface Watcher {
  */
 class ChangeFeed {
   readonly #watchers = new Set<Watcher>();
-  #waiting: { readonly change: Change; readonly followers: readonly Watcher[] }[] = [];
+  #queue: { readonly change: Change; readonly watchers: readonly Watcher[] }[] = [];
   #isPublishing = false;
 
   watch(listener: (change: Change) => void, collection: Collection | undefined): () => void {
@@ -242,21 +246,21 @@ class ChangeFeed {
    * Delivers a change. An exception from a listener is thrown to the caller, and the changes still
    * queued are delivered by the next call.
    */
-  tell(change: Change): void {
+  publish(change: Change): void {
     // Copy the watchers, because one that subscribes later already sees this change in the store.
-    this.#waiting.push({ change, followers: [...this.#watchers] });
+    this.#queue.push({ change, watchers: [...this.#watchers] });
     if (this.#isPublishing) return;
     this.#isPublishing = true;
     try {
-      this.#publishWaiting();
+      this.#drainQueue();
     } finally {
       this.#isPublishing = false;
     }
   }
 
-  #publishWaiting(): void {
-    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
-      for (const watcher of next.followers) {
+  #drainQueue(): void {
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
+      for (const watcher of next.watchers) {
         if (this.#isSubscribed(watcher, next.change)) watcher.listener(next.change);
       }
     }
@@ -266,6 +270,8 @@ class ChangeFeed {
     if (!this.#watchers.has(watcher)) return false;
     const { collection } = watcher;
     if (collection === undefined) return true;
-    return collection.group === change.place.group && collection.plural === change.place.plural;
+    return (
+      collection.group === change.location.group && collection.plural === change.location.plural
+    );
   }
 }

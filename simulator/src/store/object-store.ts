@@ -18,7 +18,7 @@ export interface ObjectLocation extends Collection {
 /** A change to one object. `object` has the resourceVersion of the change, even for a deletion. */
 export interface Change {
   readonly kind: "added" | "modified" | "deleted";
-  readonly place: ObjectLocation;
+  readonly location: ObjectLocation;
   readonly object: JsonObject;
   /** The previous state, or `undefined` for a new object. */
   readonly before: JsonObject | undefined;
@@ -49,7 +49,10 @@ export interface ObjectStore {
    * The objects at an earlier revision, for the next page of a list. Returns `undefined` if that
    * revision was compacted.
    */
-  listAt(collection: Collection, at: { namespace: string; revision: number }): Listing | undefined;
+  listAt(
+    collection: Collection,
+    query: { namespace: string; revision: number },
+  ): Listing | undefined;
   /** Creates or replaces. @returns the object with its new resourceVersion. @throws {StatusError} 507 when a limit is reached. */
   put(location: ObjectLocation, object: JsonObject): JsonObject;
   /** @returns the object that was removed, with the resourceVersion of its deletion. */

@@ -11,18 +11,18 @@ import {
 import { join } from "node:path";
 import { EmbeddedError } from "../base/embedded-error.ts";
 import { StatusError } from "../base/status-error.ts";
-import { notWritable, readRegularFile, systemCode } from "./file-access.ts";
+import { toNotWritableError, readRegularFile, systemCode } from "./file-access.ts";
 import { lockFolder } from "./folder-lock.ts";
-import { type ReadState, readState, stateHeader } from "./state-format.ts";
+import { type ParsedState, parseState, encodeHeader } from "./state-format.ts";
 
 /** The system error codes for a full disk or quota. */
-const FULL = ["ENOSPC", "EDQUOT", "EFBIG"];
+const DISK_FULL_CODES = ["ENOSPC", "EDQUOT", "EFBIG"];
 
 /** The change log is compacted once it is larger than both the snapshot and this size. */
 const LOG_BYTES_MIN = 8 * 1024 * 1024;
 
 /** While compaction keeps failing, the log may grow to this multiple of its normal limit. */
-const GRACE_MAX = 4;
+const LOG_GROWTH_FACTOR_MAX = 4;
 
 /**
  * The largest state file that is read. It exceeds a snapshot with the longest log, and is below
@@ -48,7 +48,7 @@ export class StateFile {
   readonly #logBytesMin: number;
   readonly #unlock: () => void;
   /** `undefined` when it is closed. */
-  #file: number | undefined;
+  #descriptor: number | undefined;
   #snapshotBytes: number;
   /**
    * The size of the intact lines. Any bytes after them are from a failed write, and the next write
@@ -57,21 +57,21 @@ export class StateFile {
   #sizeBytes: number;
   /** The extra log size allowed after a failed compaction. */
   #graceBytes = 0;
-  readonly found: ReadState;
+  readonly initialState: ParsedState;
 
   /** @throws {EmbeddedError} */
   constructor(options: StateFileOptions) {
     this.#path = join(options.folder, "state.jsonl");
     this.#logBytesMin = options.logBytesMin ?? LOG_BYTES_MIN;
-    this.#unlock = claimFolder(options.folder);
+    this.#unlock = createAndLockFolder(options.folder);
     try {
-      this.found = this.#open(options);
+      this.initialState = this.#open(options);
     } catch (error) {
       this.#unlock();
-      throw notWritable(error, `into its folder ${options.folder}`);
+      throw toNotWritableError(error, `into its folder ${options.folder}`);
     }
-    this.#snapshotBytes = this.found.snapshotBytes;
-    this.#sizeBytes = this.found.intactBytes;
+    this.#snapshotBytes = this.initialState.snapshotBytes;
+    this.#sizeBytes = this.initialState.intactBytes;
   }
 
   /** Whether a new snapshot should be written before the next change. */
@@ -86,7 +86,7 @@ export class StateFile {
   /** @throws {StatusError} If the write fails. The saved state is then unchanged. */
   append(line: Buffer): void {
     try {
-      writeWhole(this.#openFile(), line, this.#sizeBytes);
+      writeFully(this.#requireDescriptor(), line, this.#sizeBytes);
     } catch (error) {
       throw asStatusError(error, this.#path);
     }
@@ -99,61 +99,61 @@ export class StateFile {
    * @throws {StatusError} Once the log has outgrown that allowance.
    */
   replace(lines: Iterable<Buffer>): void {
-    const old = this.#openFile();
+    const old = this.#requireDescriptor();
     try {
       const next = writeSnapshot(this.#path, lines);
-      this.#file = next.file;
+      this.#descriptor = next.file;
       this.#snapshotBytes = next.sizeBytes;
       this.#sizeBytes = next.sizeBytes;
       this.#graceBytes = 0;
       closeSync(old);
     } catch (error) {
       const statusError = asStatusError(error, this.#path);
-      const logBytesMax = GRACE_MAX * Math.max(this.#logBytesMin, this.#snapshotBytes);
+      const logBytesMax = LOG_GROWTH_FACTOR_MAX * Math.max(this.#logBytesMin, this.#snapshotBytes);
       if (!(statusError instanceof StatusError) || this.#logBytes > logBytesMax) throw statusError;
       this.#graceBytes += this.#logBytesMin;
     }
   }
 
   close(): void {
-    if (this.#file === undefined) return;
-    fsyncSync(this.#file);
-    closeSync(this.#file);
-    this.#file = undefined;
+    if (this.#descriptor === undefined) return;
+    fsyncSync(this.#descriptor);
+    closeSync(this.#descriptor);
+    this.#descriptor = undefined;
     this.#unlock();
   }
 
-  #openFile(): number {
-    if (this.#file === undefined) throw new Error("the store is closed");
-    return this.#file;
+  #requireDescriptor(): number {
+    if (this.#descriptor === undefined) throw new Error("the store is closed");
+    return this.#descriptor;
   }
 
-  #open({ firstRevision, report }: StateFileOptions): ReadState {
+  #open({ firstRevision, report }: StateFileOptions): ParsedState {
     const bytes = readBytes(this.#path);
     if (bytes === undefined) {
-      const header = stateHeader({ revision: firstRevision, objects: 0 });
-      this.#file = writeSnapshot(this.#path, [header]).file;
-      return readState(header, this.#path);
+      const header = encodeHeader({ revision: firstRevision, objects: 0 });
+      this.#descriptor = writeSnapshot(this.#path, [header]).file;
+      return parseState(header, this.#path);
     }
-    const found = readState(bytes, this.#path);
-    this.#file = openSync(this.#path, "r+");
-    const cut = bytes.length - found.intactBytes;
-    if (cut > 0) {
-      ftruncateSync(this.#file, found.intactBytes);
+    const contents = parseState(bytes, this.#path);
+    this.#descriptor = openSync(this.#path, "r+");
+    const truncatedBytes = bytes.length - contents.intactBytes;
+    if (truncatedBytes > 0) {
+      ftruncateSync(this.#descriptor, contents.intactBytes);
       report(
-        `Truncated ${String(cut)} bytes from the end of ${this.#path}: the embedded cluster's last write was interrupted before it was acknowledged.`,
+        `Truncated ${String(truncatedBytes)} bytes from the end of ${this.#path}: the embedded cluster's last write was interrupted before it was acknowledged.`,
       );
     }
-    return found;
+    return contents;
   }
 }
 
-function claimFolder(folder: string): () => void {
+function createAndLockFolder(folder: string): () => void {
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     return lockFolder(folder);
   } catch (error) {
-    throw notWritable(error, `into its folder ${folder}`);
+    throw toNotWritableError(error, `into its folder ${folder}`);
   }
 }
 
@@ -161,7 +161,7 @@ function asStatusError(error: unknown, path: string): unknown {
   const code = systemCode(error);
   if (code === undefined) return error;
   const message = `the change was not made, because the state file ${path} could not be written (${code})`;
-  return FULL.includes(code)
+  return DISK_FULL_CODES.includes(code)
     ? new StatusError(507, { reason: "InsufficientStorage", message })
     : new StatusError(500, { reason: "InternalError", message });
 }
@@ -170,8 +170,8 @@ function asStatusError(error: unknown, path: string): unknown {
  * @throws {EmbeddedError} `state-damaged` if the path is not a regular file within the size limit.
  */
 function readBytes(path: string): Buffer | undefined {
-  const found = readRegularFile(path, FILE_BYTES_MAX);
-  switch (found.kind) {
+  const contents = readRegularFile(path, FILE_BYTES_MAX);
+  switch (contents.kind) {
     case "absent":
       return undefined;
     case "odd":
@@ -180,7 +180,7 @@ function readBytes(path: string): Buffer | undefined {
         `The embedded cluster's state file ${path} is not a regular file of at most ${String(FILE_BYTES_MAX / 2 ** 20)} MiB: remove it to start with an empty cluster, or restore a backup.`,
       );
     case "file":
-      return found.bytes;
+      return contents.bytes;
   }
 }
 
@@ -195,7 +195,7 @@ function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; s
   try {
     let sizeBytes = 0;
     for (const line of lines) {
-      writeWhole(file, line, sizeBytes);
+      writeFully(file, line, sizeBytes);
       sizeBytes += line.length;
     }
     fsyncSync(file);
@@ -209,9 +209,15 @@ function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; s
 }
 
 /** Writes the whole buffer. One system call may write only a part. */
-function writeWhole(file: number, bytes: Buffer, position: number): void {
-  let written = 0;
-  while (written < bytes.length) {
-    written += writeSync(file, bytes, written, bytes.length - written, position + written);
+function writeFully(file: number, bytes: Buffer, position: number): void {
+  let writtenBytes = 0;
+  while (writtenBytes < bytes.length) {
+    writtenBytes += writeSync(
+      file,
+      bytes,
+      writtenBytes,
+      bytes.length - writtenBytes,
+      position + writtenBytes,
+    );
   }
 }

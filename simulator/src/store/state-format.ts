@@ -21,23 +21,23 @@ const STATE_VERSION = 1;
  * The first line of a state file. It is followed by one line for each object at `revision`, and
  * then by the change log.
  */
-export function stateHeader(state: { revision: number; objects: number }): Buffer {
+export function encodeHeader(state: { revision: number; objects: number }): Buffer {
   return encodeStateLine({ format: STATE_FORMAT, version: STATE_VERSION, ...state });
 }
 
 /** One object of the snapshot. */
-export function stateObject(location: ObjectLocation, object: JsonObject): Buffer {
+export function encodeSnapshotObject(location: ObjectLocation, object: JsonObject): Buffer {
   return encodeStateLine({ place: locationRecord(location), object });
 }
 
 /** One entry of the change log. An `undefined` object is a deletion. */
-export function stateChange(
+export function encodeChange(
   revision: number,
   location: ObjectLocation,
   object: JsonObject | undefined,
 ): Buffer {
-  const written = { revision, place: locationRecord(location) };
-  return encodeStateLine(object === undefined ? written : { ...written, object });
+  const unfiltered = { revision, place: locationRecord(location) };
+  return encodeStateLine(object === undefined ? unfiltered : { ...unfiltered, object });
 }
 
 function locationRecord({ group, plural, namespace, name }: ObjectLocation): Json {
@@ -71,14 +71,14 @@ function checksumOf(text: string | Buffer): string {
 
 /** A put, or a removal when `object` is `undefined`. */
 interface StoredChange {
-  readonly place: ObjectLocation;
+  readonly location: ObjectLocation;
   readonly object: JsonObject | undefined;
   /** The size of its line. */
   readonly sizeBytes: number;
 }
 
 /** A parsed state file. */
-export interface ReadState {
+export interface ParsedState {
   readonly revision: number;
   /** The objects of the snapshot, then the changes, in order. */
   readonly changes: readonly StoredChange[];
@@ -105,41 +105,42 @@ interface Line {
  * @throws {EmbeddedError} `state-damaged` if an intact line follows a corrupt one, or the snapshot
  * is incomplete. `state-older` or `state-newer` for another format version.
  */
-export function readState(bytes: Buffer, path: string): ReadState {
-  const written = linesOf(bytes);
-  const header = readHeader(written[0], path);
+export function parseState(bytes: Buffer, path: string): ParsedState {
+  const unfiltered = linesOf(bytes);
+  const header = readHeader(unfiltered[0], path);
   const snapshotEnd = 1 + header.objects;
-  const lines = withoutBrokenEnd(written, snapshotEnd);
-  if (lines.length < snapshotEnd) throw damaged(path, bytes.length);
+  const lines = withoutCorruptTail(unfiltered, snapshotEnd);
+  if (lines.length < snapshotEnd) throw corruptStateError(path, bytes.length);
   const changes: StoredChange[] = [];
   let { revision } = header;
   for (const [index, line] of lines.entries()) {
     if (index === 0) continue;
-    const read = readRecord(line);
-    if (read === undefined) throw damaged(path, line.start);
+    const parsed = readRecord(line);
+    if (parsed === undefined) throw corruptStateError(path, line.start);
     if (index >= snapshotEnd) revision += 1;
-    if (index >= snapshotEnd && read.revision !== revision) throw damaged(path, line.start);
-    changes.push(read.change);
+    if (index >= snapshotEnd && parsed.revision !== revision)
+      throw corruptStateError(path, line.start);
+    changes.push(parsed.change);
   }
-  const snapshotBytes = endOf(lines.slice(0, snapshotEnd));
-  return { revision, changes, snapshotBytes, intactBytes: endOf(lines) };
+  const snapshotBytes = endOffset(lines.slice(0, snapshotEnd));
+  return { revision, changes, snapshotBytes, intactBytes: endOffset(lines) };
 }
 
 /**
  * Drops corrupt lines at the end of the log. Snapshot lines are never dropped, because a snapshot
  * is synced to disk before it is renamed into place.
  */
-function withoutBrokenEnd(lines: readonly Line[], snapshotEnd: number): readonly Line[] {
+function withoutCorruptTail(lines: readonly Line[], snapshotEnd: number): readonly Line[] {
   let { length } = lines;
-  while (length > snapshotEnd && isBroken(lines[length - 1])) length -= 1;
+  while (length > snapshotEnd && isCorrupt(lines[length - 1])) length -= 1;
   return lines.slice(0, length);
 }
 
-function isBroken(line: Line | undefined): boolean {
+function isCorrupt(line: Line | undefined): boolean {
   return line !== undefined && decodeStateLine(line.bytes) === undefined;
 }
 
-function endOf(lines: readonly Line[]): number {
+function endOffset(lines: readonly Line[]): number {
   const last = lines.at(-1);
   return last === undefined ? 0 : last.start + last.bytes.length + 1;
 }
@@ -158,11 +159,12 @@ function linesOf(bytes: Buffer): Line[] {
 function readHeader(line: Line | undefined, path: string): Header {
   const value = line === undefined ? undefined : decodeStateLine(line.bytes);
   const version = numberAt(value, "version");
-  if (textAt(value, "format") !== STATE_FORMAT || version === undefined) throw damaged(path, 0);
-  if (version !== STATE_VERSION) throw otherVersion(path, version);
+  if (textAt(value, "format") !== STATE_FORMAT || version === undefined)
+    throw corruptStateError(path, 0);
+  if (version !== STATE_VERSION) throw versionMismatchError(path, version);
   const revision = numberAt(value, "revision");
   const objects = numberAt(value, "objects");
-  if (revision === undefined || objects === undefined) throw damaged(path, 0);
+  if (revision === undefined || objects === undefined) throw corruptStateError(path, 0);
   return { revision, objects };
 }
 
@@ -175,7 +177,7 @@ function readRecord(
   const location = locationOf(value["place"]);
   if (location === undefined) return undefined;
   const sizeBytes = line.bytes.length + 1;
-  const change: StoredChange = { place: location, object: objectAt(value, "object"), sizeBytes };
+  const change: StoredChange = { location, object: objectAt(value, "object"), sizeBytes };
   return { change, revision: numberAt(value, "revision") };
 }
 
@@ -187,14 +189,14 @@ function locationOf(value: Json | undefined): ObjectLocation | undefined {
   return { group, plural, namespace, name };
 }
 
-function damaged(path: string, at: number): EmbeddedError {
+function corruptStateError(path: string, offset: number): EmbeddedError {
   return new EmbeddedError(
     "state-damaged",
-    `The embedded cluster's state file ${path} is corrupt at byte ${String(at)}: remove it to start with an empty cluster, or restore a backup.`,
+    `The embedded cluster's state file ${path} is corrupt at byte ${String(offset)}: remove it to start with an empty cluster, or restore a backup.`,
   );
 }
 
-function otherVersion(path: string, version: number): EmbeddedError {
+function versionMismatchError(path: string, version: number): EmbeddedError {
   const isOlder = version < STATE_VERSION;
   return new EmbeddedError(
     isOlder ? "state-older" : "state-newer",

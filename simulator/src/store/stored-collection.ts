@@ -7,24 +7,24 @@ export class StoredCollection {
   readonly table = new ObjectTable();
   readonly history: ChangeHistory;
 
-  /** @param openedAt The revision from which `history` receives every change. */
-  constructor(openedAt: number, limits: HistoryLimits) {
-    this.history = new ChangeHistory(openedAt, limits);
+  /** @param openedAtRevision The revision from which `history` receives every change. */
+  constructor(openedAtRevision: number, limits: HistoryLimits) {
+    this.history = new ChangeHistory(openedAtRevision, limits);
   }
 
   /**
    * Reconstructs an earlier revision by undoing later changes. Returns `undefined` if those were
    * compacted.
    */
-  itemsAt(at: { namespace: string; revision: number }): readonly JsonObject[] | undefined {
-    const changes = this.history.since(at.revision);
+  itemsAt(query: { namespace: string; revision: number }): readonly JsonObject[] | undefined {
+    const changes = this.history.since(query.revision);
     if (changes === undefined) return undefined;
-    const entries = this.table.entries(at.namespace);
+    const entries = this.table.entries(query.namespace);
     if (changes.length === 0) return entries.map(({ object }) => object);
-    const items = new Map(entries.map(({ place: location, object }) => [keyOf(location), object]));
+    const items = new Map(entries.map(({ location, object }) => [keyOf(location), object]));
     let isInOrder = true;
-    for (const { place: location, before } of changes.toReversed()) {
-      if (at.namespace !== "" && location.namespace !== at.namespace) continue;
+    for (const { location, before } of changes.toReversed()) {
+      if (query.namespace !== "" && location.namespace !== query.namespace) continue;
       const key = keyOf(location);
       if (before === undefined) {
         items.delete(key);
@@ -41,7 +41,7 @@ export class StoredCollection {
 
 /** One object and the bytes of its record in the state file. */
 interface Entry {
-  readonly place: ObjectLocation;
+  readonly location: ObjectLocation;
   readonly object: JsonObject;
   readonly sizeBytes: number;
 }
@@ -57,14 +57,14 @@ class ObjectTable {
   }
 
   set(entry: Entry): void {
-    const key = keyOf(entry.place);
-    if (!this.#entries.has(key)) this.#keys.splice(this.#firstAt(key), 0, key);
+    const key = keyOf(entry.location);
+    if (!this.#entries.has(key)) this.#keys.splice(this.#lowerBound(key), 0, key);
     this.#entries.set(key, entry);
   }
 
   delete(location: ObjectLocation): void {
     const key = keyOf(location);
-    if (this.#entries.delete(key)) this.#keys.splice(this.#firstAt(key), 1);
+    if (this.#entries.delete(key)) this.#keys.splice(this.#lowerBound(key), 1);
   }
 
   /** In order of namespace and name; an empty namespace means all. */
@@ -75,11 +75,11 @@ class ObjectTable {
 
   #keysOf(namespace: string): readonly string[] {
     // "0" follows "/" in ASCII, so this is the end of the namespace's key range.
-    return this.#keys.slice(this.#firstAt(`${namespace}/`), this.#firstAt(`${namespace}0`));
+    return this.#keys.slice(this.#lowerBound(`${namespace}/`), this.#lowerBound(`${namespace}0`));
   }
 
   /** Index of the first key that is not before `key`. */
-  #firstAt(key: string): number {
+  #lowerBound(key: string): number {
     let low = 0;
     let high = this.#keys.length;
     while (low < high) {
@@ -115,22 +115,22 @@ export interface HistoryLimits {
 /** The last changes of one collection, bounded in number and bytes. */
 class ChangeHistory {
   readonly #limits: HistoryLimits;
-  readonly #kept: HistoryEntry[] = [];
+  readonly #entries: HistoryEntry[] = [];
   #bytes = 0;
   /** Changes up to this revision may be missing. */
-  #floor: number;
+  #compactedRevision: number;
 
-  /** @param floor The revision from which `add` receives every change. */
-  constructor(floor: number, limits: HistoryLimits) {
-    this.#floor = floor;
+  /** @param compactedRevision The revision from which `add` receives every change. */
+  constructor(compactedRevision: number, limits: HistoryLimits) {
+    this.#compactedRevision = compactedRevision;
     this.#limits = limits;
   }
 
   add(change: Change, sizeBytes: number): void {
-    this.#kept.push({ change, sizeBytes });
+    this.#entries.push({ change, sizeBytes });
     this.#bytes += sizeBytes;
     while (
-      this.#kept.length > this.#limits.historyMax ||
+      this.#entries.length > this.#limits.historyMax ||
       this.#bytes > this.#limits.historyBytesMax
     ) {
       this.#dropOldest();
@@ -139,23 +139,23 @@ class ChangeHistory {
 
   /** Oldest first. Returns `undefined` if some of them were dropped. */
   since(revision: number): readonly Change[] | undefined {
-    if (revision < this.#floor) return undefined;
-    return this.#kept.slice(this.#firstAfter(revision)).map(({ change }) => change);
+    if (revision < this.#compactedRevision) return undefined;
+    return this.#entries.slice(this.#firstAfter(revision)).map(({ change }) => change);
   }
 
   #dropOldest(): void {
-    const oldest = this.#kept.shift();
+    const oldest = this.#entries.shift();
     if (oldest === undefined) return;
     this.#bytes -= oldest.sizeBytes;
-    this.#floor = oldest.change.revision;
+    this.#compactedRevision = oldest.change.revision;
   }
 
   #firstAfter(revision: number): number {
     let low = 0;
-    let high = this.#kept.length;
+    let high = this.#entries.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if ((this.#kept[middle]?.change.revision ?? 0) <= revision) low = middle + 1;
+      if ((this.#entries[middle]?.change.revision ?? 0) <= revision) low = middle + 1;
       else high = middle;
     }
     return low;

@@ -7,7 +7,7 @@ import {
   countCell,
   countColumn,
   NAME_COLUMN,
-  textCell,
+  stringCell,
 } from "./cells/column.ts";
 import { CLUSTER_COLUMNS, EVENT_COLUMNS } from "./cluster-columns.ts";
 import { CONFIG_COLUMNS } from "./config-columns.ts";
@@ -17,9 +17,9 @@ import { STORAGE_COLUMNS } from "./storage-columns.ts";
 import { WORKLOAD_COLUMNS } from "./workload-columns.ts";
 
 /** The columns of kinds without their own, such as `Role`. */
-const PLAIN_COLUMNS: readonly Column[] = [
+const DEFAULT_COLUMNS: readonly Column[] = [
   NAME_COLUMN,
-  column("Created At", textCell("metadata", "creationTimestamp"), { type: "date" }),
+  column("Created At", stringCell("metadata", "creationTimestamp"), { type: "date" }),
 ];
 
 const COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
@@ -34,11 +34,11 @@ const COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
 ]);
 
 /** All columns of `kubectl get` for a built-in kind, in order, also those of `-o wide`. */
-export function builtInColumns(of: { group: string; kind: string }): readonly Column[] {
-  return COLUMNS.get(groupKind(of)) ?? PLAIN_COLUMNS;
+export function builtInColumns(kind: { group: string; kind: string }): readonly Column[] {
+  return COLUMNS.get(groupKind(kind)) ?? DEFAULT_COLUMNS;
 }
 
-const COUNTS = [
+const REPLICA_COLUMNS = [
   countColumn("Desired", countCell("spec", "replicas")),
   countColumn("Available", countCell("status", "replicas")),
 ];
@@ -48,8 +48,8 @@ export function scaleColumns({ isCustom }: { readonly isCustom: boolean }): read
   return isCustom
     ? [
         NAME_COLUMN,
-        ...COUNTS,
+        ...REPLICA_COLUMNS,
         column("Age", ageCell("metadata", "creationTimestamp"), { type: "date" }),
       ]
-    : [column("Name", textCell("metadata", "name")), ...COUNTS, AGE_COLUMN];
+    : [column("Name", stringCell("metadata", "name")), ...REPLICA_COLUMNS, AGE_COLUMN];
 }

@@ -15,7 +15,7 @@ import {
   countCell,
   countColumn,
   NAME_COLUMN,
-  textCell,
+  stringCell,
   wideColumn,
 } from "./cells/column.ts";
 import { ageSince } from "./cells/human-duration.ts";
@@ -25,13 +25,13 @@ const ROLE_LABEL = "kubernetes.io/role";
 
 /** The columns of cluster-level kinds, by `Kind` or `Kind.group`. */
 export const CLUSTER_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
-  ["Namespace", [NAME_COLUMN, column("Status", textCell("status", "phase")), AGE_COLUMN]],
+  ["Namespace", [NAME_COLUMN, column("Status", stringCell("status", "phase")), AGE_COLUMN]],
   ["Node", nodeColumns()],
   [
     "Lease.coordination.k8s.io",
-    [NAME_COLUMN, column("Holder", textCell("spec", "holderIdentity")), AGE_COLUMN],
+    [NAME_COLUMN, column("Holder", stringCell("spec", "holderIdentity")), AGE_COLUMN],
   ],
-  ["RuntimeClass.node.k8s.io", [NAME_COLUMN, column("Handler", textCell("handler")), AGE_COLUMN]],
+  ["RuntimeClass.node.k8s.io", [NAME_COLUMN, column("Handler", stringCell("handler")), AGE_COLUMN]],
   ["PriorityClass.scheduling.k8s.io", priorityClassColumns()],
   ["MutatingWebhookConfiguration.admissionregistration.k8s.io", webhookColumns()],
   ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", webhookColumns()],
@@ -46,7 +46,7 @@ function nodeColumns(): readonly Column[] {
     column("Status", nodeStatus),
     column("Roles", nodeRoles),
     AGE_COLUMN,
-    column("Version", textCell("status", "nodeInfo", "kubeletVersion")),
+    column("Version", stringCell("status", "nodeInfo", "kubeletVersion")),
     wideColumn("Internal-IP", addressCell("InternalIP")),
     wideColumn("External-IP", addressCell("ExternalIP")),
     wideColumn("OS-Image", nodeInfoCell("osImage")),
@@ -63,7 +63,7 @@ function priorityClassColumns(): readonly Column[] {
       type: "boolean",
     }),
     AGE_COLUMN,
-    column("PreemptionPolicy", textCell("preemptionPolicy")),
+    column("PreemptionPolicy", stringCell("preemptionPolicy")),
   ];
 }
 
@@ -91,7 +91,7 @@ function policyColumns(): readonly Column[] {
 function policyBindingColumns(): readonly Column[] {
   return [
     NAME_COLUMN,
-    column("PolicyName", textCell("spec", "policyName")),
+    column("PolicyName", stringCell("spec", "policyName")),
     column("ParamRef", (object) => {
       const reference = objectAt(object, "spec", "paramRef");
       if (reference === undefined) return "<unset>";
@@ -118,8 +118,8 @@ function apiServiceColumns(): readonly Column[] {
 
 function nodeStatus(node: JsonObject): string {
   const ready = conditionOf(node, "Ready");
-  const known = isConditionTrue(node, "Ready") ? "Ready" : "NotReady";
-  const status = ready === undefined ? "Unknown" : known;
+  const readiness = isConditionTrue(node, "Ready") ? "Ready" : "NotReady";
+  const status = ready === undefined ? "Unknown" : readiness;
   return valueAt(node, "spec", "unschedulable") === true ? `${status},SchedulingDisabled` : status;
 }
 
@@ -138,8 +138,10 @@ function roleOf(key: string): string {
 
 function addressCell(type: string): Column["cell"] {
   return (node) => {
-    const found = listAt(node, "status", "addresses").find((each) => textAt(each, "type") === type);
-    return textAt(found, "address") ?? "<none>";
+    const address = listAt(node, "status", "addresses").find(
+      (each) => textAt(each, "type") === type,
+    );
+    return textAt(address, "address") ?? "<none>";
   };
 }
 
@@ -163,7 +165,7 @@ export const EVENT_COLUMNS: readonly Column[] = [
   column("Type", (event) => textAt(event, "type") ?? ""),
   column("Reason", (event) => textAt(event, "reason") ?? ""),
   column("Object", objectCell),
-  wideColumn("Subobject", (event) => textAt(aboutOf(event), "fieldPath") ?? ""),
+  wideColumn("Subobject", (event) => textAt(involvedObjectOf(event), "fieldPath") ?? ""),
   wideColumn("Source", sourceCell),
   column("Message", (event) => (textAt(event, "message") ?? textAt(event, "note") ?? "").trim()),
   wideColumn("First Seen", firstSeen),
@@ -190,28 +192,28 @@ function countOf(event: JsonObject): number {
   return count === 0 ? 1 : count;
 }
 
-function aboutOf(event: JsonObject): JsonObject | undefined {
+function involvedObjectOf(event: JsonObject): JsonObject | undefined {
   return objectAt(event, "involvedObject") ?? objectAt(event, "regarding");
 }
 
 function objectCell(event: JsonObject): string {
-  const about = aboutOf(event);
-  const kind = (textAt(about, "kind") ?? "").toLowerCase();
-  const name = textAt(about, "name") ?? "";
+  const involvedObject = involvedObjectOf(event);
+  const kind = (textAt(involvedObject, "kind") ?? "").toLowerCase();
+  const name = textAt(involvedObject, "name") ?? "";
   return name === "" ? kind : `${kind}/${name}`;
 }
 
 function sourceCell(event: JsonObject): string {
   const source = objectAt(event, "source") ?? objectAt(event, "deprecatedSource");
-  const component = firstText(
+  const component = firstNonEmpty(
     textAt(source, "component"),
     textAt(event, "reportingComponent"),
     textAt(event, "reportingController"),
   );
-  const instance = firstText(textAt(source, "host"), textAt(event, "reportingInstance"));
+  const instance = firstNonEmpty(textAt(source, "host"), textAt(event, "reportingInstance"));
   return instance === "" ? component : `${component}, ${instance}`;
 }
 
-function firstText(...texts: readonly (string | undefined)[]): string {
-  return texts.find((text) => text !== undefined && text !== "") ?? "";
+function firstNonEmpty(...parts: readonly (string | undefined)[]): string {
+  return parts.find((text) => text !== undefined && text !== "") ?? "";
 }

@@ -12,8 +12,8 @@ import {
   type Column,
   column,
   NAME_COLUMN,
-  scalarText,
-  textCell,
+  formatScalar,
+  stringCell,
   wideColumn,
 } from "./cells/column.ts";
 
@@ -24,7 +24,7 @@ export const CONFIG_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
     "Secret",
     [
       NAME_COLUMN,
-      column("Type", textCell("type")),
+      column("Type", stringCell("type")),
       column("Data", (object) => keysAt(object, "data").length),
       AGE_COLUMN,
     ],
@@ -64,8 +64,8 @@ function configMapSize(object: JsonObject): number {
   return keysAt(object, "data").length + keysAt(object, "binaryData").length;
 }
 
-function keysAt(object: JsonObject, ...steps: readonly string[]): readonly string[] {
-  return Object.keys(objectAt(object, ...steps) ?? {});
+function keysAt(object: JsonObject, ...path: readonly string[]): readonly string[] {
+  return Object.keys(objectAt(object, ...path) ?? {});
 }
 
 function quotaCell({ limits }: { limits: boolean }): Column["cell"] {
@@ -74,8 +74,8 @@ function quotaCell({ limits }: { limits: boolean }): Column["cell"] {
       .filter((name) => name.startsWith("limits") === limits)
       .toSorted(compareText)
       .map((name) => {
-        const used = scalarText(valueAt(quota, "status", "used", name), "0");
-        return `${name}: ${used}/${scalarText(valueAt(quota, "status", "hard", name), "0")}`;
+        const used = formatScalar(valueAt(quota, "status", "used", name), "0");
+        return `${name}: ${used}/${formatScalar(valueAt(quota, "status", "hard", name), "0")}`;
       })
       .join(", ");
 }
@@ -84,11 +84,11 @@ function subjectsCell(kind: string): Column["cell"] {
   return (binding) =>
     listAt(binding, "subjects")
       .filter((subject) => textAt(subject, "kind") === kind)
-      .map(subjectText)
+      .map(formatSubject)
       .join(", ");
 }
 
-function subjectText(subject: Json): string {
+function formatSubject(subject: Json): string {
   const name = textAt(subject, "name") ?? "";
   if (textAt(subject, "kind") !== "ServiceAccount") return name;
   return `${textAt(subject, "namespace") ?? ""}/${name}`;

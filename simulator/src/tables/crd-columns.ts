@@ -9,14 +9,14 @@ import {
   textAt,
   valueAt,
 } from "../../../src/core/model/object/json.ts";
-import { goJsonText } from "../schema/scalars/go-text.ts";
+import { marshalGoJson } from "../schema/scalars/go-text.ts";
 import { ageCell, type Column, column, NAME_COLUMN } from "./cells/column.ts";
 import { ageSince, humanDuration } from "./cells/human-duration.ts";
 
 const RFC_3339 = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[-+]\d\d:\d\d)$/;
 
 /** The columns of a CRD that declares none. */
-const PLAIN_COLUMNS: readonly Column[] = [
+const DEFAULT_COLUMNS: readonly Column[] = [
   NAME_COLUMN,
   column("Age", ageCell("metadata", "creationTimestamp"), { type: "date" }),
 ];
@@ -26,27 +26,27 @@ const PLAIN_COLUMNS: readonly Column[] = [
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#additional-printer-columns
  */
 export function columnsOfCrd(versionEntry: JsonObject): readonly Column[] {
-  const written = listAt(versionEntry, "additionalPrinterColumns");
-  return written.length === 0 ? PLAIN_COLUMNS : [NAME_COLUMN, ...written.map(columnOf)];
+  const rawText = listAt(versionEntry, "additionalPrinterColumns");
+  return rawText.length === 0 ? DEFAULT_COLUMNS : [NAME_COLUMN, ...rawText.map(columnOf)];
 }
 
-function columnOf(written: Json): Column {
-  const path = textAt(written, "jsonPath") ?? "";
-  const type = textAt(written, "type") ?? "string";
-  const steps = parseJsonPath(path);
-  const description = textAt(written, "description") ?? "";
+function columnOf(rawText: Json): Column {
+  const path = textAt(rawText, "jsonPath") ?? "";
+  const type = textAt(rawText, "type") ?? "string";
+  const pathSteps = parseJsonPath(path);
+  const description = textAt(rawText, "description") ?? "";
   return {
-    name: textAt(written, "name") ?? "",
+    name: textAt(rawText, "name") ?? "",
     type,
-    format: textAt(written, "format") ?? "",
+    format: textAt(rawText, "format") ?? "",
     description:
       description === ""
         ? `Custom resource definition column (in JSONPath format): ${path}`
         : description,
-    priority: numberAt(written, "priority") ?? 0,
+    priority: numberAt(rawText, "priority") ?? 0,
     cell: (object, now) => {
-      const [found] = steps === undefined ? [] : findByPath(object, steps);
-      return found === undefined ? null : cellOf(found, { type, now });
+      const [match] = pathSteps === undefined ? [] : findByPath(object, pathSteps);
+      return match === undefined ? null : cellOf(match, { type, now });
     },
   };
 }
@@ -54,7 +54,7 @@ function columnOf(written: Json): Column {
 function cellOf(value: Json, { type, now }: { type: string; now: number }): Json {
   switch (type) {
     case "string":
-      return textOf(value);
+      return formatString(value);
     case "integer":
       return typeof value === "number" ? Math.trunc(value) : null;
     case "number":
@@ -62,17 +62,17 @@ function cellOf(value: Json, { type, now }: { type: string; now: number }): Json
     case "boolean":
       return typeof value === "boolean" ? value : null;
     case "date":
-      return typeof value === "string" ? dateText(value, now) : null;
+      return typeof value === "string" ? formatAge(value, now) : null;
     default:
       return null;
   }
 }
 
-function textOf(value: Json): string {
-  return typeof value === "string" ? value : goJsonText(value);
+function formatString(value: Json): string {
+  return typeof value === "string" ? value : marshalGoJson(value);
 }
 
-function dateText(text: string, now: number): string {
+function formatAge(text: string, now: number): string {
   if (text === "") return ageSince(undefined, now);
   return RFC_3339.test(text) ? humanDuration(now - Date.parse(text)) : "<invalid>";
 }
@@ -113,46 +113,49 @@ const OPERATOR = /==|!=|<=|>=|<|>/;
  * @see https://kubernetes.io/docs/reference/kubectl/jsonpath/
  */
 function parseJsonPath(text: string): readonly PathStep[] | undefined {
-  const steps: PathStep[] = [];
-  let rest = text.trim();
-  while (rest !== "") {
-    const found = readStep(rest);
-    if (found === undefined) return undefined;
-    steps.push(found.step);
-    rest = rest.slice(found.length);
+  const pathSteps: PathStep[] = [];
+  let remaining = text.trim();
+  while (remaining !== "") {
+    const match = readStep(remaining);
+    if (match === undefined) return undefined;
+    pathSteps.push(match.step);
+    remaining = remaining.slice(match.length);
   }
-  return steps;
+  return pathSteps;
 }
 
-interface Found {
+interface ParsedStep {
   readonly step: PathStep;
   readonly length: number;
 }
 
-function readStep(text: string): Found | undefined {
+function readStep(text: string): ParsedStep | undefined {
   const all = ALL.exec(text);
   if (all !== null) return { step: { kind: "all" }, length: all[0].length };
   const field = FIELD.exec(text);
   if (field !== null) return fieldStep(field[0], field[1] ?? "");
   const quoted = QUOTED.exec(text);
   if (quoted !== null) return fieldStep(quoted[0], quoted[1] ?? quoted[2] ?? "");
-  return readPick(text);
+  return readSubscript(text);
 }
 
-function fieldStep(written: string, name: string): Found {
-  return { step: { kind: "field", name: unescaped(name) }, length: written.length };
+function fieldStep(rawText: string, name: string): ParsedStep {
+  return { step: { kind: "field", name: unescapeText(name) }, length: rawText.length };
 }
 
 /** Parses an index, slice or filter. */
-function readPick(text: string): Found | undefined {
+function readSubscript(text: string): ParsedStep | undefined {
   const index = INDEX.exec(text);
   if (index !== null) {
     return { step: { kind: "index", index: Number(index[1]) }, length: index[0].length };
   }
   const slice = SLICE.exec(text);
   if (slice !== null) {
-    const [written, from = "", to = ""] = slice;
-    return { step: { kind: "slice", from: bound(from), to: bound(to) }, length: written.length };
+    const [rawText, from = "", to = ""] = slice;
+    return {
+      step: { kind: "slice", from: parseBound(from), to: parseBound(to) },
+      length: rawText.length,
+    };
   }
   const written = FILTER.exec(text);
   const filter = readFilter(written?.[1] ?? "");
@@ -160,16 +163,16 @@ function readPick(text: string): Found | undefined {
   return { step: { kind: "filter", filter }, length: written[0].length };
 }
 
-function bound(text: string): number | undefined {
+function parseBound(text: string): number | undefined {
   return text === "" ? undefined : Number(text);
 }
 
 function readFilter(text: string): PathFilter | undefined {
-  const found = OPERATOR.exec(text);
-  const [operator = ""] = found ?? [];
-  const at = found?.index ?? text.length;
-  const left = readOperand(text.slice(0, at));
-  const right = readOperand(found === null ? "true" : text.slice(at + operator.length));
+  const match = OPERATOR.exec(text);
+  const [operator = ""] = match ?? [];
+  const operatorIndex = match?.index ?? text.length;
+  const left = readOperand(text.slice(0, operatorIndex));
+  const right = readOperand(match === null ? "true" : text.slice(operatorIndex + operator.length));
   if (left === undefined || right === undefined) return undefined;
   return { left, operator: operatorOf(operator), right };
 }
@@ -188,32 +191,32 @@ function operatorOf(text: string): PathFilter["operator"] {
   }
 }
 
-function readOperand(written: string): Operand | undefined {
-  const text = written.trim();
+function readOperand(rawText: string): Operand | undefined {
+  const text = rawText.trim();
   if (text.startsWith("@")) {
-    const steps = parseJsonPath(text.slice(1));
-    return steps === undefined ? undefined : { kind: "path", steps };
+    const pathSteps = parseJsonPath(text.slice(1));
+    return pathSteps === undefined ? undefined : { kind: "path", steps: pathSteps };
   }
   const value = readValue(text);
   return value === undefined ? undefined : { kind: "value", value };
 }
 
 function readValue(text: string): Json | undefined {
-  if (/^(?:"[^]*"|'[^]*')$/.test(text)) return unescaped(text.slice(1, -1));
+  if (/^(?:"[^]*"|'[^]*')$/.test(text)) return unescapeText(text.slice(1, -1));
   if (/^-?\d+(?:\.\d+)?$/.test(text)) return Number(text);
   if (text === "true" || text === "false") return text === "true";
   return undefined;
 }
 
-function unescaped(text: string): string {
+function unescapeText(text: string): string {
   return text.replaceAll(/\\(.)/gs, "$1");
 }
 
 /** All values that a JSON path matches, in order. */
-function findByPath(value: Json, steps: readonly PathStep[]): readonly Json[] {
-  let found: readonly Json[] = [value];
-  for (const step of steps) found = found.flatMap((each) => applyStep(each, step));
-  return found;
+function findByPath(value: Json, pathSteps: readonly PathStep[]): readonly Json[] {
+  let match: readonly Json[] = [value];
+  for (const step of pathSteps) match = match.flatMap((each) => applyStep(each, step));
+  return match;
 }
 
 function applyStep(value: Json, step: PathStep): readonly Json[] {
@@ -222,10 +225,13 @@ function applyStep(value: Json, step: PathStep): readonly Json[] {
     return child === null || child === undefined ? [] : [child];
   }
   if (step.kind === "all" && isJsonObject(value)) return Object.values(value);
-  return isJsonList(value) ? pick(value, step) : [];
+  return isJsonList(value) ? selectItems(value, step) : [];
 }
 
-function pick(list: readonly Json[], step: Exclude<PathStep, { kind: "field" }>): readonly Json[] {
+function selectItems(
+  list: readonly Json[],
+  step: Exclude<PathStep, { kind: "field" }>,
+): readonly Json[] {
   switch (step.kind) {
     case "all":
       return list;
@@ -245,7 +251,7 @@ function matchesFilter(item: Json, { left, operator, right }: PathFilter): boole
   if (operator === "exists") return a !== undefined;
   const [b] = right.kind === "path" ? findByPath(item, right.steps) : [right.value];
   if (a === undefined || b === undefined) return false;
-  return isTrue(operator, compareValues(a, b));
+  return satisfies(operator, compareValues(a, b));
 }
 
 /** Returns the sort order, or `undefined` if the types differ. */
@@ -256,7 +262,7 @@ function compareValues(a: Json, b: Json): number | undefined {
   return compareUtf16(a, b);
 }
 
-function isTrue(
+function satisfies(
   operator: Exclude<PathFilter["operator"], "exists">,
   order: number | undefined,
 ): boolean {

@@ -13,12 +13,12 @@ import {
   type Column,
   column,
   NAME_COLUMN,
-  scalarText,
-  someOf,
-  textCell,
+  formatScalar,
+  joinTruncated,
+  stringCell,
   wideColumn,
 } from "./cells/column.ts";
-import { labelsText, selectorText } from "./cells/labels-text.ts";
+import { formatLabels, formatSelector } from "./cells/labels-text.ts";
 
 /** How many addresses, ports and hosts are shown. */
 const SHOWN_MAX = 3;
@@ -34,7 +34,7 @@ export const NETWORK_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
     "NetworkPolicy.networking.k8s.io",
     [
       NAME_COLUMN,
-      column("Pod-Selector", (object) => selectorText(valueAt(object, "spec", "podSelector"))),
+      column("Pod-Selector", (object) => formatSelector(valueAt(object, "spec", "podSelector"))),
       AGE_COLUMN,
     ],
   ],
@@ -43,34 +43,34 @@ export const NETWORK_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
 function serviceColumns(): readonly Column[] {
   return [
     NAME_COLUMN,
-    column("Type", textCell("spec", "type")),
+    column("Type", stringCell("spec", "type")),
     column("Cluster-IP", (service) =>
-      scalarText(listAt(service, "spec", "clusterIPs")[0], "<none>"),
+      formatScalar(listAt(service, "spec", "clusterIPs")[0], "<none>"),
     ),
     column("External-IP", externalAddress),
     column("Port(s)", portsCell),
     AGE_COLUMN,
-    wideColumn("Selector", (service) => labelsText(valueAt(service, "spec", "selector"))),
+    wideColumn("Selector", (service) => formatLabels(valueAt(service, "spec", "selector"))),
   ];
 }
 
 function endpointSliceColumns(): readonly Column[] {
-  const shown = { max: SHOWN_MAX, otherwise: "<unset>" };
+  const truncation = { max: SHOWN_MAX, fallback: "<unset>" };
   return [
     NAME_COLUMN,
-    column("AddressType", textCell("addressType")),
+    column("AddressType", stringCell("addressType")),
     column("Ports", (slice) =>
-      someOf(
+      joinTruncated(
         listAt(slice, "ports").map((port) =>
-          scalarText(valueAt(port, "port") ?? valueAt(port, "name"), "*"),
+          formatScalar(valueAt(port, "port") ?? valueAt(port, "name"), "*"),
         ),
-        shown,
+        truncation,
       ),
     ),
     column("Endpoints", (slice) =>
-      someOf(
+      joinTruncated(
         listAt(slice, "endpoints").flatMap((endpoint) => listAt(endpoint, "addresses").map(String)),
-        shown,
+        truncation,
       ),
     ),
     AGE_COLUMN,
@@ -91,21 +91,21 @@ function ingressColumns(): readonly Column[] {
 function ingressClassColumns(): readonly Column[] {
   return [
     NAME_COLUMN,
-    column("Controller", textCell("spec", "controller")),
+    column("Controller", stringCell("spec", "controller")),
     column("Parameters", parametersCell),
     AGE_COLUMN,
   ];
 }
 
 function externalAddress(service: JsonObject): string {
-  const written = listAt(service, "spec", "externalIPs").map(String);
+  const externalIps = listAt(service, "spec", "externalIPs").map(String);
   switch (textAt(service, "spec", "type")) {
     case "ClusterIP":
     case "NodePort":
-      return written.length === 0 ? "<none>" : written.join(",");
+      return externalIps.length === 0 ? "<none>" : externalIps.join(",");
     case "LoadBalancer": {
       const balancer = balancerAddresses(service);
-      const all = [...(balancer === "" ? [] : [balancer]), ...written].join(",");
+      const all = [...(balancer === "" ? [] : [balancer]), ...externalIps].join(",");
       return all === "" ? "<pending>" : all;
     }
     case "ExternalName":
@@ -127,34 +127,34 @@ function balancerAddresses(object: JsonObject): string {
 function portsCell(service: JsonObject): string {
   const ports = listAt(service, "spec", "ports").map((port) => {
     const nodePort = numberAt(port, "nodePort") ?? 0;
-    const outside = nodePort > 0 ? `:${String(nodePort)}` : "";
-    return `${scalarText(valueAt(port, "port"), "0")}${outside}/${textAt(port, "protocol") ?? ""}`;
+    const nodePortSuffix = nodePort > 0 ? `:${String(nodePort)}` : "";
+    return `${formatScalar(valueAt(port, "port"), "0")}${nodePortSuffix}/${textAt(port, "protocol") ?? ""}`;
   });
   return ports.length === 0 ? "<none>" : ports.join(",");
 }
 
 function endpointsCell(endpoints: JsonObject): string {
   const all = listAt(endpoints, "subsets").flatMap(subsetAddresses);
-  return someOf(all, { max: SHOWN_MAX, otherwise: "<none>" });
+  return joinTruncated(all, { max: SHOWN_MAX, fallback: "<none>" });
 }
 
 function subsetAddresses(subset: Json): readonly string[] {
   const addresses = listAt(subset, "addresses").map((address) => textAt(address, "ip") ?? "");
-  const ports = listAt(subset, "ports").map((port) => scalarText(valueAt(port, "port"), "0"));
+  const ports = listAt(subset, "ports").map((port) => formatScalar(valueAt(port, "port"), "0"));
   if (ports.length === 0) return addresses;
-  return ports.flatMap((port) => addresses.map((address) => `${bracketed(address)}:${port}`));
+  return ports.flatMap((port) => addresses.map((address) => `${bracketIpv6(address)}:${port}`));
 }
 
-function bracketed(address: string): string {
+function bracketIpv6(address: string): string {
   return address.includes(":") ? `[${address}]` : address;
 }
 
 function hostsCell(ingress: JsonObject): string {
   const hosts = listAt(ingress, "spec", "rules").map((rule) => textAt(rule, "host") ?? "");
-  const named = hosts.filter((host) => host !== "");
-  if (named.length <= SHOWN_MAX) return named.length === 0 ? "*" : named.join(",");
+  const namedHosts = hosts.filter((host) => host !== "");
+  if (namedHosts.length <= SHOWN_MAX) return namedHosts.length === 0 ? "*" : namedHosts.join(",");
   // The real server includes rules without a host in the count.
-  return `${named.slice(0, SHOWN_MAX).join(",")} + ${String(hosts.length - SHOWN_MAX)} more...`;
+  return `${namedHosts.slice(0, SHOWN_MAX).join(",")} + ${String(hosts.length - SHOWN_MAX)} more...`;
 }
 
 function parametersCell(ingressClass: JsonObject): string {

@@ -37,8 +37,10 @@ function restartsCell(pod: JsonObject, now: number): string {
 function gatesCell(pod: JsonObject): string {
   const gates = listAt(pod, "spec", "readinessGates");
   if (gates.length === 0) return "<none>";
-  const open = gates.filter((gate) => isConditionTrue(pod, textAt(gate, "conditionType") ?? ""));
-  return `${String(open.length)}/${String(gates.length)}`;
+  const passedGates = gates.filter((gate) =>
+    isConditionTrue(pod, textAt(gate, "conditionType") ?? ""),
+  );
+  return `${String(passedGates.length)}/${String(gates.length)}`;
 }
 
 function orNone(text: string | undefined): string {
@@ -57,26 +59,26 @@ interface PodSummary {
 }
 
 /** Totals over a set of containers. */
-interface Tally {
+interface ContainerTotals {
   readonly ready: number;
   readonly restarts: number;
   readonly restartedAt: string | undefined;
 }
 
-const NOTHING: Tally = { ready: 0, restarts: 0, restartedAt: undefined };
+const EMPTY_TOTALS: ContainerTotals = { ready: 0, restarts: 0, restartedAt: undefined };
 
 /** The summary of the init containers. */
-interface Initialization {
+interface InitSummary {
   /** The totals of the sidecars only. */
-  readonly sidecars: Tally;
-  readonly all: Tally;
+  readonly sidecars: ContainerTotals;
+  readonly all: ContainerTotals;
   /** The status of a pod that is being initialized, `undefined` when it is not. */
   readonly status: string | undefined;
 }
 
 /** Summarizes a pod as the real server's table does. */
 function podSummary(pod: JsonObject): PodSummary {
-  const init = readInitialization(pod);
+  const init = summarizeInitContainers(pod);
   const containers =
     listAt(pod, "spec", "containers").length +
     listAt(pod, "spec", "initContainers").filter(isSidecar).length;
@@ -85,29 +87,31 @@ function podSummary(pod: JsonObject): PodSummary {
   }
   const statuses = listAt(pod, "status", "containerStatuses");
   const running = statuses.filter(isRunning);
-  const tally = {
-    ...addTally(init.sidecars, statuses),
+  const totals = {
+    ...addRestarts(init.sidecars, statuses),
     ready: init.sidecars.ready + running.length,
   };
   const reason = firstReason(statuses) ?? init.status ?? podReason(pod);
   const status = reason === "Completed" && running.length > 0 ? runningStatus(pod) : reason;
-  return { ...tally, containers, status: withTerminating(pod, status) };
+  return { ...totals, containers, status: withTerminating(pod, status) };
 }
 
-function readInitialization(pod: JsonObject): Initialization {
-  const written = listAt(pod, "spec", "initContainers");
-  const sidecarNames = new Set(written.filter(isSidecar).map((each) => textAt(each, "name")));
-  let all = NOTHING;
-  let sidecars = NOTHING;
+function summarizeInitContainers(pod: JsonObject): InitSummary {
+  const initContainers = listAt(pod, "spec", "initContainers");
+  const sidecarNames = new Set(
+    initContainers.filter(isSidecar).map((each) => textAt(each, "name")),
+  );
+  let all = EMPTY_TOTALS;
+  let sidecars = EMPTY_TOTALS;
   for (const [index, status] of listAt(pod, "status", "initContainerStatuses").entries()) {
-    const sidecar = sidecarNames.has(textAt(status, "name"));
-    const isStarted = sidecar && valueAt(status, "started") === true;
+    const isSidecarStatus = sidecarNames.has(textAt(status, "name"));
+    const isStarted = isSidecarStatus && valueAt(status, "started") === true;
     const ready = isStarted && valueAt(status, "ready") === true ? 1 : 0;
-    all = { ...addTally(all, [status]), ready: all.ready + ready };
-    if (sidecar) sidecars = { ...addTally(sidecars, [status]), ready: all.ready };
-    const hasEnded = numberAt(status, "state", "terminated", "exitCode") === 0;
-    if (hasEnded || isStarted) continue;
-    const progress = `${String(index)}/${String(written.length)}`;
+    all = { ...addRestarts(all, [status]), ready: all.ready + ready };
+    if (isSidecarStatus) sidecars = { ...addRestarts(sidecars, [status]), ready: all.ready };
+    const hasSucceeded = numberAt(status, "state", "terminated", "exitCode") === 0;
+    if (hasSucceeded || isStarted) continue;
+    const progress = `${String(index)}/${String(initContainers.length)}`;
     return { all, sidecars, status: `Init:${initReason(status) ?? progress}` };
   }
   return { all, sidecars, status: undefined };
@@ -115,8 +119,8 @@ function readInitialization(pod: JsonObject): Initialization {
 
 /** Why an init container is blocked, or `undefined` if it is running or waiting its turn. */
 function initReason(status: Json): string | undefined {
-  const ended = endReason(status);
-  if (ended !== undefined) return ended;
+  const terminated = terminationReason(status);
+  if (terminated !== undefined) return terminated;
   const waiting = waitingReason(status);
   return waiting === "PodInitializing" ? undefined : waiting;
 }
@@ -124,7 +128,7 @@ function initReason(status: Json): string | undefined {
 /** The reason of the first container that has one. */
 function firstReason(statuses: readonly Json[]): string | undefined {
   return statuses
-    .map((status) => waitingReason(status) ?? endReason(status))
+    .map((status) => waitingReason(status) ?? terminationReason(status))
     .find((reason) => reason !== undefined);
 }
 
@@ -134,33 +138,36 @@ function waitingReason(status: Json): string | undefined {
 }
 
 /** Why a container terminated, or `undefined` if it has not. */
-function endReason(status: Json): string | undefined {
-  const ended = objectAt(status, "state", "terminated");
-  if (ended === undefined) return undefined;
-  const reason = textAt(ended, "reason") ?? "";
+function terminationReason(status: Json): string | undefined {
+  const terminated = objectAt(status, "state", "terminated");
+  if (terminated === undefined) return undefined;
+  const reason = textAt(terminated, "reason") ?? "";
   if (reason !== "") return reason;
-  const signal = numberAt(ended, "signal") ?? 0;
+  const signal = numberAt(terminated, "signal") ?? 0;
   return signal === 0
-    ? `ExitCode:${String(numberAt(ended, "exitCode") ?? 0)}`
+    ? `ExitCode:${String(numberAt(terminated, "exitCode") ?? 0)}`
     : `Signal:${String(signal)}`;
 }
 
 function isRunning(status: Json): boolean {
-  const hasReason = waitingReason(status) ?? endReason(status);
-  const runs = objectAt(status, "state", "running") !== undefined;
-  return hasReason === undefined && runs && valueAt(status, "ready") === true;
+  const hasReason = waitingReason(status) ?? terminationReason(status);
+  const hasRunningState = objectAt(status, "state", "running") !== undefined;
+  return hasReason === undefined && hasRunningState && valueAt(status, "ready") === true;
 }
 
-function addTally(tally: Tally, statuses: readonly Json[]): Tally {
-  let { restarts, restartedAt } = tally;
+function addRestarts(totals: ContainerTotals, statuses: readonly Json[]): ContainerTotals {
+  let { restarts, restartedAt } = totals;
   for (const status of statuses) {
     restarts += numberAt(status, "restartCount") ?? 0;
-    const ended = textAt(status, "lastState", "terminated", "finishedAt");
-    if (ended !== undefined && Date.parse(ended) > Date.parse(restartedAt ?? "1970-01-01")) {
-      restartedAt = ended;
+    const terminated = textAt(status, "lastState", "terminated", "finishedAt");
+    if (
+      terminated !== undefined &&
+      Date.parse(terminated) > Date.parse(restartedAt ?? "1970-01-01")
+    ) {
+      restartedAt = terminated;
     }
   }
-  return { ...tally, restarts, restartedAt };
+  return { ...totals, restarts, restartedAt };
 }
 
 function isSidecar(container: Json): boolean {

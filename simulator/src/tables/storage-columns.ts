@@ -12,8 +12,8 @@ import {
   column,
   countColumn,
   NAME_COLUMN,
-  scalarText,
-  textCell,
+  formatScalar,
+  stringCell,
   wideColumn,
 } from "./cells/column.ts";
 
@@ -53,16 +53,18 @@ export const STORAGE_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
 function volumeColumns(): readonly Column[] {
   return [
     NAME_COLUMN,
-    column("Capacity", (volume) => scalarText(valueAt(volume, "spec", "capacity", "storage"), "")),
-    column("Access Modes", (volume) => modesText(valueAt(volume, "spec", "accessModes"))),
-    column("Reclaim Policy", textCell("spec", "persistentVolumeReclaimPolicy")),
+    column("Capacity", (volume) =>
+      formatScalar(valueAt(volume, "spec", "capacity", "storage"), ""),
+    ),
+    column("Access Modes", (volume) => formatAccessModes(valueAt(volume, "spec", "accessModes"))),
+    column("Reclaim Policy", stringCell("spec", "persistentVolumeReclaimPolicy")),
     column("Status", phaseCell),
     column("Claim", claimCell),
     column("StorageClass", className),
-    column("VolumeAttributesClass", unsetCell("spec", "volumeAttributesClassName")),
-    column("Reason", textCell("status", "reason")),
+    column("VolumeAttributesClass", stringOrUnsetCell("spec", "volumeAttributesClassName")),
+    column("Reason", stringCell("status", "reason")),
     AGE_COLUMN,
-    wideColumn("VolumeMode", unsetCell("spec", "volumeMode")),
+    wideColumn("VolumeMode", stringOrUnsetCell("spec", "volumeMode")),
   ];
 }
 
@@ -70,27 +72,27 @@ function claimColumns(): readonly Column[] {
   return [
     NAME_COLUMN,
     column("Status", phaseCell),
-    column("Volume", textCell("spec", "volumeName")),
+    column("Volume", stringCell("spec", "volumeName")),
     column("Capacity", (claim) =>
-      isBound(claim) ? scalarText(valueAt(claim, "status", "capacity", "storage"), "0") : "",
+      isBound(claim) ? formatScalar(valueAt(claim, "status", "capacity", "storage"), "0") : "",
     ),
     column("Access Modes", (claim) =>
-      isBound(claim) ? modesText(valueAt(claim, "status", "accessModes")) : "",
+      isBound(claim) ? formatAccessModes(valueAt(claim, "status", "accessModes")) : "",
     ),
     column("StorageClass", className),
-    column("VolumeAttributesClass", unsetCell("spec", "volumeAttributesClassName")),
+    column("VolumeAttributesClass", stringOrUnsetCell("spec", "volumeAttributesClassName")),
     AGE_COLUMN,
-    wideColumn("VolumeMode", unsetCell("spec", "volumeMode")),
+    wideColumn("VolumeMode", stringOrUnsetCell("spec", "volumeMode")),
   ];
 }
 
 function storageClassColumns(): readonly Column[] {
   return [
     { ...NAME_COLUMN, cell: defaultMarkedName },
-    column("Provisioner", textCell("provisioner")),
+    column("Provisioner", stringCell("provisioner")),
     column("ReclaimPolicy", (object) => textAt(object, "reclaimPolicy") ?? "Delete"),
     column("VolumeBindingMode", (object) => textAt(object, "volumeBindingMode") ?? "Immediate"),
-    column("AllowVolumeExpansion", truthCell("allowVolumeExpansion")),
+    column("AllowVolumeExpansion", booleanCell("allowVolumeExpansion")),
     AGE_COLUMN,
   ];
 }
@@ -98,10 +100,10 @@ function storageClassColumns(): readonly Column[] {
 function attachmentColumns(): readonly Column[] {
   return [
     NAME_COLUMN,
-    column("Attacher", textCell("spec", "attacher"), { format: "name" }),
-    column("PV", textCell("spec", "source", "persistentVolumeName")),
-    column("Node", textCell("spec", "nodeName")),
-    column("Attached", truthCell("status", "attached"), { type: "boolean" }),
+    column("Attacher", stringCell("spec", "attacher"), { format: "name" }),
+    column("PV", stringCell("spec", "source", "persistentVolumeName")),
+    column("Node", stringCell("spec", "nodeName")),
+    column("Attached", booleanCell("status", "attached"), { type: "boolean" }),
     AGE_COLUMN,
   ];
 }
@@ -113,10 +115,10 @@ function driverColumns(): readonly Column[] {
     column("AttachRequired", (object) => valueAt(object, "spec", "attachRequired") !== false, {
       type,
     }),
-    column("PodInfoOnMount", truthCell("spec", "podInfoOnMount"), { type }),
-    column("StorageCapacity", truthCell("spec", "storageCapacity"), { type }),
+    column("PodInfoOnMount", booleanCell("spec", "podInfoOnMount"), { type }),
+    column("StorageCapacity", booleanCell("spec", "storageCapacity"), { type }),
     column("TokenRequests", tokenRequestsCell),
-    column("RequiresRepublish", truthCell("spec", "requiresRepublish"), { type }),
+    column("RequiresRepublish", booleanCell("spec", "requiresRepublish"), { type }),
     column("Modes", (object) => {
       const modes = listAt(object, "spec", "volumeLifecycleModes").map(String);
       return modes.length === 0 ? "<none>" : modes.join(",");
@@ -142,13 +144,13 @@ function isBound(claim: JsonObject): boolean {
 }
 
 function className(object: JsonObject): string {
-  const annotated = textAt(object, "metadata", "annotations", CLASS_ANNOTATION);
-  return annotated ?? textAt(object, "spec", "storageClassName") ?? "";
+  const annotatedClass = textAt(object, "metadata", "annotations", CLASS_ANNOTATION);
+  return annotatedClass ?? textAt(object, "spec", "storageClassName") ?? "";
 }
 
-function modesText(modes: Json | undefined): string {
-  const written = new Set(listAt(modes));
-  return ACCESS_MODES.filter(({ mode }) => written.has(mode))
+function formatAccessModes(modes: Json | undefined): string {
+  const declared = new Set(listAt(modes));
+  return ACCESS_MODES.filter(({ mode }) => declared.has(mode))
     .map(({ short }) => short)
     .join(",");
 }
@@ -167,10 +169,10 @@ function tokenRequestsCell(object: JsonObject): string {
   return requests.map((request) => textAt(request, "audience") ?? "").join(",");
 }
 
-function unsetCell(...steps: readonly string[]): Column["cell"] {
-  return (object) => textAt(object, ...steps) ?? "<unset>";
+function stringOrUnsetCell(...path: readonly string[]): Column["cell"] {
+  return (object) => textAt(object, ...path) ?? "<unset>";
 }
 
-function truthCell(...steps: readonly string[]): Column["cell"] {
-  return (object) => valueAt(object, ...steps) === true;
+function booleanCell(...path: readonly string[]): Column["cell"] {
+  return (object) => valueAt(object, ...path) === true;
 }

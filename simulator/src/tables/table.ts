@@ -6,14 +6,14 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import type { Column } from "./cells/column.ts";
 
-interface ShownKind {
+interface TableKind {
   readonly group: string;
   readonly kind: string;
   readonly columns: readonly Column[];
 }
 
 interface TableInput {
-  readonly resource: ShownKind;
+  readonly resource: TableKind;
   readonly items: readonly JsonObject[];
   /**
    * The list's `resourceVersion`, `continue` and `remainingItemCount`. Omit it for a single object,
@@ -29,7 +29,7 @@ interface TableInput {
 }
 
 /** The row conditions of finished pods, by phase. */
-const ENDED_PODS: ReadonlyMap<string, JsonObject> = new Map([
+const FINISHED_POD_CONDITIONS: ReadonlyMap<string, JsonObject> = new Map([
   [
     "Succeeded",
     {
@@ -63,7 +63,7 @@ export function renderTable(input: TableInput): JsonObject {
     metadata: listMetadata ?? versionOf(items[0]),
     columnDefinitions: resource.columns.map(definitionOf),
     rows:
-      items.length === 0 && isPlain(resource.columns)
+      items.length === 0 && areDefaultColumns(resource.columns)
         ? null
         : items.map((item) => rowOf(item, input)),
   };
@@ -73,7 +73,7 @@ export function renderTable(input: TableInput): JsonObject {
  * Whether these are the default columns, for which the real server sends `null` instead of empty
  * rows.
  */
-function isPlain(columns: readonly Column[]): boolean {
+function areDefaultColumns(columns: readonly Column[]): boolean {
   return columns[1]?.name === "Created At";
 }
 
@@ -89,15 +89,16 @@ function definitionOf({ name, type, format, description, priority }: Column): Js
 function rowOf(item: JsonObject, input: TableInput): JsonObject {
   const { group, kind, columns } = input.resource;
   const phase = textAt(item, "status", "phase") ?? "";
-  const ended = group === "" && kind === "Pod" ? ENDED_PODS.get(phase) : undefined;
+  const finishedCondition =
+    group === "" && kind === "Pod" ? FINISHED_POD_CONDITIONS.get(phase) : undefined;
   return {
     cells: columns.map(({ cell }) => cell(item, input.now)),
-    ...(ended === undefined ? {} : { conditions: [ended] }),
-    object: shownObject(item, input),
+    ...(finishedCondition === undefined ? {} : { conditions: [finishedCondition] }),
+    object: rowObject(item, input),
   };
 }
 
-function shownObject(item: JsonObject, { includeObject, version = "v1" }: TableInput): Json {
+function rowObject(item: JsonObject, { includeObject, version = "v1" }: TableInput): Json {
   switch (includeObject) {
     case "None":
       return null;

@@ -15,17 +15,17 @@ import {
   countCell,
   countColumn,
   NAME_COLUMN,
-  scalarText,
-  textCell,
+  formatScalar,
+  stringCell,
   wideColumn,
 } from "./cells/column.ts";
 import { ageSince, humanDuration } from "./cells/human-duration.ts";
-import { labelsText, selectorText } from "./cells/labels-text.ts";
+import { formatLabels, formatSelector } from "./cells/labels-text.ts";
 
 const POD_SPEC = ["spec", "template", "spec"];
 
 const SELECTOR = wideColumn("Selector", (object) =>
-  selectorText(valueAt(object, "spec", "selector")),
+  formatSelector(valueAt(object, "spec", "selector")),
 );
 
 const REPLICA_COLUMNS: readonly Column[] = [
@@ -45,7 +45,7 @@ export const WORKLOAD_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map(
     "ReplicationController",
     [
       ...REPLICA_COLUMNS,
-      wideColumn("Selector", (object) => labelsText(valueAt(object, "spec", "selector"))),
+      wideColumn("Selector", (object) => formatLabels(valueAt(object, "spec", "selector"))),
     ],
   ],
   [
@@ -81,7 +81,9 @@ function daemonSetColumns(): readonly Column[] {
     countColumn("Ready", countCell("status", "numberReady")),
     countColumn("Up-to-date", countCell("status", "updatedNumberScheduled")),
     countColumn("Available", countCell("status", "numberAvailable")),
-    column("Node Selector", (object) => labelsText(objectAt(object, ...POD_SPEC, "nodeSelector"))),
+    column("Node Selector", (object) =>
+      formatLabels(objectAt(object, ...POD_SPEC, "nodeSelector")),
+    ),
     AGE_COLUMN,
     ...containerColumns(...POD_SPEC),
     SELECTOR,
@@ -113,14 +115,14 @@ function cronJobColumns(): readonly Column[] {
   const jobSpec = ["spec", "jobTemplate", "spec"];
   return [
     NAME_COLUMN,
-    column("Schedule", textCell("spec", "schedule")),
+    column("Schedule", stringCell("spec", "schedule")),
     column("Timezone", (object) => textAt(object, "spec", "timeZone") ?? "<none>"),
     column("Suspend", suspendCell, { type: "boolean" }),
     countColumn("Active", (object) => listAt(object, "status", "active").length),
     column("Last Schedule", lastScheduleCell),
     AGE_COLUMN,
     ...containerColumns(...jobSpec, "template", "spec"),
-    wideColumn("Selector", (object) => selectorText(valueAt(object, ...jobSpec, "selector"))),
+    wideColumn("Selector", (object) => formatSelector(valueAt(object, ...jobSpec, "selector"))),
   ];
 }
 
@@ -130,7 +132,9 @@ function podTemplateColumns(): readonly Column[] {
     NAME_COLUMN,
     column("Containers", containersCell(podSpec, "name")),
     column("Images", containersCell(podSpec, "image")),
-    column("Pod Labels", (object) => labelsText(valueAt(object, "template", "metadata", "labels"))),
+    column("Pod Labels", (object) =>
+      formatLabels(valueAt(object, "template", "metadata", "labels")),
+    ),
   ];
 }
 
@@ -141,8 +145,8 @@ function autoscalerColumns(): readonly Column[] {
       const target = objectAt(object, "spec", "scaleTargetRef");
       return `${textAt(target, "kind") ?? ""}/${textAt(target, "name") ?? ""}`;
     }),
-    column("Targets", metricsText),
-    column("MinPods", (object) => scalarText(valueAt(object, "spec", "minReplicas"), "<unset>")),
+    column("Targets", formatMetrics),
+    column("MinPods", (object) => formatScalar(valueAt(object, "spec", "minReplicas"), "<unset>")),
     column("MaxPods", countCell("spec", "maxReplicas")),
     column("Replicas", countCell("status", "currentReplicas")),
     AGE_COLUMN,
@@ -152,9 +156,11 @@ function autoscalerColumns(): readonly Column[] {
 function disruptionBudgetColumns(): readonly Column[] {
   return [
     NAME_COLUMN,
-    column("Min Available", (object) => scalarText(valueAt(object, "spec", "minAvailable"), "N/A")),
+    column("Min Available", (object) =>
+      formatScalar(valueAt(object, "spec", "minAvailable"), "N/A"),
+    ),
     column("Max Unavailable", (object) =>
-      scalarText(valueAt(object, "spec", "maxUnavailable"), "N/A"),
+      formatScalar(valueAt(object, "spec", "maxUnavailable"), "N/A"),
     ),
     countColumn("Allowed Disruptions", countCell("status", "disruptionsAllowed")),
     AGE_COLUMN,
@@ -186,17 +192,19 @@ function jobStatus(job: JsonObject): string {
 
 function completionsCell(job: JsonObject): string {
   const succeeded = String(numberAt(job, "status", "succeeded") ?? 0);
-  const wanted = numberAt(job, "spec", "completions");
-  if (wanted !== undefined) return `${succeeded}/${String(wanted)}`;
+  const desired = numberAt(job, "spec", "completions");
+  if (desired !== undefined) return `${succeeded}/${String(desired)}`;
   const parallelism = numberAt(job, "spec", "parallelism") ?? 0;
   return parallelism > 1 ? `${succeeded}/1 of ${String(parallelism)}` : `${succeeded}/1`;
 }
 
 function durationCell(job: JsonObject, now: number): string {
-  const started = textAt(job, "status", "startTime");
-  if (started === undefined) return "";
-  const ended = textAt(job, "status", "completionTime");
-  return humanDuration((ended === undefined ? now : Date.parse(ended)) - Date.parse(started));
+  const startTime = textAt(job, "status", "startTime");
+  if (startTime === undefined) return "";
+  const completionTime = textAt(job, "status", "completionTime");
+  return humanDuration(
+    (completionTime === undefined ? now : Date.parse(completionTime)) - Date.parse(startTime),
+  );
 }
 
 /** As on the real server, the cell is a string although the column's type is boolean. */
@@ -210,17 +218,17 @@ function lastScheduleCell(object: JsonObject, now: number): string {
 }
 
 /** The `Containers` and `Images` columns, for the pod spec at a path. */
-function containerColumns(...steps: readonly string[]): readonly Column[] {
+function containerColumns(...path: readonly string[]): readonly Column[] {
   return [
-    wideColumn("Containers", containersCell(steps, "name")),
-    wideColumn("Images", containersCell(steps, "image")),
+    wideColumn("Containers", containersCell(path, "name")),
+    wideColumn("Images", containersCell(path, "image")),
   ];
 }
 
 /** A field of all containers, joined by commas. */
-function containersCell(steps: readonly string[], field: "name" | "image"): Column["cell"] {
+function containersCell(path: readonly string[], field: "name" | "image"): Column["cell"] {
   return (object) =>
-    listAt(object, ...steps, "containers")
+    listAt(object, ...path, "containers")
       .map((container) => textAt(container, field) ?? "")
       .join(",");
 }
@@ -228,7 +236,7 @@ function containersCell(steps: readonly string[], field: "name" | "image"): Colu
 const METRICS_MAX = 2;
 
 /** The spec field for each metric type. */
-const FIELDS: ReadonlyMap<string, string> = new Map([
+const METRIC_FIELDS: ReadonlyMap<string, string> = new Map([
   ["External", "external"],
   ["Pods", "pods"],
   ["Object", "object"],
@@ -237,38 +245,39 @@ const FIELDS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** An autoscaler's current and target metrics: `cpu: <unknown>/80%`. */
-function metricsText(autoscaler: JsonObject): string {
-  const wanted = listAt(autoscaler, "spec", "metrics");
-  if (wanted.length === 0) return "<none>";
-  const seen = listAt(autoscaler, "status", "currentMetrics");
-  const texts = wanted.map((metric, index) => metricText(metric, seen[index]));
-  const shown = texts.slice(0, METRICS_MAX).join(", ");
-  const more = texts.length - METRICS_MAX;
-  return more > 0 ? `${shown} + ${String(more)} more...` : shown;
+function formatMetrics(autoscaler: JsonObject): string {
+  const desired = listAt(autoscaler, "spec", "metrics");
+  if (desired.length === 0) return "<none>";
+  const currentStatus = listAt(autoscaler, "status", "currentMetrics");
+  const parts = desired.map((metric, index) => formatMetric(metric, currentStatus[index]));
+  const shown = parts.slice(0, METRICS_MAX).join(", ");
+  const hiddenCount = parts.length - METRICS_MAX;
+  return hiddenCount > 0 ? `${shown} + ${String(hiddenCount)} more...` : shown;
 }
 
-function metricText(wanted: Json, seen: Json | undefined): string {
-  const type = textAt(wanted, "type") ?? "";
-  const field = FIELDS.get(type);
+function formatMetric(desired: Json, currentStatus: Json | undefined): string {
+  const type = textAt(desired, "type") ?? "";
+  const field = METRIC_FIELDS.get(type);
   if (field === undefined) return "<unknown type>";
-  const target = objectAt(wanted, field, "target");
-  const current = objectAt(seen, field, "current");
+  const target = objectAt(desired, field, "target");
+  const current = objectAt(currentStatus, field, "current");
   const average = valueAt(target, "averageValue");
   const isResource = type === "Resource" || type === "ContainerResource";
-  const name = isResource ? `${textAt(wanted, field, "name") ?? ""}: ` : "";
+  const name = isResource ? `${textAt(desired, field, "name") ?? ""}: ` : "";
   if (average !== undefined) {
-    const mark = type === "External" || type === "Object" ? " (avg)" : "";
-    return `${name}${valueText(current, "averageValue")}/${scalarText(average, "")}${mark}`;
+    const averageSuffix = type === "External" || type === "Object" ? " (avg)" : "";
+    return `${name}${formatCurrentValue(current, "averageValue")}/${formatScalar(average, "")}${averageSuffix}`;
   }
-  if (isResource) return `${name}${percent(current, "<unknown>")}/${percent(target, "<auto>")}`;
-  return `${valueText(current, "value")}/${scalarText(valueAt(target, "value"), "")}`;
+  if (isResource)
+    return `${name}${formatUtilization(current, "<unknown>")}/${formatUtilization(target, "<auto>")}`;
+  return `${formatCurrentValue(current, "value")}/${formatScalar(valueAt(target, "value"), "")}`;
 }
 
-function valueText(current: JsonObject | undefined, field: string): string {
-  return scalarText(valueAt(current, field), "<unknown>");
+function formatCurrentValue(current: JsonObject | undefined, field: string): string {
+  return formatScalar(valueAt(current, field), "<unknown>");
 }
 
-function percent(value: JsonObject | undefined, otherwise: string): string {
+function formatUtilization(value: JsonObject | undefined, fallback: string): string {
   const utilization = numberAt(value, "averageUtilization");
-  return utilization === undefined ? otherwise : `${String(utilization)}%`;
+  return utilization === undefined ? fallback : `${String(utilization)}%`;
 }

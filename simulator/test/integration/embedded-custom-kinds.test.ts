@@ -22,9 +22,9 @@ afterAll(async () => {
 
 async function send(method: string, path: string, body?: JsonObject): Promise<number> {
   const type = method === "PATCH" ? "application/merge-patch+json" : JSON_TYPE["content-type"];
-  const sent = body === undefined ? {} : { body: JSON.stringify(body) };
+  const bodyOption = body === undefined ? {} : { body: JSON.stringify(body) };
   const headers = { "content-type": type };
-  return (await requestCluster(cluster, { path, method, headers, ...sent })).status;
+  return (await requestCluster(cluster, { path, method, headers, ...bodyOption })).status;
 }
 
 function definition(properties: JsonObject): JsonObject {
@@ -52,40 +52,40 @@ async function removeWidgets(): Promise<void> {
   expect(await send("DELETE", `${CRDS}/widgets.example.com`)).toBe(200);
 }
 
-async function groups(): Promise<readonly string[]> {
+async function listGroups(): Promise<readonly string[]> {
   const { body } = await requestCluster(cluster, { path: "/apis" });
   const list: unknown = JSON.parse(body);
-  const found = isJsonObject(list) ? listAt(list, "groups").filter(isJsonObject) : [];
-  return found.flatMap(({ name }) => (typeof name === "string" ? [name] : []));
+  const apiGroups = isJsonObject(list) ? listAt(list, "groups").filter(isJsonObject) : [];
+  return apiGroups.flatMap(({ name }) => (typeof name === "string" ? [name] : []));
 }
 
 test("deleting a CRD removes its objects, watches, lists and discovery entry", async () => {
   await serveWidgets();
-  const watched = watchLines(cluster, `${WIDGETS}?watch=true`);
-  const others = watchLines(cluster, "/api/v1/namespaces?watch=true&timeoutSeconds=1");
-  await watched.seen(1);
-  expect(await groups()).toContain("example.com");
+  const watch = watchLines(cluster, `${WIDGETS}?watch=true`);
+  const namespaceWatch = watchLines(cluster, "/api/v1/namespaces?watch=true&timeoutSeconds=1");
+  await watch.untilCount(1);
+  expect(await listGroups()).toContain("example.com");
 
   await removeWidgets();
 
-  expect(await watched.ended).toBe("ADDED wheel, DELETED wheel");
+  expect(await watch.ended).toBe("ADDED wheel, DELETED wheel");
   expect(await send("GET", WIDGETS)).toBe(404);
   expect(await send("GET", `${WIDGETS}?watch=true`)).toBe(404);
-  expect(await groups()).not.toContain("example.com");
-  expect(await others.ended).toContain("ADDED default");
+  expect(await listGroups()).not.toContain("example.com");
+  expect(await namespaceWatch.ended).toContain("ADDED default");
 });
 
 test("a watch ends when the CRD's schema changes, but not when its labels change", async () => {
   await serveWidgets();
   const path = `${CRDS}/widgets.example.com`;
-  const watched = watchLines(cluster, `${WIDGETS}?watch=true`);
-  await watched.seen(1);
+  const watch = watchLines(cluster, `${WIDGETS}?watch=true`);
+  await watch.untilCount(1);
   expect(await send("PATCH", path, { metadata: { labels: { a: "b" } } })).toBe(200);
-  const note = { metadata: { annotations: { a: "1" } } };
-  expect(await send("PATCH", `${WIDGETS}/wheel`, note)).toBe(200);
-  await watched.seen(2);
+  const annotationPatch = { metadata: { annotations: { a: "1" } } };
+  expect(await send("PATCH", `${WIDGETS}/wheel`, annotationPatch)).toBe(200);
+  await watch.untilCount(2);
   expect(await send("PATCH", path, definition({ b: { type: "string" } }))).toBe(200);
-  expect(await watched.ended).toBe("ADDED wheel, MODIFIED wheel");
+  expect(await watch.ended).toBe("ADDED wheel, MODIFIED wheel");
   await removeWidgets();
 });
 

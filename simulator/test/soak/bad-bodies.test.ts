@@ -2,113 +2,118 @@ import { type Json } from "../../../src/core/model/object/json.ts";
 import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
-import { configMap, container, deployment, withContainer } from "./objects/objects.ts";
+import { configMap, container, deployment, deploymentWithContainer } from "./objects/objects.ts";
 
-const MAPS = "/api/v1/namespaces/$ns/configmaps";
+const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const DEPLOYMENTS = "/apis/apps/v1/namespaces/$ns/deployments";
 
-async function post(to: Actor, text: string, contentType?: string): Promise<void> {
-  await to.send({ method: "POST", path: MAPS, text, contentType });
+async function post(actor: Actor, text: string, contentType?: string): Promise<void> {
+  await actor.send({ method: "POST", path: CONFIG_MAPS_PATH, text, contentType });
 }
 
 compareScenarios("bad bodies", [
-  scenario("a body that is not a JSON object", async (to) => {
-    await post(to, "{");
-    await post(to, "nonsense");
-    await post(to, "");
-    await post(to, "[]");
-    await post(to, "null");
-    await post(to, '"text"');
-    await post(to, '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}} trailing');
+  scenario("a body that is not a JSON object", async (actor) => {
+    await post(actor, "{");
+    await post(actor, "nonsense");
+    await post(actor, "");
+    await post(actor, "[]");
+    await post(actor, "null");
+    await post(actor, '"text"');
+    await post(actor, '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}} trailing');
   }),
-  scenario("no kind or version", async (to) => {
-    await post(to, "{}");
-    await post(to, '{"kind":"ConfigMap"}');
-    await post(to, '{"apiVersion":"v1"}');
-    await post(to, '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x"}}');
-    await post(to, '{"apiVersion":"v2","kind":"ConfigMap","metadata":{"name":"x"}}');
-    await post(to, '{"apiVersion":"nonsense/v1","kind":"Thing","metadata":{"name":"x"}}');
-    await post(to, '{"apiVersion":"a/b/c","kind":"ConfigMap","metadata":{"name":"x"}}');
+  scenario("no kind or version", async (actor) => {
+    await post(actor, "{}");
+    await post(actor, '{"kind":"ConfigMap"}');
+    await post(actor, '{"apiVersion":"v1"}');
+    await post(actor, '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x"}}');
+    await post(actor, '{"apiVersion":"v2","kind":"ConfigMap","metadata":{"name":"x"}}');
+    await post(actor, '{"apiVersion":"nonsense/v1","kind":"Thing","metadata":{"name":"x"}}');
+    await post(actor, '{"apiVersion":"a/b/c","kind":"ConfigMap","metadata":{"name":"x"}}');
   }),
-  scenario("content types", async (to) => {
+  scenario("content types", async (actor) => {
     const text = '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}}';
-    await post(to, text, "text/plain");
-    await post(to, text, "application/x-www-form-urlencoded");
-    await post(to, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n", "application/yaml");
-    await post(to, "a: [", "application/yaml");
-    await to.send({
+    await post(actor, text, "text/plain");
+    await post(actor, text, "application/x-www-form-urlencoded");
+    await post(actor, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n", "application/yaml");
+    await post(actor, "a: [", "application/yaml");
+    await actor.send({
       method: "PATCH",
-      path: `${MAPS}/x`,
+      path: `${CONFIG_MAPS_PATH}/x`,
       body: {},
       contentType: "application/json",
     });
-    await to.send({ method: "PATCH", path: `${MAPS}/x`, body: {}, contentType: "text/plain" });
+    await actor.send({
+      method: "PATCH",
+      path: `${CONFIG_MAPS_PATH}/x`,
+      body: {},
+      contentType: "text/plain",
+    });
   }),
-  scenario("YAML for an apply", async (to) => {
+  scenario("YAML for an apply", async (actor) => {
     const contentType = "application/apply-patch+yaml";
-    const path = `${MAPS}/x?fieldManager=alice`;
-    await to.send({
+    const path = `${CONFIG_MAPS_PATH}/x?fieldManager=alice`;
+    await actor.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\ndata:\n  a: 'yes'\n",
     });
-    await to.send({ method: "PATCH", path, contentType, text: "a: [" });
-    await to.send({ method: "PATCH", path, contentType, text: "" });
-    await to.send({ method: "PATCH", path, contentType, text: "text" });
-    await to.send({ method: "PATCH", path, contentType, text: "{}" });
-    await to.send({
+    await actor.send({ method: "PATCH", path, contentType, text: "a: [" });
+    await actor.send({ method: "PATCH", path, contentType, text: "" });
+    await actor.send({ method: "PATCH", path, contentType, text: "text" });
+    await actor.send({ method: "PATCH", path, contentType, text: "{}" });
+    await actor.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: Secret\nmetadata: {name: x}\n",
     });
-    await to.send({
+    await actor.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n",
     });
-    await to.send({
+    await actor.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, namespace: other}\n",
     });
   }),
-  scenario("unknown fields", async (to) => {
-    const odd = { ...configMap({}), surprise: 1, metadata: { name: "x", odd: 2 } };
-    await to.create(odd, { fieldValidation: "Strict" });
-    await to.create(odd, { fieldValidation: "Odd" });
-    await to.create(odd, { fieldValidation: "Warn" });
-    await to.create(
+  scenario("unknown fields", async (actor) => {
+    const withUnknownFields = { ...configMap({}), surprise: 1, metadata: { name: "x", odd: 2 } };
+    await actor.create(withUnknownFields, { fieldValidation: "Strict" });
+    await actor.create(withUnknownFields, { fieldValidation: "Odd" });
+    await actor.create(withUnknownFields, { fieldValidation: "Warn" });
+    await actor.create(
       deployment([container("web", { imag: "x", ports: [{ containerPort: 1, odd: true }] })]),
       { fieldValidation: "Strict" },
     );
   }),
-  scenario("duplicate fields", async (to) => {
+  scenario("duplicate fields", async (actor) => {
     const text =
       '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"},"data":{"a":"1","a":"2"},"immutable":false,"immutable":true}';
-    await to.send({ method: "POST", path: `${MAPS}?fieldValidation=Strict`, text });
-    await to.send({ method: "POST", path: `${MAPS}?fieldValidation=Warn`, text });
+    await actor.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?fieldValidation=Strict`, text });
+    await actor.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?fieldValidation=Warn`, text });
   }),
-  scenario("wrong types", async (to) => {
-    const bad: readonly Json[] = ["many", 1.5, true, [], {}, 99999999999];
-    for (const replicas of bad) {
-      await to.create(deployment([container("web")], { spec: { replicas } }));
+  scenario("wrong types", async (actor) => {
+    const invalidValues: readonly Json[] = ["many", 1.5, true, [], {}, 99999999999];
+    for (const replicas of invalidValues) {
+      await actor.create(deployment([container("web")], { spec: { replicas } }));
     }
-    await to.create(configMap({ a: 1 }));
-    await to.create(configMap({ a: { b: 1 } }));
-    await to.create({ ...configMap({}), data: "x" });
-    await to.create({ ...configMap({}), metadata: [] });
-    await to.create(withContainer({ command: "sh" }));
-    await to.create(withContainer({ env: { A: "1" } }));
-    await to.create(withContainer({ env: [{ name: "A", value: 1 }] }));
-    await to.create(withContainer({ tty: "yes" }));
-    await to.create(withContainer({ ports: [{ containerPort: "80" }] }));
-    await to.create(deployment(["web"]));
+    await actor.create(configMap({ a: 1 }));
+    await actor.create(configMap({ a: { b: 1 } }));
+    await actor.create({ ...configMap({}), data: "x" });
+    await actor.create({ ...configMap({}), metadata: [] });
+    await actor.create(deploymentWithContainer({ command: "sh" }));
+    await actor.create(deploymentWithContainer({ env: { A: "1" } }));
+    await actor.create(deploymentWithContainer({ env: [{ name: "A", value: 1 }] }));
+    await actor.create(deploymentWithContainer({ tty: "yes" }));
+    await actor.create(deploymentWithContainer({ ports: [{ containerPort: "80" }] }));
+    await actor.create(deployment(["web"]));
   }),
-  scenario("invalid query parameters", async (to) => {
+  scenario("invalid query parameters", async (actor) => {
     const body = configMap({});
     for (const query of [
       "dryRun=Some",
@@ -118,26 +123,30 @@ compareScenarios("bad bodies", [
       "pretty=x",
       "unknown=1",
     ]) {
-      await to.send({ method: "POST", path: `${MAPS}?${query}`, body });
+      await actor.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?${query}`, body });
     }
-    await to.patch(configMap({}), { merge: {} }, { force: "true" });
-    await to.patch(configMap({}), { merge: {} }, { force: "perhaps" });
+    await actor.patch(configMap({}), { merge: {} }, { force: "true" });
+    await actor.patch(configMap({}), { merge: {} }, { force: "perhaps" });
   }),
-  scenario("a body that is a list", async (to) => {
-    await to.send({
+  scenario("a body that is a list", async (actor) => {
+    await actor.send({
       method: "POST",
-      path: MAPS,
+      path: CONFIG_MAPS_PATH,
       body: { apiVersion: "v1", kind: "List", items: [configMap({})] },
     });
-    await to.send({
+    await actor.send({
       method: "POST",
-      path: MAPS,
+      path: CONFIG_MAPS_PATH,
       body: { apiVersion: "v1", kind: "ConfigMapList", items: [] },
     });
   }),
-  scenario("a body that is too large", async (to) => {
-    await to.send({ method: "POST", path: MAPS, body: configMap({ a: "x".repeat(1_100_000) }) });
-    await to.send({
+  scenario("a body that is too large", async (actor) => {
+    await actor.send({
+      method: "POST",
+      path: CONFIG_MAPS_PATH,
+      body: configMap({ a: "x".repeat(1_100_000) }),
+    });
+    await actor.send({
       method: "POST",
       path: DEPLOYMENTS,
       body: configMap({ a: "x".repeat(3_200_000) }),

@@ -5,11 +5,11 @@ import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
-import { objectOf, TEXT } from "./objects/widget-schema.ts";
+import { objectOf, STRING } from "./objects/widget-schema.ts";
 
 const CONDITIONS = {
   type: "array",
-  items: objectOf({ type: TEXT, status: TEXT }, { required: ["type", "status"] }),
+  items: objectOf({ type: STRING, status: STRING }, { required: ["type", "status"] }),
   "x-kubernetes-list-type": "map",
   "x-kubernetes-list-map-keys": ["type"],
 };
@@ -17,13 +17,13 @@ const STATUS = objectOf({
   phase: { type: "string", enum: ["Ready", "Failed"] },
   conditions: CONDITIONS,
   replicas: { type: "integer" },
-  selector: TEXT,
+  selector: STRING,
 });
 
-async function serveWithStatus(to: Actor): Promise<void> {
+async function serveWithStatus(actor: Actor): Promise<void> {
   await serveWidgets(
-    to,
-    widgetCrd(objectOf({ a: TEXT, replicas: { type: "integer" } }), {
+    actor,
+    widgetCrd(objectOf({ a: STRING, replicas: { type: "integer" } }), {
       status: STATUS,
       version: {
         subresources: {
@@ -44,72 +44,76 @@ function withCondition(type: string, status: string): JsonObject {
 }
 
 compareScenarios("status and scale of custom objects", [
-  scenario("a PUT of the status", async (to) => {
-    await serveWithStatus(to);
-    const made = await to.create(widget({ a: "1" }), { as: "alice" });
-    await to.update({ ...made, status: { phase: "Ready" } }, { as: "operator" }, "status");
-    await to.update({ ...made, status: { phase: "Failed" } }, { as: "operator" }, "status");
-    await to.update(widget({}, { status: { phase: "Failed" } }), { as: "operator" }, "status");
-    await to.get(widget({}), {}, "status");
+  scenario("a PUT of the status", async (actor) => {
+    await serveWithStatus(actor);
+    const created = await actor.create(widget({ a: "1" }), { as: "alice" });
+    await actor.update({ ...created, status: { phase: "Ready" } }, { as: "operator" }, "status");
+    await actor.update({ ...created, status: { phase: "Failed" } }, { as: "operator" }, "status");
+    await actor.update(widget({}, { status: { phase: "Failed" } }), { as: "operator" }, "status");
+    await actor.get(widget({}), {}, "status");
   }),
-  scenario("the spec and the metadata of a status write are ignored", async (to) => {
-    await serveWithStatus(to);
-    const made = await to.create(widget({ a: "1" }), { as: "alice" });
+  scenario("the spec and the metadata of a status write are ignored", async (actor) => {
+    await serveWithStatus(actor);
+    const created = await actor.create(widget({ a: "1" }), { as: "alice" });
     const metadata = {
       name: "x",
-      resourceVersion: resourceVersionOf(made),
+      resourceVersion: resourceVersionOf(created),
       labels: { a: "1" },
       annotations: { a: "1" },
       finalizers: ["example.com/a"],
     };
-    await to.update(
+    await actor.update(
       widget({ a: "9" }, { metadata, status: { phase: "Ready" } }),
       { as: "operator" },
       "status",
     );
-    await to.get(widget({}));
+    await actor.get(widget({}));
   }),
-  scenario("a status that the schema forbids", async (to) => {
-    await serveWithStatus(to);
-    await to.create(widget({ a: "1" }));
-    await to.patch(widget({}), { merge: { status: { phase: "Odd" } } }, { subresource: "status" });
-    await to.patch(
+  scenario("a status that the schema forbids", async (actor) => {
+    await serveWithStatus(actor);
+    await actor.create(widget({ a: "1" }));
+    await actor.patch(
+      widget({}),
+      { merge: { status: { phase: "Odd" } } },
+      { subresource: "status" },
+    );
+    await actor.patch(
       widget({}),
       { merge: { status: { conditions: [{ type: "A" }] } } },
       { subresource: "status" },
     );
   }),
-  scenario("conditions of two operators", async (to) => {
-    await serveWithStatus(to);
-    await to.create(widget({ a: "1" }));
-    await to.apply(withCondition("A", "True"), { as: "one" }, "status");
-    await to.apply(withCondition("B", "True"), { as: "two" }, "status");
-    await to.apply(withCondition("A", "False"), { as: "two" }, "status");
-    await to.apply(withCondition("A", "False"), { as: "two", force: "true" }, "status");
-    await to.apply(widget({}, { status: {} }), { as: "one" }, "status");
+  scenario("conditions of two operators", async (actor) => {
+    await serveWithStatus(actor);
+    await actor.create(widget({ a: "1" }));
+    await actor.apply(withCondition("A", "True"), { as: "one" }, "status");
+    await actor.apply(withCondition("B", "True"), { as: "two" }, "status");
+    await actor.apply(withCondition("A", "False"), { as: "two" }, "status");
+    await actor.apply(withCondition("A", "False"), { as: "two", force: "true" }, "status");
+    await actor.apply(widget({}, { status: {} }), { as: "one" }, "status");
   }),
-  scenario("a status apply to a missing object", async (to) => {
-    await serveWithStatus(to);
-    await to.apply(widget({}, { status: { phase: "Ready" } }), { as: "one" }, "status");
+  scenario("a status apply to a missing object", async (actor) => {
+    await serveWithStatus(actor);
+    await actor.apply(widget({}, { status: { phase: "Ready" } }), { as: "one" }, "status");
   }),
-  scenario("a strategic patch of the status", async (to) => {
-    await serveWithStatus(to);
-    await to.create(widget({ a: "1" }));
-    await to.patch(
+  scenario("a strategic patch of the status", async (actor) => {
+    await serveWithStatus(actor);
+    await actor.create(widget({ a: "1" }));
+    await actor.patch(
       widget({}),
       { strategic: { status: { phase: "Ready" } } },
       { subresource: "status" },
     );
-    await to.patch(
+    await actor.patch(
       widget({}),
       { json: [{ op: "add", path: "/status", value: { phase: "Ready" } }] },
       { subresource: "status", as: "operator" },
     );
   }),
-  scenario("a scale by PUT", async (to) => {
-    await serveWithStatus(to);
-    await to.create(widget({ replicas: 1 }), { as: "alice" });
-    await to.patch(
+  scenario("a scale by PUT", async (actor) => {
+    await serveWithStatus(actor);
+    await actor.create(widget({ replicas: 1 }), { as: "alice" });
+    await actor.patch(
       widget({}),
       { merge: { status: { replicas: 1, selector: "app=x" } } },
       { subresource: "status" },
@@ -120,20 +124,24 @@ compareScenarios("status and scale of custom objects", [
       metadata: { name: "x", namespace: "$ns" },
       spec: { replicas: 4 },
     };
-    await to.send({ method: "GET", path: `${WIDGETS}/x/scale` });
-    await to.send({ method: "PUT", path: `${WIDGETS}/x/scale?fieldManager=scaler`, body: scale });
-    await to.send({
+    await actor.send({ method: "GET", path: `${WIDGETS}/x/scale` });
+    await actor.send({
+      method: "PUT",
+      path: `${WIDGETS}/x/scale?fieldManager=scaler`,
+      body: scale,
+    });
+    await actor.send({
       method: "PUT",
       path: `${WIDGETS}/x/scale`,
       body: { ...scale, spec: { replicas: -1 } },
     });
-    await to.get(widget({}));
+    await actor.get(widget({}));
   }),
-  scenario("a scale of an object without replicas", async (to) => {
-    await serveWithStatus(to);
-    await to.create(widget({ a: "1" }));
-    await to.send({ method: "GET", path: `${WIDGETS}/x/scale` });
-    await to.patch(
+  scenario("a scale of an object without replicas", async (actor) => {
+    await serveWithStatus(actor);
+    await actor.create(widget({ a: "1" }));
+    await actor.send({ method: "GET", path: `${WIDGETS}/x/scale` });
+    await actor.patch(
       widget({}),
       { merge: { spec: { replicas: 2 } } },
       { subresource: "scale", as: "scaler" },

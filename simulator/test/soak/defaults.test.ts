@@ -1,41 +1,46 @@
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { minimal } from "./objects/minimal.ts";
+import { defaultsScenario } from "./objects/minimal.ts";
 import {
-  clusterWide,
+  clusterScopedObject,
   configMap,
   container,
-  made,
+  namespacedObject,
   secret,
   service,
   template,
 } from "./objects/objects.ts";
 
 compareScenarios("defaults", [
-  minimal("a ConfigMap", configMap({ a: "1" })),
-  minimal("a Secret", secret({ a: "YQ==" })),
-  minimal("a Secret with stringData", { ...secret({ b: "Yg==" }), stringData: { a: "a", b: "c" } }),
-  minimal("a Service", service([{ port: 80 }])),
-  minimal(
+  defaultsScenario("a ConfigMap", configMap({ a: "1" })),
+  defaultsScenario("a Secret", secret({ a: "YQ==" })),
+  defaultsScenario("a Secret with stringData", {
+    ...secret({ b: "Yg==" }),
+    stringData: { a: "a", b: "c" },
+  }),
+  defaultsScenario("a Service", service([{ port: 80 }])),
+  defaultsScenario(
     "a Service without selector or address",
-    made("v1", "Service", {
+    namespacedObject("v1", "Service", {
       spec: { clusterIP: "None", ports: [{ port: 80, name: "a", targetPort: "b" }] },
     }),
   ),
-  minimal("a NodePort Service", service([{ port: 80 }], { type: "NodePort" })),
-  minimal("a LoadBalancer Service", service([{ port: 80 }], { type: "LoadBalancer" })),
-  minimal(
+  defaultsScenario("a NodePort Service", service([{ port: 80 }], { type: "NodePort" })),
+  defaultsScenario("a LoadBalancer Service", service([{ port: 80 }], { type: "LoadBalancer" })),
+  defaultsScenario(
     "an ExternalName Service",
-    made("v1", "Service", { spec: { type: "ExternalName", externalName: "example.com" } }),
+    namespacedObject("v1", "Service", {
+      spec: { type: "ExternalName", externalName: "example.com" },
+    }),
   ),
-  minimal(
+  defaultsScenario(
     "a claim",
-    made("v1", "PersistentVolumeClaim", {
+    namespacedObject("v1", "PersistentVolumeClaim", {
       spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
     }),
   ),
-  minimal(
+  defaultsScenario(
     "a volume",
-    clusterWide("v1", "PersistentVolume", {
+    clusterScopedObject("v1", "PersistentVolume", {
       spec: {
         capacity: { storage: "1Gi" },
         accessModes: ["ReadWriteOnce"],
@@ -43,10 +48,10 @@ compareScenarios("defaults", [
       },
     }),
   ),
-  minimal("a service account", made("v1", "ServiceAccount", {})),
-  minimal(
+  defaultsScenario("a service account", namespacedObject("v1", "ServiceAccount", {})),
+  defaultsScenario(
     "an Ingress",
-    made("networking.k8s.io/v1", "Ingress", {
+    namespacedObject("networking.k8s.io/v1", "Ingress", {
       spec: {
         rules: [
           {
@@ -65,40 +70,42 @@ compareScenarios("defaults", [
       },
     }),
   ),
-  minimal(
+  defaultsScenario(
     "a network policy",
-    made("networking.k8s.io/v1", "NetworkPolicy", {
+    namespacedObject("networking.k8s.io/v1", "NetworkPolicy", {
       spec: { podSelector: {}, ingress: [{ from: [{ podSelector: {} }], ports: [{ port: 80 }] }] },
     }),
   ),
-  minimal(
+  defaultsScenario(
     "an egress network policy",
-    made("networking.k8s.io/v1", "NetworkPolicy", { spec: { podSelector: {}, egress: [{}] } }),
+    namespacedObject("networking.k8s.io/v1", "NetworkPolicy", {
+      spec: { podSelector: {}, egress: [{}] },
+    }),
   ),
-  minimal(
+  defaultsScenario(
     "a disruption budget",
-    made("policy/v1", "PodDisruptionBudget", {
+    namespacedObject("policy/v1", "PodDisruptionBudget", {
       spec: { minAvailable: 1, selector: { matchLabels: { app: "x" } } },
     }),
   ),
-  minimal(
+  defaultsScenario(
     "an autoscaler",
-    made("autoscaling/v2", "HorizontalPodAutoscaler", {
+    namespacedObject("autoscaling/v2", "HorizontalPodAutoscaler", {
       spec: {
         scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "x" },
         maxReplicas: 3,
       },
     }),
   ),
-  minimal(
+  defaultsScenario(
     "a Role",
-    made("rbac.authorization.k8s.io/v1", "Role", {
+    namespacedObject("rbac.authorization.k8s.io/v1", "Role", {
       rules: [{ apiGroups: [""], resources: ["pods"], verbs: ["get"] }],
     }),
   ),
-  minimal(
+  defaultsScenario(
     "a RoleBinding",
-    made("rbac.authorization.k8s.io/v1", "RoleBinding", {
+    namespacedObject("rbac.authorization.k8s.io/v1", "RoleBinding", {
       roleRef: { kind: "Role", name: "x", apiGroup: "rbac.authorization.k8s.io" },
       subjects: [
         { kind: "User", name: "a" },
@@ -106,15 +113,15 @@ compareScenarios("defaults", [
       ],
     }),
   ),
-  minimal(
+  defaultsScenario(
     "a ClusterRole",
-    clusterWide("rbac.authorization.k8s.io/v1", "ClusterRole", {
+    clusterScopedObject("rbac.authorization.k8s.io/v1", "ClusterRole", {
       rules: [{ nonResourceURLs: ["/x"], verbs: ["get"] }],
     }),
   ),
-  minimal(
+  defaultsScenario(
     "a Lease",
-    made("coordination.k8s.io/v1", "Lease", {
+    namespacedObject("coordination.k8s.io/v1", "Lease", {
       spec: {
         holderIdentity: "a",
         leaseDurationSeconds: 15,
@@ -122,9 +129,9 @@ compareScenarios("defaults", [
       },
     }),
   ),
-  minimal(
+  defaultsScenario(
     "an Event",
-    made("v1", "Event", {
+    namespacedObject("v1", "Event", {
       involvedObject: { kind: "Pod", name: "x", namespace: "$ns" },
       reason: "R",
       message: "m",
@@ -132,35 +139,48 @@ compareScenarios("defaults", [
       source: { component: "c" },
     }),
   ),
-  minimal("a priority class", clusterWide("scheduling.k8s.io/v1", "PriorityClass", { value: 5 })),
-  minimal(
+  defaultsScenario(
+    "a priority class",
+    clusterScopedObject("scheduling.k8s.io/v1", "PriorityClass", { value: 5 }),
+  ),
+  defaultsScenario(
     "a storage class",
-    clusterWide("storage.k8s.io/v1", "StorageClass", { provisioner: "example.com/p" }),
+    clusterScopedObject("storage.k8s.io/v1", "StorageClass", { provisioner: "example.com/p" }),
   ),
-  minimal(
+  defaultsScenario(
     "an ingress class",
-    clusterWide("networking.k8s.io/v1", "IngressClass", { spec: { controller: "example.com/c" } }),
+    clusterScopedObject("networking.k8s.io/v1", "IngressClass", {
+      spec: { controller: "example.com/c" },
+    }),
   ),
-  minimal("a Namespace", clusterWide("v1", "Namespace", {})),
-  minimal("a Node", clusterWide("v1", "Node", {})),
-  minimal(
+  defaultsScenario("a Namespace", clusterScopedObject("v1", "Namespace", {})),
+  defaultsScenario("a Node", clusterScopedObject("v1", "Node", {})),
+  defaultsScenario(
     "Endpoints",
-    made("v1", "Endpoints", {
+    namespacedObject("v1", "Endpoints", {
       subsets: [{ addresses: [{ ip: "10.1.0.1" }], ports: [{ port: 80 }] }],
     }),
   ),
-  minimal(
+  defaultsScenario(
     "an endpoint slice",
-    made("discovery.k8s.io/v1", "EndpointSlice", {
+    namespacedObject("discovery.k8s.io/v1", "EndpointSlice", {
       addressType: "IPv4",
       endpoints: [{ addresses: ["10.1.0.1"] }],
       ports: [{ port: 80 }],
     }),
   ),
-  minimal("a quota", made("v1", "ResourceQuota", { spec: { hard: { pods: "5" } } })),
-  minimal(
-    "a limit range",
-    made("v1", "LimitRange", { spec: { limits: [{ type: "Container", max: { cpu: "2" } }] } }),
+  defaultsScenario(
+    "a quota",
+    namespacedObject("v1", "ResourceQuota", { spec: { hard: { pods: "5" } } }),
   ),
-  minimal("a pod template", made("v1", "PodTemplate", { template: template([container("a")]) })),
+  defaultsScenario(
+    "a limit range",
+    namespacedObject("v1", "LimitRange", {
+      spec: { limits: [{ type: "Container", max: { cpu: "2" } }] },
+    }),
+  ),
+  defaultsScenario(
+    "a pod template",
+    namespacedObject("v1", "PodTemplate", { template: template([container("a")]) }),
+  ),
 ]);

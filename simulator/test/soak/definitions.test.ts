@@ -1,44 +1,47 @@
 import { type JsonObject, listAt, objectAt } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
-import { objectOf, TEXT } from "./objects/widget-schema.ts";
+import { objectOf, STRING } from "./objects/widget-schema.ts";
 
-const CRD = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.$ns.example.com";
-const SIMPLE = widgetCrd(objectOf({ a: TEXT }));
+const CRD_PATH = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.$ns.example.com";
+const SIMPLE_CRD = widgetCrd(objectOf({ a: STRING }));
 
 function withVersions(...versions: readonly JsonObject[]): JsonObject {
-  const [first] = listAt(SIMPLE, "spec", "versions");
+  const [first] = listAt(SIMPLE_CRD, "spec", "versions");
   return {
-    ...SIMPLE,
+    ...SIMPLE_CRD,
     spec: {
-      ...objectAt(SIMPLE, "spec"),
+      ...objectAt(SIMPLE_CRD, "spec"),
       versions: versions.map((each) => ({ ...objectAt(first), ...each })),
     },
   };
 }
 
 function withNames(names: JsonObject): JsonObject {
-  const spec = objectAt(SIMPLE, "spec") ?? {};
-  return { ...SIMPLE, spec: { ...spec, names: { ...objectAt(spec, "names"), ...names } } };
+  const spec = objectAt(SIMPLE_CRD, "spec") ?? {};
+  return { ...SIMPLE_CRD, spec: { ...spec, names: { ...objectAt(spec, "names"), ...names } } };
 }
 
 compareScenarios("custom resource definitions", [
-  scenario("by server-side apply", async (to) => {
-    await to.apply(SIMPLE, { as: "alice" });
-    await to.until(WIDGETS);
-    await to.apply(SIMPLE, { as: "alice" });
-    await to.apply(widgetCrd(objectOf({ a: TEXT, b: TEXT })), { as: "alice" });
-    await to.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { as: "bob" });
-    await to.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { as: "bob", force: "true" });
+  scenario("by server-side apply", async (actor) => {
+    await actor.apply(SIMPLE_CRD, { as: "alice" });
+    await actor.until(WIDGETS);
+    await actor.apply(SIMPLE_CRD, { as: "alice" });
+    await actor.apply(widgetCrd(objectOf({ a: STRING, b: STRING })), { as: "alice" });
+    await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { as: "bob" });
+    await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), {
+      as: "bob",
+      force: "true",
+    });
   }),
-  scenario("a field is added to the schema", async (to) => {
-    await serveWidgets(to, SIMPLE);
-    await to.create(widget({ a: "1", b: "1" }));
-    await to.patch(SIMPLE, {
+  scenario("a field is added to the schema", async (actor) => {
+    await serveWidgets(actor, SIMPLE_CRD);
+    await actor.create(widget({ a: "1", b: "1" }));
+    await actor.patch(SIMPLE_CRD, {
       json: [
         {
           op: "add",
@@ -47,21 +50,21 @@ compareScenarios("custom resource definitions", [
         },
       ],
     });
-    await to.untilBody(`${WIDGETS}/x`, '"b":"new"');
-    await to.get(widget({}));
-    await to.patch(widget({}), { merge: { spec: { a: "2" } } }, { as: "bob" });
+    await actor.untilBody(`${WIDGETS}/x`, '"b":"new"');
+    await actor.get(widget({}));
+    await actor.patch(widget({}), { merge: { spec: { a: "2" } } }, { as: "bob" });
   }),
-  scenario("an update without a resourceVersion", async (to) => {
-    const made = await to.create(SIMPLE, { as: "alice" });
-    await to.update(SIMPLE, { as: "bob" });
-    await to.until(WIDGETS);
+  scenario("an update without a resourceVersion", async (actor) => {
+    const created = await actor.create(SIMPLE_CRD, { as: "alice" });
+    await actor.update(SIMPLE_CRD, { as: "bob" });
+    await actor.until(WIDGETS);
     const metadata = { name: "widgets.$ns.example.com", resourceVersion: "1" };
-    await to.update({ ...SIMPLE, metadata }, { as: "bob" });
-    if (resourceVersionOf(made) === "") throw new Error("no version");
+    await actor.update({ ...SIMPLE_CRD, metadata }, { as: "bob" });
+    if (resourceVersionOf(created) === "") throw new Error("no version");
   }),
-  scenario("immutable fields of a CRD", async (to) => {
-    await serveWidgets(to, SIMPLE);
-    await inTurn(
+  scenario("immutable fields of a CRD", async (actor) => {
+    await serveWidgets(actor, SIMPLE_CRD);
+    await forEachInOrder(
       [
         { scope: "Cluster" },
         { group: "other.example.com" },
@@ -69,24 +72,24 @@ compareScenarios("custom resource definitions", [
         { names: { kind: "Other" } },
         { preserveUnknownFields: true },
       ],
-      async (spec) => to.patch(SIMPLE, { merge: { spec } }),
+      async (spec) => actor.patch(SIMPLE_CRD, { merge: { spec } }),
     );
   }),
-  scenario("deleting a CRD deletes its objects", async (to) => {
-    await serveWidgets(to, SIMPLE);
-    await to.create(widget({ a: "1" }));
-    await to.delete(SIMPLE);
-    await to.untilGone(CRD);
+  scenario("deleting a CRD deletes its objects", async (actor) => {
+    await serveWidgets(actor, SIMPLE_CRD);
+    await actor.create(widget({ a: "1" }));
+    await actor.delete(SIMPLE_CRD);
+    await actor.untilGone(CRD_PATH);
     // The real server drops the handler a moment after the definition.
-    await to.untilGone(WIDGETS);
-    await to.send({ method: "GET", path: WIDGETS });
-    await to.create(SIMPLE);
-    await to.until(WIDGETS);
-    await to.send({ method: "GET", path: WIDGETS });
+    await actor.untilGone(WIDGETS);
+    await actor.send({ method: "GET", path: WIDGETS });
+    await actor.create(SIMPLE_CRD);
+    await actor.until(WIDGETS);
+    await actor.send({ method: "GET", path: WIDGETS });
   }),
-  scenario("three versions, one not served, one deprecated", async (to) => {
+  scenario("three versions, one not served, one deprecated", async (actor) => {
     await serveWidgets(
-      to,
+      actor,
       withVersions(
         { name: "v1" },
         { name: "v1beta1", storage: false, deprecated: true },
@@ -94,19 +97,22 @@ compareScenarios("custom resource definitions", [
         { name: "v2", storage: false, deprecated: true, deprecationWarning: "go to v1" },
       ),
     );
-    await to.create(widget({ a: "1" }), { as: "alice" });
-    await inTurn(["v1", "v1beta1", "v1alpha1", "v2"], async (version) =>
-      to.send({ method: "GET", path: `/apis/$ns.example.com/${version}/namespaces/$ns/widgets/x` }),
+    await actor.create(widget({ a: "1" }), { as: "alice" });
+    await forEachInOrder(["v1", "v1beta1", "v1alpha1", "v2"], async (version) =>
+      actor.send({
+        method: "GET",
+        path: `/apis/$ns.example.com/${version}/namespaces/$ns/widgets/x`,
+      }),
     );
-    await to.send({ method: "GET", path: "/apis/$ns.example.com" });
-    await to.apply(
+    await actor.send({ method: "GET", path: "/apis/$ns.example.com" });
+    await actor.apply(
       { ...widget({ a: "2" }), apiVersion: "$ns.example.com/v1beta1" },
       { as: "alice", force: "true" },
     );
-    await to.get(widget({}));
+    await actor.get(widget({}));
   }),
-  scenario("invalid versions", async (to) => {
-    await inTurn(
+  scenario("invalid versions", async (actor) => {
+    await forEachInOrder(
       [
         withVersions({ name: "v1" }, { name: "v1", storage: false }),
         withVersions({ name: "v1" }, { name: "v2" }),
@@ -114,11 +120,11 @@ compareScenarios("custom resource definitions", [
         withVersions({ name: "v1", served: false, storage: false }),
         withVersions({ name: "v1", deprecationWarning: "no" }),
       ],
-      async (crd) => to.create(crd),
+      async (crd) => actor.create(crd),
     );
   }),
-  scenario("invalid names", async (to) => {
-    await inTurn(
+  scenario("invalid names", async (actor) => {
+    await forEachInOrder(
       [
         withNames({ kind: "" }),
         withNames({ kind: "bad kind" }),
@@ -127,28 +133,28 @@ compareScenarios("custom resource definitions", [
         withNames({ shortNames: ["Bad Name"] }),
         withNames({ categories: ["Bad Name"] }),
         withNames({ listKind: "Widget" }),
-        { ...SIMPLE, spec: { ...objectAt(SIMPLE, "spec"), scope: "Odd" } },
-        { ...SIMPLE, spec: { ...objectAt(SIMPLE, "spec"), group: "x" } },
-        { ...SIMPLE, spec: { versions: [] } },
+        { ...SIMPLE_CRD, spec: { ...objectAt(SIMPLE_CRD, "spec"), scope: "Odd" } },
+        { ...SIMPLE_CRD, spec: { ...objectAt(SIMPLE_CRD, "spec"), group: "x" } },
+        { ...SIMPLE_CRD, spec: { versions: [] } },
       ],
-      async (crd) => to.create(crd, { dryRun: "All" }),
+      async (crd) => actor.create(crd, { dryRun: "All" }),
     );
   }),
-  scenario("names that another CRD has", async (to) => {
-    await serveWidgets(to, withNames({ shortNames: ["wi"], categories: ["all"] }));
+  scenario("names that another CRD has", async (actor) => {
+    await serveWidgets(actor, withNames({ shortNames: ["wi"], categories: ["all"] }));
     const other = {
       ...withNames({ plural: "gadgets", kind: "Gadget", shortNames: ["wi"] }),
       metadata: { name: "gadgets.$ns.example.com" },
     };
-    await to.create(other);
-    await to.untilBody(
+    await actor.create(other);
+    await actor.untilBody(
       "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/gadgets.$ns.example.com",
       "NotAccepted",
     );
-    await to.get(other);
-    await to.send({ method: "GET", path: "/apis/$ns.example.com/v1" });
+    await actor.get(other);
+    await actor.send({ method: "GET", path: "/apis/$ns.example.com/v1" });
   }),
-  scenario("columns and selectable fields", async (to) => {
+  scenario("columns and selectable fields", async (actor) => {
     const version = {
       additionalPrinterColumns: [
         { name: "A", type: "string", jsonPath: ".spec.a" },
@@ -157,19 +163,22 @@ compareScenarios("custom resource definitions", [
       ],
       selectableFields: [{ jsonPath: ".spec.a" }],
     };
-    await serveWidgets(to, widgetCrd(objectOf({ a: TEXT, n: { type: "integer" } }), { version }));
-    await to.create(widget({ a: "1", n: 5 }));
-    await to.create({ ...widget({ a: "2" }), metadata: { name: "y" } });
-    await to.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.a%3D2` });
-    await to.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.n%3D5` });
-    await to.send({
+    await serveWidgets(
+      actor,
+      widgetCrd(objectOf({ a: STRING, n: { type: "integer" } }), { version }),
+    );
+    await actor.create(widget({ a: "1", n: 5 }));
+    await actor.create({ ...widget({ a: "2" }), metadata: { name: "y" } });
+    await actor.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.a%3D2` });
+    await actor.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.n%3D5` });
+    await actor.send({
       method: "GET",
       path: `${WIDGETS}?includeObject=None&fieldSelector=metadata.name%3Dy`,
       accept: "application/json;as=Table;v=v1;g=meta.k8s.io",
     });
   }),
-  scenario("invalid columns", async (to) => {
-    await inTurn(
+  scenario("invalid columns", async (actor) => {
+    await forEachInOrder(
       [
         { name: "A", type: "text", jsonPath: ".spec.a" },
         { name: "", type: "string", jsonPath: ".spec.a" },
@@ -178,33 +187,33 @@ compareScenarios("custom resource definitions", [
         { name: "A", type: "string", format: "odd", jsonPath: ".a" },
       ],
       async (column) =>
-        to.create(
-          widgetCrd(objectOf({ a: TEXT }), { version: { additionalPrinterColumns: [column] } }),
+        actor.create(
+          widgetCrd(objectOf({ a: STRING }), { version: { additionalPrinterColumns: [column] } }),
         ),
     );
   }),
-  scenario("schemas that are not structural", async (to) => {
-    await inTurn<JsonObject>(
+  scenario("schemas that are not structural", async (actor) => {
+    await forEachInOrder<JsonObject>(
       [
         { type: "object", properties: { a: {} } },
         { type: "object", properties: { a: { type: "odd" } } },
         { type: "object", properties: { a: { type: "array" } } },
-        { type: "object", properties: { a: { type: "array", items: [TEXT] } } },
-        { type: "object", additionalProperties: false, properties: { a: TEXT } },
-        { type: "object", properties: { a: TEXT }, additionalProperties: TEXT },
+        { type: "object", properties: { a: { type: "array", items: [STRING] } } },
+        { type: "object", additionalProperties: false, properties: { a: STRING } },
+        { type: "object", properties: { a: STRING }, additionalProperties: STRING },
         { type: "object", properties: { a: { $ref: "#/x" } } },
         { type: "object", properties: { a: { type: "string", pattern: "(" } } },
         { type: "object", properties: { a: { type: "string", default: 1 } } },
-        { type: "object", oneOf: [{ type: "object", required: ["a"] }], properties: { a: TEXT } },
+        { type: "object", oneOf: [{ type: "object", required: ["a"] }], properties: { a: STRING } },
         { type: "object", oneOf: [{ properties: { b: { minLength: 1 } } }] },
-        { type: "object", properties: { a: { type: "array", items: TEXT, uniqueItems: true } } },
+        { type: "object", properties: { a: { type: "array", items: STRING, uniqueItems: true } } },
       ],
-      async (spec) => to.create(widgetCrd(spec), { dryRun: "All" }),
+      async (spec) => actor.create(widgetCrd(spec), { dryRun: "All" }),
     );
   }),
-  scenario("invalid list types", async (to) => {
-    const items = objectOf({ k: TEXT });
-    await inTurn<JsonObject>(
+  scenario("invalid list types", async (actor) => {
+    const items = objectOf({ k: STRING });
+    await forEachInOrder<JsonObject>(
       [
         { type: "array", items, "x-kubernetes-list-type": "map" },
         { type: "array", items, "x-kubernetes-list-type": "odd" },
@@ -225,7 +234,7 @@ compareScenarios("custom resource definitions", [
         { type: "string", "x-kubernetes-list-type": "set" },
         { type: "object", "x-kubernetes-map-type": "odd" },
       ],
-      async (a) => to.create(widgetCrd(objectOf({ a })), { dryRun: "All" }),
+      async (a) => actor.create(widgetCrd(objectOf({ a })), { dryRun: "All" }),
     );
   }),
 ]);

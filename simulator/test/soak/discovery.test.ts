@@ -7,9 +7,9 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
-import { typeFacts } from "./objects/type-facts.ts";
+import { comparableSchema } from "./objects/type-facts.ts";
 
 /** The API groups that both servers serve. */
 const GROUPS = ["apps", "batch", "policy", "coordination.k8s.io", "rbac.authorization.k8s.io"];
@@ -26,7 +26,7 @@ const NOT_SERVED =
 const COMPARED_TYPES = /^io\.k8s\.api\.(apps|core)\.v1\.(?!Component)(?!\w+List$)/;
 
 /** Keeps the wanted items of a list, sorted by a field. */
-function pick(list: readonly Json[], field: string, wanted?: readonly string[]): Json[] {
+function selectSorted(list: readonly Json[], field: string, wanted?: readonly string[]): Json[] {
   return list
     .filter((each) => wanted === undefined || wanted.includes(nameOf(each, field)))
     .toSorted((a, b) => (nameOf(a, field) < nameOf(b, field) ? -1 : 1));
@@ -39,11 +39,11 @@ function nameOf(item: Json, field: string): string {
 /**
  * The entries of a resource list, without the storage version hash that only the real server has.
  */
-function resourceFacts(document: Json): Json {
-  const resources = pick(listAt(document, "resources"), "name");
+function comparableResources(document: Json): Json {
+  const resources = selectSorted(listAt(document, "resources"), "name");
   return resources.filter(isServed).map((each) => {
-    const { storageVersionHash: _, ...rest } = objectAt(each) ?? {};
-    return { ...rest, verbs: sorted(listAt(each, "verbs")) };
+    const { storageVersionHash: _, ...extraFields } = objectAt(each) ?? {};
+    return { ...extraFields, verbs: sorted(listAt(each, "verbs")) };
   });
 }
 
@@ -53,7 +53,7 @@ function isServed(resource: Json): boolean {
 
 /** The resources of an aggregated document, each with its subresources. */
 function servedResources(version: Json | undefined): Json {
-  const resources = pick(listAt(version, "resources"), "resource");
+  const resources = selectSorted(listAt(version, "resources"), "resource");
   return resources.flatMap((each) => {
     const name = textAt(each, "resource") ?? "";
     const subresources = listAt(each, "subresources").filter(
@@ -77,23 +77,26 @@ function sorted(value: Json): Json {
 }
 
 compareScenarios("discovery", [
-  scenario("the versions of the core group", async (to) => {
-    const { serverAddressByClientCIDRs: _, ...rest } = objectAt(await to.read("/api")) ?? {};
-    to.note("/api", rest);
+  scenario("the versions of the core group", async (actor) => {
+    const { serverAddressByClientCIDRs: _, ...extraFields } =
+      objectAt(await actor.read("/api")) ?? {};
+    actor.record("/api", extraFields);
   }),
-  scenario("the groups", async (to) => {
-    const { groups = [], ...rest } = objectAt(await to.read("/apis")) ?? {};
-    to.note("/apis", rest);
-    to.note("groups", pick(listAt(groups), "name", GROUPS));
+  scenario("the groups", async (actor) => {
+    const { groups = [], ...extraFields } = objectAt(await actor.read("/apis")) ?? {};
+    actor.record("/apis", extraFields);
+    actor.record("groups", selectSorted(listAt(groups), "name", GROUPS));
   }),
-  scenario("each group by itself", async (to) => {
-    await inTurn(GROUPS, async (group) => to.send({ method: "GET", path: `/apis/${group}` }));
-  }),
-  scenario("the resources of each group", async (to) => {
-    await inTurn([...GROUPS.map((group) => `/apis/${group}/v1`), "/api/v1"], async (path) =>
-      to.note(path, resourceFacts(await to.read(path))),
+  scenario("each group by itself", async (actor) => {
+    await forEachInOrder(GROUPS, async (group) =>
+      actor.send({ method: "GET", path: `/apis/${group}` }),
     );
-    await inTurn(
+  }),
+  scenario("the resources of each group", async (actor) => {
+    await forEachInOrder([...GROUPS.map((group) => `/apis/${group}/v1`), "/api/v1"], async (path) =>
+      actor.record(path, comparableResources(await actor.read(path))),
+    );
+    await forEachInOrder(
       [
         "/apis/networking.k8s.io/v1",
         "/apis/storage.k8s.io/v1",
@@ -105,54 +108,54 @@ compareScenarios("discovery", [
         "/apis/authentication.k8s.io/v1",
       ],
       async (path) => {
-        const facts = listAt(resourceFacts(await to.read(path)));
-        to.note(
+        const resources = listAt(comparableResources(await actor.read(path)));
+        actor.record(
           path,
-          facts.map((each) => textAt(each, "name") ?? ""),
+          resources.map((each) => textAt(each, "name") ?? ""),
         );
       },
     );
   }),
-  scenario("aggregated discovery", async (to) => {
-    const document = await to.read("/apis", AGGREGATED);
-    to.note("kind", [textAt(document, "kind") ?? "", textAt(document, "apiVersion") ?? ""]);
-    await inTurn(pick(listAt(document, "items"), "name", GROUPS), async (group) => {
+  scenario("aggregated discovery", async (actor) => {
+    const document = await actor.read("/apis", AGGREGATED);
+    actor.record("kind", [textAt(document, "kind") ?? "", textAt(document, "apiVersion") ?? ""]);
+    await forEachInOrder(selectSorted(listAt(document, "items"), "name", GROUPS), async (group) => {
       const versions = listAt(group, "versions").map((version) => ({
         version: textAt(version, "version") ?? "",
         freshness: textAt(version, "freshness") ?? "",
         resources: servedResources(version),
       }));
-      to.note(nameOf(group, "name"), versions);
+      actor.record(nameOf(group, "name"), versions);
     });
   }),
-  scenario("aggregated discovery of the core group", async (to) => {
-    const document = await to.read("/api", AGGREGATED);
-    await inTurn(listAt(document, "items"), async (group) => {
+  scenario("aggregated discovery of the core group", async (actor) => {
+    const document = await actor.read("/api", AGGREGATED);
+    await forEachInOrder(listAt(document, "items"), async (group) => {
       const [version] = listAt(group, "versions");
-      to.note("v1", servedResources(version));
+      actor.record("v1", servedResources(version));
     });
   }),
-  scenario("the server's version", async (to) => {
-    const version = objectAt(await to.read("/version")) ?? {};
-    to.note("/version", keysOf(version));
-    to.note("major and minor", [version["major"] ?? "", version["minor"] ?? ""]);
+  scenario("the server's version", async (actor) => {
+    const version = objectAt(await actor.read("/version")) ?? {};
+    actor.record("/version", keysOf(version));
+    actor.record("major and minor", [version["major"] ?? "", version["minor"] ?? ""]);
   }),
-  scenario("health", async (to) => {
-    await inTurn(["/healthz", "/livez", "/readyz", "/livez/ping"], async (path) =>
-      to.send({ method: "GET", path }),
+  scenario("health", async (actor) => {
+    await forEachInOrder(["/healthz", "/livez", "/readyz", "/livez/ping"], async (path) =>
+      actor.send({ method: "GET", path }),
     );
   }),
-  scenario("the types of built-in kinds", async (to) => {
-    await inTurn(["/openapi/v3/apis/apps/v1", "/openapi/v3/api/v1"], async (path) =>
-      to.note(path, typesOf(await to.read(path))),
+  scenario("the types of built-in kinds", async (actor) => {
+    await forEachInOrder(["/openapi/v3/apis/apps/v1", "/openapi/v3/api/v1"], async (path) =>
+      actor.record(path, typesOf(await actor.read(path))),
     );
   }),
-  scenario("the paths of apps/v1", async (to) => {
-    const document = await to.read("/openapi/v3/apis/apps/v1");
-    to.note(
+  scenario("the paths of apps/v1", async (actor) => {
+    const document = await actor.read("/openapi/v3/apis/apps/v1");
+    actor.record(
       "paths",
       Object.keys(objectAt(document, "paths") ?? {})
-        .filter(isOfObjects)
+        .filter(isDocumentedPath)
         .toSorted(),
     );
   }),
@@ -162,13 +165,13 @@ compareScenarios("discovery", [
 function typesOf(document: Json): Json {
   const schemas = Object.entries(objectAt(document, "components", "schemas") ?? {});
   const types = schemas.filter(([name]) => COMPARED_TYPES.test(name));
-  return Object.fromEntries(types.map(([name, schema]) => [name, typeFacts(schema)]));
+  return Object.fromEntries(types.map(([name, schema]) => [name, comparableSchema(schema)]));
 }
 
 /**
  * Whether the embedded cluster documents this path. It omits subresources and the deprecated watch
  * endpoints.
  */
-function isOfObjects(path: string): boolean {
+function isDocumentedPath(path: string): boolean {
   return !path.includes("/watch/") && !/\}\/[a-z]+$/.test(path) && !path.endsWith("/");
 }

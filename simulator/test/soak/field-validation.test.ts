@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import {
@@ -10,38 +10,46 @@ import {
   deployment,
   widget,
   widgetCrd,
-  withContainer,
+  deploymentWithContainer,
 } from "./objects/objects.ts";
 import { RICH_SPEC } from "./objects/widget-schema.ts";
 
-const MAPS = "/api/v1/namespaces/$ns/configmaps";
-const ODD = configMap({ a: "1" }, { odd: 1, labels: { a: "1" } });
-const ALL = ["Strict", "Warn", "Ignore"];
+const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
+const WITH_UNKNOWN_FIELD = configMap({ a: "1" }, { odd: 1, labels: { a: "1" } });
+const VALIDATION_MODES = ["Strict", "Warn", "Ignore"];
 
-async function inEachWay(play: (fieldValidation: string) => Promise<unknown>): Promise<void> {
-  await inTurn(ALL, play);
+async function forEachValidationMode(
+  action: (fieldValidation: string) => Promise<unknown>,
+): Promise<void> {
+  await forEachInOrder(VALIDATION_MODES, action);
 }
 
-async function postWidget(to: Actor, text: string, way: string): Promise<void> {
-  await to.send({ method: "POST", path: `${WIDGETS}?fieldValidation=${way}&dryRun=All`, text });
+async function postWidget(actor: Actor, text: string, mode: string): Promise<void> {
+  await actor.send({ method: "POST", path: `${WIDGETS}?fieldValidation=${mode}&dryRun=All`, text });
 }
 
-function twice(spec: string): string {
+function widgetJson(spec: string): string {
   return `{"apiVersion":"$ns.example.com/v1","kind":"Widget","metadata":{"name":"x"},"spec":${spec}}`;
 }
 
 compareScenarios("field validation", [
-  scenario("a PUT", async (to) => {
-    await to.create(configMap({}));
-    await inEachWay(async (fieldValidation) => to.update(ODD, { fieldValidation }));
-  }),
-  scenario("merge patches of metadata", async (to) => {
-    await to.create(configMap({}));
-    await inEachWay(async (fieldValidation) =>
-      to.patch(configMap({}), { merge: { metadata: { odd: 1 }, more: {} } }, { fieldValidation }),
+  scenario("a PUT", async (actor) => {
+    await actor.create(configMap({}));
+    await forEachValidationMode(async (fieldValidation) =>
+      actor.update(WITH_UNKNOWN_FIELD, { fieldValidation }),
     );
   }),
-  scenario("unknown fields at many depths", async (to) => {
+  scenario("merge patches of metadata", async (actor) => {
+    await actor.create(configMap({}));
+    await forEachValidationMode(async (fieldValidation) =>
+      actor.patch(
+        configMap({}),
+        { merge: { metadata: { odd: 1 }, more: {} } },
+        { fieldValidation },
+      ),
+    );
+  }),
+  scenario("unknown fields at many depths", async (actor) => {
     const deep: JsonObject = deployment([
       container("web", {
         one: 1,
@@ -50,69 +58,75 @@ compareScenarios("field validation", [
         resources: { four: { cpu: "1" } },
       }),
     ]);
-    await inEachWay(async (fieldValidation) => to.create(deep, { fieldValidation, dryRun: "All" }));
+    await forEachValidationMode(async (fieldValidation) =>
+      actor.create(deep, { fieldValidation, dryRun: "All" }),
+    );
   }),
-  scenario("more than a hundred unknown fields", async (to) => {
-    const odd = Object.fromEntries(Array.from({ length: 120 }, (_, index) => [`odd${index}`, 1]));
-    await to.create({ ...configMap({}), ...odd }, { fieldValidation: "Strict" });
+  scenario("more than a hundred unknown fields", async (actor) => {
+    const unknownFields = Object.fromEntries(
+      Array.from({ length: 120 }, (_, index) => [`odd${index}`, 1]),
+    );
+    await actor.create({ ...configMap({}), ...unknownFields }, { fieldValidation: "Strict" });
   }),
-  scenario("field names with the wrong capitalization", async (to) => {
-    const wrong: readonly JsonObject[] = [
+  scenario("field names with the wrong capitalization", async (actor) => {
+    const miscasedFields: readonly JsonObject[] = [
       { Data: { a: "1" } },
       { metadata: { name: "x", Labels: { a: "1" } } },
       { metaData: { name: "y" } },
     ];
-    await inTurn(wrong, async (rest) =>
-      to.create({ ...configMap({}), ...rest }, { dryRun: "All" }),
+    await forEachInOrder(miscasedFields, async (extraFields) =>
+      actor.create({ ...configMap({}), ...extraFields }, { dryRun: "All" }),
     );
-    await to.create(withContainer({ imagepullpolicy: "Always" }), { fieldValidation: "Strict" });
+    await actor.create(deploymentWithContainer({ imagepullpolicy: "Always" }), {
+      fieldValidation: "Strict",
+    });
   }),
-  scenario("duplicate fields of a patch", async (to) => {
-    await to.create(configMap({}));
-    await inTurn(["merge-patch+json", "strategic-merge-patch+json"], async (type) =>
-      inEachWay(async (way) =>
-        to.send({
+  scenario("duplicate fields of a patch", async (actor) => {
+    await actor.create(configMap({}));
+    await forEachInOrder(["merge-patch+json", "strategic-merge-patch+json"], async (type) =>
+      forEachValidationMode(async (mode) =>
+        actor.send({
           method: "PATCH",
-          path: `${MAPS}/x?fieldValidation=${way}`,
+          path: `${CONFIG_MAPS_PATH}/x?fieldValidation=${mode}`,
           contentType: `application/${type}`,
           text: '{"data":{"a":"1","a":"2"},"data":{"a":"3"}}',
         }),
       ),
     );
   }),
-  scenario("duplicate fields of an apply", async (to) => {
-    await inEachWay(async (way) =>
-      to.send({
+  scenario("duplicate fields of an apply", async (actor) => {
+    await forEachValidationMode(async (mode) =>
+      actor.send({
         method: "PATCH",
-        path: `${MAPS}/x?fieldValidation=${way}&fieldManager=alice`,
+        path: `${CONFIG_MAPS_PATH}/x?fieldValidation=${mode}&fieldManager=alice`,
         contentType: "application/apply-patch+yaml",
         text: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\ndata:\n  a: '1'\n  a: '2'\n",
       }),
     );
   }),
-  scenario("custom objects", async (to) => {
-    await serveWidgets(to, widgetCrd(RICH_SPEC));
-    await inEachWay(async (way) => {
-      await postWidget(to, twice('{"size":1,"size":2}'), way);
-      await postWidget(to, twice('{"odd":1,"keyed":[{"name":"a","odd":1}]}'), way);
+  scenario("custom objects", async (actor) => {
+    await serveWidgets(actor, widgetCrd(RICH_SPEC));
+    await forEachValidationMode(async (mode) => {
+      await postWidget(actor, widgetJson('{"size":1,"size":2}'), mode);
+      await postWidget(actor, widgetJson('{"odd":1,"keyed":[{"name":"a","odd":1}]}'), mode);
       await postWidget(
-        to,
-        twice('{"template":{"apiVersion":"v1","kind":"Pod","metadata":{"odd":1}}}'),
-        way,
+        actor,
+        widgetJson('{"template":{"apiVersion":"v1","kind":"Pod","metadata":{"odd":1}}}'),
+        mode,
       );
     });
   }),
-  scenario("patches of custom objects", async (to) => {
-    await serveWidgets(to, widgetCrd(RICH_SPEC));
-    await to.create(widget({}));
-    await inEachWay(async (fieldValidation) => {
-      await to.patch(widget({}), { merge: { spec: { odd: 1 }, odd: 2 } }, { fieldValidation });
-      await to.patch(
+  scenario("patches of custom objects", async (actor) => {
+    await serveWidgets(actor, widgetCrd(RICH_SPEC));
+    await actor.create(widget({}));
+    await forEachValidationMode(async (fieldValidation) => {
+      await actor.patch(widget({}), { merge: { spec: { odd: 1 }, odd: 2 } }, { fieldValidation });
+      await actor.patch(
         widget({}),
         { json: [{ op: "add", path: "/spec/odd", value: 1 }] },
         { fieldValidation },
       );
-      await to.apply(widget({ odd: 1 }), { as: "alice", fieldValidation });
+      await actor.apply(widget({ odd: 1 }), { as: "alice", fieldValidation });
     });
   }),
 ]);

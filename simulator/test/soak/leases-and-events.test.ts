@@ -1,18 +1,18 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
-import { made } from "./objects/objects.ts";
+import { namespacedObject } from "./objects/objects.ts";
 
 const EVENTS = "/api/v1/namespaces/$ns/events";
 
 function lease(spec: JsonObject): JsonObject {
-  return made("coordination.k8s.io/v1", "Lease", { spec });
+  return namespacedObject("coordination.k8s.io/v1", "Lease", { spec });
 }
 
-function event(rest: JsonObject = {}): JsonObject {
-  return made("v1", "Event", {
+function event(extraFields: JsonObject = {}): JsonObject {
+  return namespacedObject("v1", "Event", {
     involvedObject: { kind: "Pod", name: "p", namespace: "$ns" },
     reason: "R",
     message: "m",
@@ -21,13 +21,13 @@ function event(rest: JsonObject = {}): JsonObject {
     firstTimestamp: "2024-01-01T00:00:00Z",
     lastTimestamp: "2024-01-01T00:00:00Z",
     count: 1,
-    ...rest,
+    ...extraFields,
   });
 }
 
 compareScenarios("leases and events", [
-  scenario("a lease is renewed", async (to) => {
-    const first = await to.create(
+  scenario("a lease is renewed", async (actor) => {
+    const first = await actor.create(
       lease({ holderIdentity: "a", renewTime: "2024-01-01T00:00:00.000001Z" }),
       { as: "a" },
     );
@@ -38,17 +38,20 @@ compareScenarios("leases and events", [
       acquireTime: "2024-01-01T00:00:02.123456789Z",
       leaseTransitions: 1,
     };
-    await to.update({ ...lease(next), metadata }, { as: "a" });
-    await to.update({ ...lease(next), metadata }, { as: "b" });
-    await to.update(lease(next), { as: "b" });
-    await to.patch(lease({}), { merge: { spec: { renewTime: "2024-01-01T00:00:09Z" } } });
+    await actor.update({ ...lease(next), metadata }, { as: "a" });
+    await actor.update({ ...lease(next), metadata }, { as: "b" });
+    await actor.update(lease(next), { as: "b" });
+    await actor.patch(lease({}), { merge: { spec: { renewTime: "2024-01-01T00:00:09Z" } } });
   }),
-  scenario("a PUT creates a missing lease", async (to) => {
-    await to.update(lease({ holderIdentity: "a" }), { as: "a" });
-    await to.update({ ...lease({}), metadata: { name: "x", resourceVersion: "5" } }, { as: "a" });
+  scenario("a PUT creates a missing lease", async (actor) => {
+    await actor.update(lease({ holderIdentity: "a" }), { as: "a" });
+    await actor.update(
+      { ...lease({}), metadata: { name: "x", resourceVersion: "5" } },
+      { as: "a" },
+    );
   }),
-  scenario("invalid leases", async (to) => {
-    await inTurn<JsonObject>(
+  scenario("invalid leases", async (actor) => {
+    await forEachInOrder<JsonObject>(
       [
         { leaseDurationSeconds: 0 },
         { leaseDurationSeconds: -1 },
@@ -58,26 +61,26 @@ compareScenarios("leases and events", [
         { renewTime: "2024-01-01T00:00:00" },
         { holderIdentity: 1 },
       ],
-      async (spec) => to.create(lease(spec), { dryRun: "All" }),
+      async (spec) => actor.create(lease(spec), { dryRun: "All" }),
     );
   }),
-  scenario("leases by apply", async (to) => {
-    await to.apply(lease({ holderIdentity: "a", leaseDurationSeconds: 5 }), { as: "a" });
-    await to.apply(lease({ holderIdentity: "b" }), { as: "b" });
-    await to.apply(lease({ holderIdentity: "b" }), { as: "b", force: "true" });
-    await to.apply(lease({}), { as: "a" });
+  scenario("leases by apply", async (actor) => {
+    await actor.apply(lease({ holderIdentity: "a", leaseDurationSeconds: 5 }), { as: "a" });
+    await actor.apply(lease({ holderIdentity: "b" }), { as: "b" });
+    await actor.apply(lease({ holderIdentity: "b" }), { as: "b", force: "true" });
+    await actor.apply(lease({}), { as: "a" });
   }),
-  scenario("an event's count is patched", async (to) => {
-    await to.create(event(), { as: "c" });
-    await to.patch(
+  scenario("an event's count is patched", async (actor) => {
+    await actor.create(event(), { as: "c" });
+    await actor.patch(
       event(),
       { strategic: { count: 2, lastTimestamp: "2024-01-01T00:01:00Z" } },
       { as: "c" },
     );
-    await to.get(event());
+    await actor.get(event());
   }),
-  scenario("an event of events.k8s.io", async (to) => {
-    await to.create(
+  scenario("an event of events.k8s.io", async (actor) => {
+    await actor.create(
       {
         apiVersion: "events.k8s.io/v1",
         kind: "Event",
@@ -93,23 +96,23 @@ compareScenarios("leases and events", [
       },
       { as: "c" },
     );
-    await to.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/y" });
+    await actor.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/y" });
   }),
-  scenario("invalid events", async (to) => {
-    await inTurn<JsonObject>(
+  scenario("invalid events", async (actor) => {
+    await forEachInOrder<JsonObject>(
       [
         { involvedObject: { kind: "Pod", name: "p", namespace: "elsewhere" } },
         { involvedObject: {} },
         { involvedObject: { kind: "Node", name: "n" } },
         { type: "Odd", reason: "" },
       ],
-      async (rest) => to.create(event(rest), { dryRun: "All" }),
+      async (extraFields) => actor.create(event(extraFields), { dryRun: "All" }),
     );
   }),
-  scenario("events by field", async (to) => {
-    await to.create(event());
-    await to.create({ ...event({ reason: "S", type: "Warning" }), metadata: { name: "y" } });
-    await inTurn(
+  scenario("events by field", async (actor) => {
+    await actor.create(event());
+    await actor.create({ ...event({ reason: "S", type: "Warning" }), metadata: { name: "y" } });
+    await forEachInOrder(
       [
         "involvedObject.name=p",
         "involvedObject.kind=Pod,reason=S",
@@ -120,7 +123,10 @@ compareScenarios("leases and events", [
         "count=1",
       ],
       async (selector) =>
-        to.send({ method: "GET", path: `${EVENTS}?fieldSelector=${encodeURIComponent(selector)}` }),
+        actor.send({
+          method: "GET",
+          path: `${EVENTS}?fieldSelector=${encodeURIComponent(selector)}`,
+        }),
     );
   }),
 ]);

@@ -1,55 +1,65 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
-import { clusterWide, configMap, container, made, only, pod } from "./objects/objects.ts";
+import {
+  clusterScopedObject,
+  configMap,
+  container,
+  namespacedObject,
+  identityOf,
+  pod,
+} from "./objects/objects.ts";
 
-const NODE = clusterWide("v1", "Node", {});
-const SPACE = clusterWide("v1", "Namespace", {});
+const NODE = clusterScopedObject("v1", "Node", {});
+const NAMESPACE = clusterScopedObject("v1", "Namespace", {});
 
 compareScenarios("namespaces, nodes and reviews", [
-  scenario("a namespace's labels and finalizers", async (to) => {
-    await to.create({ ...SPACE, metadata: { name: "$ns-wide", labels: { a: "1" } } });
-    await to.patch(SPACE, { merge: { metadata: { labels: null } } });
-    await to.patch(SPACE, {
+  scenario("a namespace's labels and finalizers", async (actor) => {
+    await actor.create({ ...NAMESPACE, metadata: { name: "$ns-wide", labels: { a: "1" } } });
+    await actor.patch(NAMESPACE, { merge: { metadata: { labels: null } } });
+    await actor.patch(NAMESPACE, {
       merge: { metadata: { labels: { "kubernetes.io/metadata.name": "other" } } },
     });
-    await to.patch(SPACE, { merge: { spec: { finalizers: ["example.com/a"] } } });
-    await to.patch(SPACE, { merge: { status: { phase: "Terminating" } } });
-    await to.apply(only(SPACE, { metadata: { name: "$ns-wide", labels: { b: "2" } } }), {
-      as: "bob",
-    });
-  }),
-  scenario("a namespace is finalized", async (to) => {
-    await to.create(SPACE);
-    await to.create({ ...configMap({}), metadata: { name: "in", namespace: "$ns-wide" } });
-    await to.send({
-      method: "PUT",
-      path: "/api/v1/namespaces/$ns-wide/finalize",
-      body: { ...SPACE, spec: { finalizers: ["kubernetes", "example.com/a"] } },
-    });
-    await to.delete(SPACE);
-    await to.send({
-      method: "PUT",
-      path: "/api/v1/namespaces/$ns-wide/finalize",
-      body: { ...SPACE, spec: { finalizers: ["example.com/a"] } },
-    });
-    await to.send({
-      method: "PUT",
-      path: "/api/v1/namespaces/$ns-wide/finalize",
-      body: { ...SPACE, spec: {} },
-    });
-    await to.get(SPACE);
-  }),
-  scenario("system namespaces cannot be deleted", async (to) => {
-    await inTurn(["default", "kube-system", "kube-public"], async (name) =>
-      to.send({ method: "DELETE", path: `/api/v1/namespaces/${name}?dryRun=All` }),
+    await actor.patch(NAMESPACE, { merge: { spec: { finalizers: ["example.com/a"] } } });
+    await actor.patch(NAMESPACE, { merge: { status: { phase: "Terminating" } } });
+    await actor.apply(
+      identityOf(NAMESPACE, { metadata: { name: "$ns-wide", labels: { b: "2" } } }),
+      {
+        as: "bob",
+      },
     );
-    await to.send({ method: "DELETE", path: "/api/v1/namespaces/nowhere" });
   }),
-  scenario("a node is cordoned and tainted", async (to) => {
-    await to.create({ ...NODE, spec: { podCIDR: "10.9.0.0/24", taints: [] } }, { as: "alice" });
-    await inTurn<JsonObject>(
+  scenario("a namespace is finalized", async (actor) => {
+    await actor.create(NAMESPACE);
+    await actor.create({ ...configMap({}), metadata: { name: "in", namespace: "$ns-wide" } });
+    await actor.send({
+      method: "PUT",
+      path: "/api/v1/namespaces/$ns-wide/finalize",
+      body: { ...NAMESPACE, spec: { finalizers: ["kubernetes", "example.com/a"] } },
+    });
+    await actor.delete(NAMESPACE);
+    await actor.send({
+      method: "PUT",
+      path: "/api/v1/namespaces/$ns-wide/finalize",
+      body: { ...NAMESPACE, spec: { finalizers: ["example.com/a"] } },
+    });
+    await actor.send({
+      method: "PUT",
+      path: "/api/v1/namespaces/$ns-wide/finalize",
+      body: { ...NAMESPACE, spec: {} },
+    });
+    await actor.get(NAMESPACE);
+  }),
+  scenario("system namespaces cannot be deleted", async (actor) => {
+    await forEachInOrder(["default", "kube-system", "kube-public"], async (name) =>
+      actor.send({ method: "DELETE", path: `/api/v1/namespaces/${name}?dryRun=All` }),
+    );
+    await actor.send({ method: "DELETE", path: "/api/v1/namespaces/nowhere" });
+  }),
+  scenario("a node is cordoned and tainted", async (actor) => {
+    await actor.create({ ...NODE, spec: { podCIDR: "10.9.0.0/24", taints: [] } }, { as: "alice" });
+    await forEachInOrder<JsonObject>(
       [
         { unschedulable: true },
         { taints: [{ key: "a", effect: "NoSchedule" }] },
@@ -64,12 +74,12 @@ compareScenarios("namespaces, nodes and reviews", [
         { providerID: "x" },
         { providerID: "y" },
       ],
-      async (spec) => to.patch(NODE, { merge: { spec } }, { as: "bob" }),
+      async (spec) => actor.patch(NODE, { merge: { spec } }, { as: "bob" }),
     );
   }),
-  scenario("a node's status", async (to) => {
-    await to.create(NODE);
-    await to.patch(
+  scenario("a node's status", async (actor) => {
+    await actor.create(NODE);
+    await actor.patch(
       NODE,
       {
         strategic: {
@@ -82,7 +92,7 @@ compareScenarios("namespaces, nodes and reviews", [
       },
       { subresource: "status", as: "kubelet" },
     );
-    await to.patch(
+    await actor.patch(
       NODE,
       {
         strategic: {
@@ -92,24 +102,27 @@ compareScenarios("namespaces, nodes and reviews", [
       },
       { subresource: "status", as: "kubelet" },
     );
-    await to.send({ method: "GET", path: "/api/v1/nodes?fieldSelector=metadata.name%3D$ns-wide" });
+    await actor.send({
+      method: "GET",
+      path: "/api/v1/nodes?fieldSelector=metadata.name%3D$ns-wide",
+    });
   }),
-  scenario("an eviction", async (to) => {
-    const eviction = made("policy/v1", "Eviction", {});
+  scenario("an eviction", async (actor) => {
+    const eviction = namespacedObject("policy/v1", "Eviction", {});
     const path = "/api/v1/namespaces/$ns/pods/x/eviction";
-    await to.send({ method: "POST", path, body: eviction });
-    await to.create({ ...pod([container("a")]), metadata: { name: "x", labels: { app: "x" } } });
-    await to.send({
+    await actor.send({ method: "POST", path, body: eviction });
+    await actor.create({ ...pod([container("a")]), metadata: { name: "x", labels: { app: "x" } } });
+    await actor.send({
       method: "POST",
       path,
       body: { ...eviction, deleteOptions: { dryRun: ["All"] } },
     });
-    await to.send({ method: "POST", path, body: { ...eviction, metadata: { name: "y" } } });
-    await to.send({ method: "POST", path, body: eviction });
-    await to.get(pod([]));
+    await actor.send({ method: "POST", path, body: { ...eviction, metadata: { name: "y" } } });
+    await actor.send({ method: "POST", path, body: eviction });
+    await actor.get(pod([]));
   }),
-  scenario("self subject access reviews", async (to) => {
-    await to.send({
+  scenario("self subject access reviews", async (actor) => {
+    await actor.send({
       method: "POST",
       path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
       body: {
@@ -118,7 +131,7 @@ compareScenarios("namespaces, nodes and reviews", [
         spec: { resourceAttributes: { verb: "get", resource: "pods", namespace: "$ns" } },
       },
     });
-    await to.send({
+    await actor.send({
       method: "POST",
       path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
       body: {
@@ -127,7 +140,7 @@ compareScenarios("namespaces, nodes and reviews", [
         spec: {},
       },
     });
-    await to.send({
+    await actor.send({
       method: "GET",
       path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
     });

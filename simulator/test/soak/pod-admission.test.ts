@@ -1,27 +1,33 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
-import { clusterWide, container, made, only, pod } from "./objects/objects.ts";
+import {
+  clusterScopedObject,
+  container,
+  namespacedObject,
+  identityOf,
+  pod,
+} from "./objects/objects.ts";
 
 const PRIORITY = "scheduling.k8s.io/v1";
 
-function classOf(value: number, rest: JsonObject = {}): JsonObject {
-  return clusterWide(PRIORITY, "PriorityClass", { value, ...rest });
+function classOf(value: number, extraFields: JsonObject = {}): JsonObject {
+  return clusterScopedObject(PRIORITY, "PriorityClass", { value, ...extraFields });
 }
 
 compareScenarios("admission of pods", [
-  scenario("a pod gets the value of its priority class", async (to) => {
-    await to.create(classOf(1000, { preemptionPolicy: "Never", description: "d" }));
-    await to.create(pod([container("a")], { priorityClassName: "$ns-wide" }));
-    await to.create(
+  scenario("a pod gets the value of its priority class", async (actor) => {
+    await actor.create(classOf(1000, { preemptionPolicy: "Never", description: "d" }));
+    await actor.create(pod([container("a")], { priorityClassName: "$ns-wide" }));
+    await actor.create(
       {
         ...pod([container("a")], { priorityClassName: "system-node-critical" }),
         metadata: { name: "y" },
       },
       { dryRun: "All" },
     );
-    await inTurn<JsonObject>(
+    await forEachInOrder<JsonObject>(
       [
         { priorityClassName: "none" },
         { priorityClassName: "$ns-wide", priority: 5 },
@@ -29,69 +35,69 @@ compareScenarios("admission of pods", [
         { priority: 0 },
         { priorityClassName: "$ns-wide", preemptionPolicy: "PreemptLowerPriority" },
       ],
-      async (spec) => to.create(pod([container("a")], spec), { dryRun: "All" }),
+      async (spec) => actor.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("invalid priority classes, and updates", async (to) => {
-    await inTurn(
+  scenario("invalid priority classes, and updates", async (actor) => {
+    await forEachInOrder(
       [
         classOf(1_000_000_001),
         classOf(5, { preemptionPolicy: "Odd" }),
         { ...classOf(5), metadata: { name: "system-mine" } },
-        clusterWide(PRIORITY, "PriorityClass", {}),
+        clusterScopedObject(PRIORITY, "PriorityClass", {}),
       ],
-      async (object) => to.create(object, { dryRun: "All" }),
+      async (object) => actor.create(object, { dryRun: "All" }),
     );
-    await to.create(classOf(5));
-    await inTurn<JsonObject>(
+    await actor.create(classOf(5));
+    await forEachInOrder<JsonObject>(
       [
         { value: 6 },
         { preemptionPolicy: "Never" },
         { description: "new" },
         { globalDefault: false },
       ],
-      async (merge) => to.patch(classOf(5), { merge }),
+      async (merge) => actor.patch(classOf(5), { merge }),
     );
   }),
-  scenario("service accounts", async (to) => {
-    await to.create(pod([container("a")], { serviceAccountName: "none" }));
-    await to.create(
-      made("v1", "ServiceAccount", {
+  scenario("service accounts", async (actor) => {
+    await actor.create(pod([container("a")], { serviceAccountName: "none" }));
+    await actor.create(
+      namespacedObject("v1", "ServiceAccount", {
         metadata: { name: "quiet" },
         automountServiceAccountToken: false,
         imagePullSecrets: [{ name: "pull" }],
       }),
     );
-    await to.create(pod([container("a")], { serviceAccountName: "quiet" }));
-    await to.create({
+    await actor.create(pod([container("a")], { serviceAccountName: "quiet" }));
+    await actor.create({
       ...pod([container("a")], { serviceAccountName: "quiet", automountServiceAccountToken: true }),
       metadata: { name: "y" },
     });
-    await to.create({
+    await actor.create({
       ...pod([container("a")], { serviceAccount: "quiet" }),
       metadata: { name: "z" },
     });
   }),
-  scenario("a pod's own tolerations and the default ones", async (to) => {
+  scenario("a pod's own tolerations and the default ones", async (actor) => {
     const key = "node.kubernetes.io/not-ready";
-    await inTurn<JsonObject>(
+    await forEachInOrder<JsonObject>(
       [
         { tolerations: [{ operator: "Exists" }] },
         { tolerations: [{ key, operator: "Exists", effect: "NoExecute", tolerationSeconds: 5 }] },
         { tolerations: [{ key, operator: "Exists" }] },
         { tolerations: [{ key, value: "x", effect: "NoExecute" }] },
       ],
-      async (spec) => to.create(pod([container("a")], spec), { dryRun: "All" }),
+      async (spec) => actor.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("runtime classes", async (to) => {
-    await to.create(pod([container("a")], { runtimeClassName: "none" }));
-    await to.create(clusterWide("node.k8s.io/v1", "RuntimeClass", { handler: "runc" }));
-    await to.create(pod([container("a")], { runtimeClassName: "$ns-wide" }));
+  scenario("runtime classes", async (actor) => {
+    await actor.create(pod([container("a")], { runtimeClassName: "none" }));
+    await actor.create(clusterScopedObject("node.k8s.io/v1", "RuntimeClass", { handler: "runc" }));
+    await actor.create(pod([container("a")], { runtimeClassName: "$ns-wide" }));
   }),
-  scenario("QoS classes", async (to) => {
+  scenario("QoS classes", async (actor) => {
     const both = { cpu: "1", memory: "1Gi" };
-    await inTurn<JsonObject>(
+    await forEachInOrder<JsonObject>(
       [
         { requests: both, limits: both },
         { limits: both },
@@ -100,24 +106,24 @@ compareScenarios("admission of pods", [
         { requests: { cpu: "0" } },
         { limits: { cpu: "1" } },
       ],
-      async (resources) => to.create(pod([container("a", { resources })]), { dryRun: "All" }),
+      async (resources) => actor.create(pod([container("a", { resources })]), { dryRun: "All" }),
     );
   }),
-  scenario("mutable fields of a pod with scheduling gates", async (to) => {
-    await to.create(pod([container("a")], { schedulingGates: [{ name: "example.com/wait" }] }));
-    await inTurn<JsonObject>(
+  scenario("mutable fields of a pod with scheduling gates", async (actor) => {
+    await actor.create(pod([container("a")], { schedulingGates: [{ name: "example.com/wait" }] }));
+    await forEachInOrder<JsonObject>(
       [
         { nodeSelector: { a: "b" } },
         { schedulingGates: [{ name: "example.com/wait" }, { name: "example.com/more" }] },
         { schedulingGates: null },
         { nodeSelector: { a: "b", c: "d" } },
       ],
-      async (spec) => to.patch(pod([]), { merge: { spec } }),
+      async (spec) => actor.patch(pod([]), { merge: { spec } }),
     );
   }),
-  scenario("mutable fields of a pod", async (to) => {
-    await to.create(pod([container("a"), container("b")]));
-    await inTurn<JsonObject>(
+  scenario("mutable fields of a pod", async (actor) => {
+    await actor.create(pod([container("a"), container("b")]));
+    await forEachInOrder<JsonObject>(
       [
         { activeDeadlineSeconds: 50 },
         { activeDeadlineSeconds: 60 },
@@ -127,16 +133,16 @@ compareScenarios("admission of pods", [
         { hostname: "h" },
         { serviceAccountName: "other" },
       ],
-      async (spec) => to.patch(pod([]), { merge: { spec } }),
+      async (spec) => actor.patch(pod([]), { merge: { spec } }),
     );
-    await to.patch(pod([]), { strategic: { spec: { containers: [{ name: "a", image: "" }] } } });
-    await to.patch(pod([]), {
+    await actor.patch(pod([]), { strategic: { spec: { containers: [{ name: "a", image: "" }] } } });
+    await actor.patch(pod([]), {
       strategic: { spec: { tolerations: [{ key: "mine", operator: "Exists" }] } },
     });
   }),
-  scenario("statuses and conditions of a pod", async (to) => {
-    await to.create(pod([container("a")], { nodeName: "n" }));
-    await inTurn<JsonObject>(
+  scenario("statuses and conditions of a pod", async (actor) => {
+    await actor.create(pod([container("a")], { nodeName: "n" }));
+    await forEachInOrder<JsonObject>(
       [
         { phase: "Running", podIP: "10.1.1.1", startTime: "2024-01-01T00:00:00Z" },
         { podIPs: [{ ip: "10.1.1.1" }] },
@@ -157,10 +163,10 @@ compareScenarios("admission of pods", [
         { nominatedNodeName: "m" },
       ],
       async (status) =>
-        to.patch(pod([]), { strategic: { status } }, { subresource: "status", as: "kubelet" }),
+        actor.patch(pod([]), { strategic: { status } }, { subresource: "status", as: "kubelet" }),
     );
-    await to.apply(
-      only(pod([]), { status: { conditions: [{ type: "Mine", status: "True" }] } }),
+    await actor.apply(
+      identityOf(pod([]), { status: { conditions: [{ type: "Mine", status: "True" }] } }),
       { as: "gate" },
       "status",
     );

@@ -1,14 +1,14 @@
 import { objectAt } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
-import { minimal } from "./objects/minimal.ts";
-import { container, deployment, job, made, pod, workload } from "./objects/objects.ts";
+import { defaultsScenario } from "./objects/minimal.ts";
+import { container, deployment, job, namespacedObject, pod, workload } from "./objects/objects.ts";
 
 const HTTP_GET = { httpGet: { port: 80 } };
 
 compareScenarios("defaults of pods and workloads", [
-  minimal("a pod", pod([container("a")])),
-  minimal(
+  defaultsScenario("a pod", pod([container("a")])),
+  defaultsScenario(
     "a pod with everything",
     pod(
       [
@@ -61,7 +61,7 @@ compareScenarios("defaults of pods and workloads", [
       },
     ),
   ),
-  minimal(
+  defaultsScenario(
     "a pod with Guaranteed QoS",
     pod([
       container("a", {
@@ -69,21 +69,24 @@ compareScenarios("defaults of pods and workloads", [
       }),
     ]),
   ),
-  minimal(
+  defaultsScenario(
     "a pod on the host's network",
     pod([container("a", { ports: [{ containerPort: 80 }] })], { hostNetwork: true }),
   ),
-  minimal("a pod without a token", pod([container("a")], { automountServiceAccountToken: false })),
-  minimal("a Deployment", deployment()),
-  minimal(
+  defaultsScenario(
+    "a pod without a token",
+    pod([container("a")], { automountServiceAccountToken: false }),
+  ),
+  defaultsScenario("a Deployment", deployment()),
+  defaultsScenario(
     "a Deployment with the Recreate strategy",
     deployment([container("a")], { spec: { strategy: { type: "Recreate" } } }),
   ),
-  minimal(
+  defaultsScenario(
     "a Deployment with a partial strategy",
     deployment([container("a")], { spec: { strategy: { rollingUpdate: { maxSurge: 1 } } } }),
   ),
-  minimal(
+  defaultsScenario(
     "a StatefulSet",
     workload("StatefulSet", {
       serviceName: "x",
@@ -95,20 +98,20 @@ compareScenarios("defaults of pods and workloads", [
       ],
     }),
   ),
-  minimal(
+  defaultsScenario(
     "a StatefulSet with the OnDelete strategy",
     workload("StatefulSet", { updateStrategy: { type: "OnDelete" } }),
   ),
-  minimal("a DaemonSet", workload("DaemonSet")),
-  minimal("a ReplicaSet", workload("ReplicaSet")),
-  minimal(
+  defaultsScenario("a DaemonSet", workload("DaemonSet")),
+  defaultsScenario("a ReplicaSet", workload("ReplicaSet")),
+  defaultsScenario(
     "a CronJob",
-    made("batch/v1", "CronJob", {
+    namespacedObject("batch/v1", "CronJob", {
       spec: { schedule: "*/5 * * * *", jobTemplate: { spec: job()["spec"] ?? {} } },
     }),
   ),
-  scenario("defaults of a Job", async (to) => {
-    await to.create(
+  scenario("defaults of a Job", async (actor) => {
+    await actor.create(
       {
         ...job(),
         spec: {
@@ -123,7 +126,7 @@ compareScenarios("defaults of pods and workloads", [
       },
       { as: "alice" },
     );
-    await to.create(
+    await actor.create(
       {
         ...job({ completions: 3, parallelism: 2, completionMode: "Indexed" }),
         metadata: { name: "y" },
@@ -131,7 +134,7 @@ compareScenarios("defaults of pods and workloads", [
       { as: "alice" },
     );
   }),
-  scenario("an image's tag decides the pull policy", async (to) => {
+  scenario("an image's tag decides the pull policy", async (actor) => {
     for (const [index, image] of [
       "a",
       "a:latest",
@@ -139,7 +142,7 @@ compareScenarios("defaults of pods and workloads", [
       "a@sha256:".padEnd(73, "0"),
       "host:5000/a",
     ].entries()) {
-      await to.create({ ...pod([container("a", { image })]), metadata: { name: `x${index}` } });
+      await actor.create({ ...pod([container("a", { image })]), metadata: { name: `x${index}` } });
     }
   }),
 ]);

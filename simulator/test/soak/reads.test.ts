@@ -1,79 +1,79 @@
 import { textAt } from "../../../src/core/model/object/json.ts";
 import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
 import { configMap, container, deployment, pod, secret } from "./objects/objects.ts";
 
-const MAPS = "/api/v1/namespaces/$ns/configmaps";
+const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
 const PARTIAL_LIST = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 const PARTIAL = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io";
 
-async function createThree(to: Actor): Promise<void> {
-  await to.create(configMap({ a: "1" }, { name: "a", labels: { app: "x", tier: "1" } }));
-  await to.create(configMap({ b: "1" }, { name: "b", labels: { app: "y" } }));
-  await to.create(configMap({ c: "1" }, { name: "c" }));
+async function createThree(actor: Actor): Promise<void> {
+  await actor.create(configMap({ a: "1" }, { name: "a", labels: { app: "x", tier: "1" } }));
+  await actor.create(configMap({ b: "1" }, { name: "b", labels: { app: "y" } }));
+  await actor.create(configMap({ c: "1" }, { name: "c" }));
 }
 
-async function get(to: Actor, path: string, accept?: string): ReturnType<Actor["send"]> {
-  return to.send({ method: "GET", path, accept });
+async function get(actor: Actor, path: string, accept?: string): ReturnType<Actor["send"]> {
+  return actor.send({ method: "GET", path, accept });
 }
 
 compareScenarios("reads", [
-  scenario("create and get", async (to) => {
-    await to.create(configMap({ a: "1" }), { as: "alice" });
-    await to.get(configMap({}));
+  scenario("create and get", async (actor) => {
+    await actor.create(configMap({ a: "1" }), { as: "alice" });
+    await actor.get(configMap({}));
   }),
-  scenario("creating twice", async (to) => {
-    await to.create(configMap({}));
-    await to.create(configMap({}));
-    await to.create(deployment());
-    await to.create(deployment());
+  scenario("creating twice", async (actor) => {
+    await actor.create(configMap({}));
+    await actor.create(configMap({}));
+    await actor.create(deployment());
+    await actor.create(deployment());
   }),
-  scenario("the manager's name comes from the user agent", async (to) => {
-    await to.create(configMap({ a: "1" }));
+  scenario("the manager's name comes from the user agent", async (actor) => {
+    await actor.create(configMap({ a: "1" }));
   }),
-  scenario("missing objects", async (to) => {
-    await to.get(configMap({}));
-    await to.get(deployment());
-    await get(to, "/api/v1/namespaces/nowhere/configmaps");
-    await get(to, "/api/v1/namespaces/nowhere");
-    await get(to, "/api/v1/nodes/none");
+  scenario("missing objects", async (actor) => {
+    await actor.get(configMap({}));
+    await actor.get(deployment());
+    await get(actor, "/api/v1/namespaces/nowhere/configmaps");
+    await get(actor, "/api/v1/namespaces/nowhere");
+    await get(actor, "/api/v1/nodes/none");
   }),
-  scenario("unknown paths", async (to) => {
-    await get(to, "/api/v1/namespaces/$ns/nonsense");
-    await get(to, "/apis/nonsense/v1/things");
-    await get(to, "/apis/apps/v9/deployments");
-    await get(to, "/apis/nonsense");
-    await get(to, "/api/v2");
-    await get(to, "/nonsense");
-    await get(to, "/api/v1/namespaces/$ns/configmaps/x/y/z");
-    await get(to, "/apis/apps/v1/namespaces/$ns/configmaps");
+  scenario("unknown paths", async (actor) => {
+    await get(actor, "/api/v1/namespaces/$ns/nonsense");
+    await get(actor, "/apis/nonsense/v1/things");
+    await get(actor, "/apis/apps/v9/deployments");
+    await get(actor, "/apis/nonsense");
+    await get(actor, "/api/v2");
+    await get(actor, "/nonsense");
+    await get(actor, "/api/v1/namespaces/$ns/configmaps/x/y/z");
+    await get(actor, "/apis/apps/v1/namespaces/$ns/configmaps");
   }),
-  scenario("unsupported methods", async (to) => {
-    await to.send({ method: "PUT", path: MAPS, body: configMap({}) });
-    await to.send({ method: "POST", path: `${MAPS}/x`, body: configMap({}) });
-    await to.send({
+  scenario("unsupported methods", async (actor) => {
+    await actor.send({ method: "PUT", path: CONFIG_MAPS_PATH, body: configMap({}) });
+    await actor.send({ method: "POST", path: `${CONFIG_MAPS_PATH}/x`, body: configMap({}) });
+    await actor.send({
       method: "PATCH",
-      path: MAPS,
+      path: CONFIG_MAPS_PATH,
       body: {},
       contentType: "application/merge-patch+json",
     });
-    await to.send({ method: "POST", path: "/version", body: {} });
-    await to.send({ method: "POST", path: "/api/v1/configmaps", body: configMap({}) });
-    await to.send({ method: "DELETE", path: "/apis/apps/v1" });
+    await actor.send({ method: "POST", path: "/version", body: {} });
+    await actor.send({ method: "POST", path: "/api/v1/configmaps", body: configMap({}) });
+    await actor.send({ method: "DELETE", path: "/apis/apps/v1" });
   }),
-  scenario("a list", async (to) => {
-    await createThree(to);
-    await get(to, MAPS);
+  scenario("a list", async (actor) => {
+    await createThree(actor);
+    await get(actor, CONFIG_MAPS_PATH);
   }),
-  scenario("an empty list", async (to) => {
-    await get(to, MAPS);
-    await get(to, "/apis/apps/v1/namespaces/$ns/deployments");
+  scenario("an empty list", async (actor) => {
+    await get(actor, CONFIG_MAPS_PATH);
+    await get(actor, "/apis/apps/v1/namespaces/$ns/deployments");
   }),
-  scenario("lists by label", async (to) => {
-    await createThree(to);
+  scenario("lists by label", async (actor) => {
+    await createThree(actor);
     for (const selector of [
       "app=x",
       "app!=x",
@@ -84,10 +84,10 @@ compareScenarios("reads", [
       "app==y,tier",
       "tier=1,app=y",
     ]) {
-      await get(to, `${MAPS}?labelSelector=${encodeURIComponent(selector)}`);
+      await get(actor, `${CONFIG_MAPS_PATH}?labelSelector=${encodeURIComponent(selector)}`);
     }
   }),
-  scenario("invalid selectors", async (to) => {
+  scenario("invalid selectors", async (actor) => {
     for (const selector of [
       "app=",
       "=x",
@@ -100,95 +100,105 @@ compareScenarios("reads", [
       "app>x",
       ",,",
     ]) {
-      await get(to, `${MAPS}?labelSelector=${encodeURIComponent(selector)}`);
+      await get(actor, `${CONFIG_MAPS_PATH}?labelSelector=${encodeURIComponent(selector)}`);
     }
   }),
-  scenario("lists by field", async (to) => {
-    await createThree(to);
-    await get(to, `${MAPS}?fieldSelector=${encodeURIComponent("metadata.name=b")}`);
-    await get(to, `${MAPS}?fieldSelector=${encodeURIComponent("metadata.name!=b")}`);
-    await get(to, `${MAPS}?fieldSelector=${encodeURIComponent("metadata.namespace=$ns")}`);
-    await get(to, `${MAPS}?fieldSelector=${encodeURIComponent("data.a=1")}`);
-    await get(to, `${MAPS}?fieldSelector=nonsense`);
-  }),
-  scenario("pods by field", async (to) => {
-    await to.create(pod([container("a")]));
+  scenario("lists by field", async (actor) => {
+    await createThree(actor);
+    await get(actor, `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("metadata.name=b")}`);
+    await get(actor, `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("metadata.name!=b")}`);
     await get(
-      to,
+      actor,
+      `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("metadata.namespace=$ns")}`,
+    );
+    await get(actor, `${CONFIG_MAPS_PATH}?fieldSelector=${encodeURIComponent("data.a=1")}`);
+    await get(actor, `${CONFIG_MAPS_PATH}?fieldSelector=nonsense`);
+  }),
+  scenario("pods by field", async (actor) => {
+    await actor.create(pod([container("a")]));
+    await get(
+      actor,
       `/api/v1/namespaces/$ns/pods?fieldSelector=${encodeURIComponent("status.phase=Pending")}`,
     );
     await get(
-      to,
+      actor,
       `/api/v1/namespaces/$ns/pods?fieldSelector=${encodeURIComponent("status.phase!=Pending,spec.nodeName=")}`,
     );
     await get(
-      to,
+      actor,
       `/api/v1/namespaces/$ns/pods?fieldSelector=${encodeURIComponent("spec.image=x")}`,
     );
   }),
-  scenario("pages", async (to) => {
-    await createThree(to);
-    const first = await get(to, `${MAPS}?limit=2`);
+  scenario("pages", async (actor) => {
+    await createThree(actor);
+    const first = await get(actor, `${CONFIG_MAPS_PATH}?limit=2`);
     const token = textAt(first, "metadata", "continue") ?? "";
-    await get(to, `${MAPS}?limit=2&continue=${encodeURIComponent(token)}`);
-    await get(to, `${MAPS}?limit=1&labelSelector=app`);
-    await get(to, `${MAPS}?limit=0`);
-    await get(to, `${MAPS}?limit=x`);
-    await get(to, `${MAPS}?continue=nonsense`);
-    await get(to, `${MAPS}?limit=2&continue=${encodeURIComponent(token)}&resourceVersion=1`);
+    await get(actor, `${CONFIG_MAPS_PATH}?limit=2&continue=${encodeURIComponent(token)}`);
+    await get(actor, `${CONFIG_MAPS_PATH}?limit=1&labelSelector=app`);
+    await get(actor, `${CONFIG_MAPS_PATH}?limit=0`);
+    await get(actor, `${CONFIG_MAPS_PATH}?limit=x`);
+    await get(actor, `${CONFIG_MAPS_PATH}?continue=nonsense`);
+    await get(
+      actor,
+      `${CONFIG_MAPS_PATH}?limit=2&continue=${encodeURIComponent(token)}&resourceVersion=1`,
+    );
   }),
-  scenario("resource versions of reads", async (to) => {
-    await createThree(to);
-    await get(to, `${MAPS}/a?resourceVersion=0`);
-    await get(to, `${MAPS}?resourceVersion=0&limit=1`);
-    await get(to, `${MAPS}?resourceVersion=x`);
-    await get(to, `${MAPS}?resourceVersionMatch=Exact`);
-    await get(to, `${MAPS}?resourceVersion=0&resourceVersionMatch=Exact`);
-    await get(to, `${MAPS}?resourceVersion=1&resourceVersionMatch=Odd`);
+  scenario("resource versions of reads", async (actor) => {
+    await createThree(actor);
+    await get(actor, `${CONFIG_MAPS_PATH}/a?resourceVersion=0`);
+    await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=0&limit=1`);
+    await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=x`);
+    await get(actor, `${CONFIG_MAPS_PATH}?resourceVersionMatch=Exact`);
+    await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=0&resourceVersionMatch=Exact`);
+    await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=1&resourceVersionMatch=Odd`);
   }),
-  scenario("only metadata", async (to) => {
-    await createThree(to);
-    await get(to, `${MAPS}/a`, PARTIAL);
-    await get(to, MAPS, PARTIAL_LIST);
+  scenario("only metadata", async (actor) => {
+    await createThree(actor);
+    await get(actor, `${CONFIG_MAPS_PATH}/a`, PARTIAL);
+    await get(actor, CONFIG_MAPS_PATH, PARTIAL_LIST);
   }),
-  scenario("tables", async (to) => {
-    await createThree(to);
-    await get(to, `${MAPS}?includeObject=None`, TABLE);
-    await get(to, `${MAPS}/a?includeObject=Metadata`, TABLE);
-    await get(to, `${MAPS}?includeObject=Odd`, TABLE);
+  scenario("tables", async (actor) => {
+    await createThree(actor);
+    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=None`, TABLE);
+    await get(actor, `${CONFIG_MAPS_PATH}/a?includeObject=Metadata`, TABLE);
+    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=Odd`, TABLE);
   }),
-  scenario("unsupported Accept headers", async (to) => {
-    await to.create(configMap({}));
-    await get(to, `${MAPS}/x`, "text/html");
-    await get(to, `${MAPS}/x`, "application/json;as=Nonsense;v=v1;g=meta.k8s.io");
-    await get(to, `${MAPS}/x`, "*/*");
-    await get(to, `${MAPS}/x`, "text/html, application/json;q=0.5");
+  scenario("unsupported Accept headers", async (actor) => {
+    await actor.create(configMap({}));
+    await get(actor, `${CONFIG_MAPS_PATH}/x`, "text/html");
+    await get(actor, `${CONFIG_MAPS_PATH}/x`, "application/json;as=Nonsense;v=v1;g=meta.k8s.io");
+    await get(actor, `${CONFIG_MAPS_PATH}/x`, "*/*");
+    await get(actor, `${CONFIG_MAPS_PATH}/x`, "text/html, application/json;q=0.5");
   }),
-  scenario("cluster-scoped lists across namespaces", async (to) => {
-    await to.create(secret({ a: "YQ==" }, { metadata: { name: "x", labels: { only: "$ns" } } }));
-    await get(to, "/api/v1/secrets?labelSelector=only%3D$ns");
-    await get(to, "/api/v1/namespaces?fieldSelector=metadata.name%3D$ns");
+  scenario("cluster-scoped lists across namespaces", async (actor) => {
+    await actor.create(secret({ a: "YQ==" }, { metadata: { name: "x", labels: { only: "$ns" } } }));
+    await get(actor, "/api/v1/secrets?labelSelector=only%3D$ns");
+    await get(actor, "/api/v1/namespaces?fieldSelector=metadata.name%3D$ns");
   }),
-  scenario("an update and its conflicts", async (to) => {
-    const made = await to.create(configMap({ a: "1" }), { as: "alice" });
-    await to.update({ ...made, data: { a: "2" } }, { as: "bob" });
-    await to.update({ ...made, data: { a: "3" } }, { as: "bob" });
-    await to.update(configMap({ a: "4" }), { as: "bob" });
-    await to.update(configMap({ a: "4" }), { as: "bob" });
-    await to.update(configMap({ a: "4" }, { uid: "01234567-89ab-cdef-0123-456789abcdef" }), {
+  scenario("an update and its conflicts", async (actor) => {
+    const created = await actor.create(configMap({ a: "1" }), { as: "alice" });
+    await actor.update({ ...created, data: { a: "2" } }, { as: "bob" });
+    await actor.update({ ...created, data: { a: "3" } }, { as: "bob" });
+    await actor.update(configMap({ a: "4" }), { as: "bob" });
+    await actor.update(configMap({ a: "4" }), { as: "bob" });
+    await actor.update(configMap({ a: "4" }, { uid: "01234567-89ab-cdef-0123-456789abcdef" }), {
       as: "bob",
     });
-    await to.update({ ...configMap({}), metadata: { name: "none" } });
-    await to.send({ method: "PUT", path: `${MAPS}/x`, body: configMap({}, { name: "other" }) });
-    await to.send({
+    await actor.update({ ...configMap({}), metadata: { name: "none" } });
+    await actor.send({
       method: "PUT",
-      path: `${MAPS}/x`,
+      path: `${CONFIG_MAPS_PATH}/x`,
+      body: configMap({}, { name: "other" }),
+    });
+    await actor.send({
+      method: "PUT",
+      path: `${CONFIG_MAPS_PATH}/x`,
       body: configMap({}, { namespace: "other" }),
     });
   }),
-  scenario("an update keeps what only the server sets", async (to) => {
-    await to.create(configMap({ a: "1" }), { as: "alice" });
-    await to.update(
+  scenario("an update keeps what only the server sets", async (actor) => {
+    await actor.create(configMap({ a: "1" }), { as: "alice" });
+    await actor.update(
       configMap(
         { a: "1" },
         {
@@ -199,16 +209,17 @@ compareScenarios("reads", [
       ),
       { as: "bob" },
     );
-    await to.update(configMap({ a: "1" }, { resourceVersion: "0" }), { as: "bob" });
-    await to.update(configMap({ a: "1" }, { resourceVersion: "x" }), { as: "bob" });
+    await actor.update(configMap({ a: "1" }, { resourceVersion: "0" }), { as: "bob" });
+    await actor.update(configMap({ a: "1" }, { resourceVersion: "x" }), { as: "bob" });
   }),
-  scenario("more than ten managers", async (to) => {
+  scenario("more than ten managers", async (actor) => {
     // The names sort in the order of the writes, so the result does not depend on the timestamps.
-    await to.create(configMap({ m10: "0" }), { as: "m10" });
-    await inTurn(
+    await actor.create(configMap({ m10: "0" }), { as: "m10" });
+    await forEachInOrder(
       Array.from({ length: 13 }, (_, index) => `m${index + 11}`),
-      async (name) => to.patch(configMap({}), { merge: { data: { [name]: "1" } } }, { as: name }),
+      async (name) =>
+        actor.patch(configMap({}), { merge: { data: { [name]: "1" } } }, { as: name }),
     );
-    await to.get(configMap({}));
+    await actor.get(configMap({}));
   }),
 ]);

@@ -1,24 +1,24 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { inTurn } from "./harness/in-turn.ts";
+import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
 import {
-  clusterWide,
+  clusterScopedObject,
   container,
   deployment,
   job,
-  made,
+  namespacedObject,
   pod,
   secret,
   service,
   workload,
 } from "./objects/objects.ts";
 
-const TWICE = { env: [{ name: "A" }, { name: "B" }, { name: "A" }, { name: "A" }] };
+const DUPLICATE_ENV = { env: [{ name: "A" }, { name: "B" }, { name: "A" }, { name: "A" }] };
 
 compareScenarios("warnings", [
-  scenario("of a pod", async (to) => {
-    await inTurn<JsonObject>(
+  scenario("of a pod", async (actor) => {
+    await forEachInOrder<JsonObject>(
       [
         { nodeSelector: { "beta.kubernetes.io/os": "linux", a: "b" } },
         {
@@ -46,13 +46,13 @@ compareScenarios("warnings", [
           },
         },
       ],
-      async (spec) => to.create(pod([container("a")], spec), { dryRun: "All" }),
+      async (spec) => actor.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("of containers", async (to) => {
-    await inTurn<JsonObject>(
+  scenario("of containers", async (actor) => {
+    await forEachInOrder<JsonObject>(
       [
-        TWICE,
+        DUPLICATE_ENV,
         { resources: { requests: { memory: "100m" }, limits: { memory: "1500m" } } },
         { ports: [{ containerPort: 80 }, { containerPort: 80 }] },
         {
@@ -62,53 +62,56 @@ compareScenarios("warnings", [
           ],
         },
       ],
-      async (rest) => to.create(pod([container("a", rest)]), { dryRun: "All" }),
+      async (extraFields) => actor.create(pod([container("a", extraFields)]), { dryRun: "All" }),
     );
-    await to.create(
+    await actor.create(
       pod([
         container("a", { ports: [{ containerPort: 80 }] }),
-        container("b", { ports: [{ containerPort: 80 }], ...TWICE }),
+        container("b", { ports: [{ containerPort: 80 }], ...DUPLICATE_ENV }),
       ]),
       { dryRun: "All" },
     );
-    await to.create(pod([container("a")], { initContainers: [container("i", TWICE)] }), {
+    await actor.create(pod([container("a")], { initContainers: [container("i", DUPLICATE_ENV)] }), {
       dryRun: "All",
     });
   }),
-  scenario("of a Deployment's template, on each update", async (to) => {
-    await to.create(deployment([container("a", TWICE)]));
-    await to.patch(deployment(), { merge: { metadata: { labels: { a: "1" } } } });
-    await to.patch(deployment(), { merge: { spec: { replicas: 3 } } });
-    await to.patch(deployment(), { merge: { spec: { replicas: 4 } } }, { dryRun: "All" });
-    await to.update(deployment([container("a", TWICE)]));
+  scenario("of a Deployment's template, on each update", async (actor) => {
+    await actor.create(deployment([container("a", DUPLICATE_ENV)]));
+    await actor.patch(deployment(), { merge: { metadata: { labels: { a: "1" } } } });
+    await actor.patch(deployment(), { merge: { spec: { replicas: 3 } } });
+    await actor.patch(deployment(), { merge: { spec: { replicas: 4 } } }, { dryRun: "All" });
+    await actor.update(deployment([container("a", DUPLICATE_ENV)]));
   }),
-  scenario("of other workloads", async (to) => {
+  scenario("of other workloads", async (actor) => {
     const template = {
       metadata: { labels: { app: "x" } },
-      spec: { containers: [container("a", TWICE)] },
+      spec: { containers: [container("a", DUPLICATE_ENV)] },
     };
-    await inTurn(["StatefulSet", "DaemonSet", "ReplicaSet"], async (kind) => {
-      await to.create(workload(kind, { template }), { dryRun: "All" });
-      await to.create({ ...workload(kind), metadata: { name: "a.b" } }, { dryRun: "All" });
+    await forEachInOrder(["StatefulSet", "DaemonSet", "ReplicaSet"], async (kind) => {
+      await actor.create(workload(kind, { template }), { dryRun: "All" });
+      await actor.create({ ...workload(kind), metadata: { name: "a.b" } }, { dryRun: "All" });
     });
-    await to.create(workload("StatefulSet", { revisionHistoryLimit: -1 }), { dryRun: "All" });
-    await to.create({ ...deployment(), metadata: { name: "a.b" } }, { dryRun: "All" });
-    await to.create({ ...job(), metadata: { name: "a.b" } }, { dryRun: "All" });
-    await to.create({ ...pod([container("a")]), metadata: { name: "a.b" } }, { dryRun: "All" });
-    await to.create(job({ completionMode: "Indexed", completions: 200000, parallelism: 20000 }), {
-      dryRun: "All",
-    });
+    await actor.create(workload("StatefulSet", { revisionHistoryLimit: -1 }), { dryRun: "All" });
+    await actor.create({ ...deployment(), metadata: { name: "a.b" } }, { dryRun: "All" });
+    await actor.create({ ...job(), metadata: { name: "a.b" } }, { dryRun: "All" });
+    await actor.create({ ...pod([container("a")]), metadata: { name: "a.b" } }, { dryRun: "All" });
+    await actor.create(
+      job({ completionMode: "Indexed", completions: 200000, parallelism: 20000 }),
+      {
+        dryRun: "All",
+      },
+    );
   }),
-  scenario("of Ingresses and Services", async (to) => {
+  scenario("of Ingresses and Services", async (actor) => {
     const annotations = { "kubernetes.io/ingress.class": "x" };
-    await to.create(
-      made("networking.k8s.io/v1", "Ingress", {
+    await actor.create(
+      namespacedObject("networking.k8s.io/v1", "Ingress", {
         metadata: { name: "x", annotations },
         spec: { defaultBackend: { service: { name: "x", port: { number: 1 } } } },
       }),
       { dryRun: "All" },
     );
-    await inTurn<JsonObject>(
+    await forEachInOrder<JsonObject>(
       [
         { externalIPs: ["1.1.1.1"] },
         { clusterIP: "None", sessionAffinity: "ClientIP" },
@@ -116,48 +119,50 @@ compareScenarios("warnings", [
         { externalName: "a.b" },
       ],
       async (spec) => {
-        await to.create(service([{ port: 80 }], spec));
-        await to.delete(service([]));
+        await actor.create(service([{ port: 80 }], spec));
+        await actor.delete(service([]));
       },
     );
-    await to.create(
+    await actor.create(
       {
         ...service([{ port: 80 }]),
         metadata: { name: "x", annotations: { "service.kubernetes.io/topology-mode": "auto" } },
       },
       { dryRun: "All" },
     );
-    await to.create(service([{ port: 80 }, { port: 80, name: "b" }]), { dryRun: "All" });
+    await actor.create(service([{ port: 80 }, { port: 80, name: "b" }]), { dryRun: "All" });
   }),
-  scenario("of cluster-scoped and other kinds", async (to) => {
+  scenario("of cluster-scoped and other kinds", async (actor) => {
     const hostPath = { path: "/x" };
     const volume = { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"] };
-    await inTurn<JsonObject>(
+    await forEachInOrder<JsonObject>(
       [
-        clusterWide("v1", "PersistentVolume", {
+        clusterScopedObject("v1", "PersistentVolume", {
           spec: { ...volume, hostPath, persistentVolumeReclaimPolicy: "Recycle" },
         }),
-        clusterWide("v1", "PersistentVolume", {
+        clusterScopedObject("v1", "PersistentVolume", {
           spec: { ...volume, hostPath, capacity: { storage: "100m" } },
         }),
-        clusterWide("v1", "Node", { spec: { podCIDR: "10.0.0.0/8", externalID: "x" } }),
-        clusterWide("v1", "Namespace", {
+        clusterScopedObject("v1", "Node", { spec: { podCIDR: "10.0.0.0/8", externalID: "x" } }),
+        clusterScopedObject("v1", "Namespace", {
           metadata: { name: "$ns-wide", labels: { "pod-security.kubernetes.io/enforce": "odd" } },
         }),
-        clusterWide("v1", "Namespace", { metadata: { name: "kube-odd" } }),
+        clusterScopedObject("v1", "Namespace", { metadata: { name: "kube-odd" } }),
       ],
-      async (object) => to.create(object, { dryRun: "All" }),
+      async (object) => actor.create(object, { dryRun: "All" }),
     );
-    await to.create(secret({}, { type: "kubernetes.io/service-account-token" }), { dryRun: "All" });
-    await to.create(
-      made("v1", "PersistentVolumeClaim", {
+    await actor.create(secret({}, { type: "kubernetes.io/service-account-token" }), {
+      dryRun: "All",
+    });
+    await actor.create(
+      namespacedObject("v1", "PersistentVolumeClaim", {
         metadata: { name: "x", annotations: { "volume.beta.kubernetes.io/storage-class": "x" } },
         spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100m" } } },
       }),
       { dryRun: "All" },
     );
-    await to.create(
-      made("policy/v1", "PodDisruptionBudget", {
+    await actor.create(
+      namespacedObject("policy/v1", "PodDisruptionBudget", {
         spec: { minAvailable: 1, selector: { matchLabels: { "bad key!": "x" } } },
       }),
       { dryRun: "All" },

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type FieldError, fieldErrorText, invalidObject } from "../../src/base/field-error.ts";
+import { type FieldError, formatFieldError, invalidObject } from "../../src/base/field-error.ts";
 
 const detail = "so it is";
 
@@ -39,16 +39,16 @@ test.each([
   [{ kind: "not-found", value: "x", detail: "" }, 'Not found: "x"'],
 ] as const satisfies readonly (readonly [Omit<FieldError, "field">, string])[])(
   "formats %j like the real server",
-  (fault, text) => {
-    expect(fieldErrorText({ ...fault, field: "spec" })).toBe(text);
+  (fieldError, text) => {
+    expect(formatFieldError({ ...fieldError, field: "spec" })).toBe(text);
   },
 );
 
 test("a duplicate error appears once in the message and twice in the causes", () => {
-  const fault: FieldError = { kind: "required", field: "spec.a", detail: "" };
+  const fieldError: FieldError = { kind: "required", field: "spec.a", detail: "" };
   const other: FieldError = { kind: "forbidden", field: "spec.b", detail };
   const object = { group: "apps", kind: "Deployment", name: "web" };
-  const one = invalidObject(object, [fault, fault]);
+  const one = invalidObject(object, [fieldError, fieldError]);
   expect([one.code, one.message, one.details?.["causes"]]).toEqual([
     422,
     'Deployment.apps "web" is invalid: spec.a: Required value',
@@ -57,7 +57,7 @@ test("a duplicate error appears once in the message and twice in the causes", ()
       { reason: "FieldValueRequired", message: "Required value", field: "spec.a" },
     ],
   ]);
-  expect(invalidObject(object, [fault, other, fault]).message).toBe(
+  expect(invalidObject(object, [fieldError, other, fieldError]).message).toBe(
     'Deployment.apps "web" is invalid: [spec.a: Required value, spec.b: Forbidden: so it is]',
   );
 });

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { timeOf, timeText } from "../../src/base/time-text.ts";
+import { parseTimestamp, formatTimestamp } from "../../src/base/time-text.ts";
 
 test.each([
   ["whole seconds", 1_767_225_600_000, "2026-01-01T00:00:00Z"],
   ["fractions of a second are truncated", 1_767_225_600_999, "2026-01-01T00:00:00Z"],
   ["a time after the year 9999 is capped", 8_000_000_000_000_000, "9999-12-31T23:59:59Z"],
 ])("%s: %d is %s", (_, atMs, text) => {
-  expect(timeText(atMs)).toBe(text);
+  expect(formatTimestamp(atMs)).toBe(text);
 });
 
 test.each([
@@ -15,5 +15,5 @@ test.each([
   ["soon", undefined],
   [undefined, undefined],
 ])("the text %s is the time %s", (text, atMs) => {
-  expect(timeOf(text)).toBe(atMs);
+  expect(parseTimestamp(text)).toBe(atMs);
 });

@@ -12,14 +12,14 @@ export function createSystemClock(): ClockPort {
 
 function after(delayMs: number, callback: () => void): () => void {
   let timer: NodeJS.Timeout | undefined;
-  function arm(remainingMs: number): void {
+  function startTimer(remainingMs: number): void {
     const stepMs = Math.min(Math.max(remainingMs, 0), DELAY_MAX_MS);
     timer = setTimeout(() => {
-      if (remainingMs > stepMs) arm(remainingMs - stepMs);
+      if (remainingMs > stepMs) startTimer(remainingMs - stepMs);
       else callback();
     }, stepMs);
     timer.unref();
   }
-  arm(delayMs);
+  startTimer(delayMs);
   return () => clearTimeout(timer);
 }

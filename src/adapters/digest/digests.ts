@@ -36,7 +36,7 @@ export const contentKeys: ContentKeysPort = {
     const [newest, ...older] = readKeys(secret);
     return newest === undefined ? undefined : new KeyRing(newest, older);
   },
-  make: () => ({ k1: randomBytes(KEY_BYTES).toString("base64") }),
+  generate: () => ({ k1: randomBytes(KEY_BYTES).toString("base64") }),
 };
 
 /** The valid keys of the Secret, newest first: `k2` before `k1`. */
@@ -77,13 +77,13 @@ class KeyRing implements ContentKeys {
 
   isSame(object: JsonObject, digest: string): boolean | undefined {
     const [id] = digest.split(".", 1);
-    if (id === this.#newest.id) return isEqual(this.digest(object), digest);
+    if (id === this.#newest.id) return isEqualConstantTime(this.digest(object), digest);
     const key = this.#older.find((each) => each.id === id);
-    return key === undefined ? undefined : isEqual(digestWithKey(key, object), digest);
+    return key === undefined ? undefined : isEqualConstantTime(digestWithKey(key, object), digest);
   }
 }
 
-function isEqual(a: string, b: string): boolean {
+function isEqualConstantTime(a: string, b: string): boolean {
   const [left, right] = [Buffer.from(a), Buffer.from(b)];
   return left.length === right.length && timingSafeEqual(left, right);
 }

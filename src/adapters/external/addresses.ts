@@ -9,7 +9,7 @@ import type { ExternalHost } from "../../core/config/agent-config.ts";
  * @see https://www.iana.org/assignments/iana-ipv4-special-registry
  * @see https://www.iana.org/assignments/iana-ipv6-special-registry
  */
-const FORBIDDEN = blockListOf([
+const FORBIDDEN_ADDRESSES = blockListOf([
   "0.0.0.0/8",
   "127.0.0.0/8",
   "169.254.0.0/16",
@@ -29,7 +29,7 @@ const FORBIDDEN = blockListOf([
 ]);
 
 export function isForbiddenAddress(address: string): boolean {
-  return isInList(FORBIDDEN, address);
+  return isInList(FORBIDDEN_ADDRESSES, address);
 }
 
 /** Compares by value, so that different notations of one address match. */
@@ -42,7 +42,9 @@ export function includesAddress(address: string, addresses: readonly string[]): 
 /** Whether the allow list has the URL's host, in any notation. */
 export function isAllowedHost(url: URL, allow: readonly ExternalHost[]): boolean {
   const port = url.port === "" ? 443 : Number(url.port);
-  return allow.some((each) => canonical(each.host) === hostOf(url) && (each.port ?? port) === port);
+  return allow.some(
+    (each) => canonicalHost(each.host) === hostOf(url) && (each.port ?? port) === port,
+  );
 }
 
 /** The URL's host without IPv6 brackets or a trailing dot. */
@@ -50,7 +52,7 @@ export function hostOf(url: URL): string {
   return url.hostname.replace(/^\[(.*)\]$/, "$1").replace(/\.$/, "");
 }
 
-function canonical(host: string): string {
+function canonicalHost(host: string): string {
   const text = `https://${isIP(host) === 6 ? `[${host}]` : host}`;
   return URL.canParse(text) ? hostOf(new URL(text)) : host;
 }

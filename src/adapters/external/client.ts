@@ -57,11 +57,11 @@ async function queryTarget(
   { kind, secret, allow, endpoints }: ExternalQuery,
   options: QueryOptions,
 ): Promise<ExternalResult> {
-  const read = readTargetSecret(secret);
-  if (!read.ok) return { kind: "unreachable", error: read.error };
+  const parsedSecret = readTargetSecret(secret);
+  if (!parsedSecret.ok) return { kind: "unreachable", error: parsedSecret.error };
   const endpoint = findEndpoint(kind, endpoints);
   if (endpoint === undefined) return { kind: "unreachable", error: "unknown-kind" };
-  const { access } = read;
+  const { access } = parsedSecret;
   if (!isAllowedHost(access.url, allow)) return { kind: "unreachable", error: "not-allowed" };
   const addresses = await unlessAborted(findAddresses(access, options), options.signal);
   if (addresses === undefined) return { kind: "unreachable", error: "address-refused" };
@@ -81,16 +81,16 @@ async function findAddresses(
   const family = isIP(host);
   if (family !== 0) return [{ address: host, family }];
   const { resolve = async (name) => lookup(name, { all: true }) } = options;
-  const found = await resolve(host);
+  const resolvedAddresses = await resolve(host);
   const serverHost = hostOf(new URL(await options.findServer()));
-  const server =
+  const serverAddresses =
     isIP(serverHost) === 0
       ? (await resolve(serverHost)).map(({ address }) => address)
       : [serverHost];
-  const isForbidden = found.some(
-    ({ address }) => isForbiddenAddress(address) || includesAddress(address, server),
+  const isForbidden = resolvedAddresses.some(
+    ({ address }) => isForbiddenAddress(address) || includesAddress(address, serverAddresses),
   );
-  return isForbidden ? undefined : found.slice(0, ADDRESSES_MAX);
+  return isForbidden ? undefined : resolvedAddresses.slice(0, ADDRESSES_MAX);
 }
 
 /** Waits for `work`, or rejects when the signal aborts. A DNS lookup cannot be aborted itself. */
@@ -199,6 +199,8 @@ function hasErrno(error: unknown): boolean {
 function codeOf(error: unknown): string | undefined {
   if (error instanceof AggregateError) return codeOf(error.errors[0]);
   if (!(error instanceof Error)) return undefined;
-  const own = "code" in error && typeof error.code === "string" ? error.code : undefined;
-  return own === undefined || own === "UND_ERR_SOCKET" ? (codeOf(error.cause) ?? own) : own;
+  const ownCode = "code" in error && typeof error.code === "string" ? error.code : undefined;
+  return ownCode === undefined || ownCode === "UND_ERR_SOCKET"
+    ? (codeOf(error.cause) ?? ownCode)
+    : ownCode;
 }

@@ -18,7 +18,7 @@ type ParsedAccess =
 const URL_LENGTH_MAX = 2_048;
 
 /** Printable ASCII, which is safe in a header. */
-const HEADER_TEXT = /^[\x21-\x7e]{1,4096}$/;
+const HEADER_VALUE = /^[\x21-\x7e]{1,4096}$/;
 
 /**
  * Reads the keys that the Elastic operator documents: `url`, then `api-key` or `username` with `password`, and `ca.crt`.
@@ -46,7 +46,7 @@ function secretValue(secret: JsonObject, key: string): string | undefined {
 
 function authorizationOf(secret: JsonObject): string | undefined {
   const apiKey = secretValue(secret, "api-key")?.trim();
-  if (apiKey !== undefined && HEADER_TEXT.test(apiKey)) return `ApiKey ${apiKey}`;
+  if (apiKey !== undefined && HEADER_VALUE.test(apiKey)) return `ApiKey ${apiKey}`;
   const username = secretValue(secret, "username");
   const password = secretValue(secret, "password");
   if (username === undefined || password === undefined) return undefined;
@@ -56,9 +56,9 @@ function authorizationOf(secret: JsonObject): string | undefined {
 function parseUrl(text: string): URL | undefined {
   if (text.length > URL_LENGTH_MAX || !URL.canParse(text)) return undefined;
   const url = new URL(text);
-  const isPlain =
+  const hasNoExtraParts =
     url.username === "" && url.password === "" && url.search === "" && url.hash === "";
-  return url.protocol === "https:" && isPlain ? url : undefined;
+  return url.protocol === "https:" && hasNoExtraParts ? url : undefined;
 }
 
 function isCertificate(pem: string): boolean {

@@ -52,18 +52,18 @@ export function watchConfigFile(
   reload: () => Promise<boolean>,
   pollMs = POLL_MS,
 ): () => void {
-  const stopped = new AbortController();
-  const { signal } = stopped;
+  const stopController = new AbortController();
+  const { signal } = stopController;
   async function poll(): Promise<void> {
-    let loaded = "";
+    let loadedFingerprint = "";
     while (!signal.aborted) {
       const current = await fileFingerprint(path);
-      if (current !== loaded && (await reload())) loaded = current;
+      if (current !== loadedFingerprint && (await reload())) loadedFingerprint = current;
       await delay(pollMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
   void poll();
-  return () => stopped.abort();
+  return () => stopController.abort();
 }
 
 /** A string that changes whenever the file's content may have changed. */

@@ -2,7 +2,7 @@ import { existsSync, type Stats } from "node:fs";
 import { lstat, readdir, readFile, readlink, realpath, stat } from "node:fs/promises";
 import { dirname, join, posix, relative, sep } from "node:path";
 import pLimit from "p-limit";
-import { findIgnored } from "../../core/manifests/files/selection.ts";
+import { buildIgnoreMatcher } from "../../core/manifests/files/selection.ts";
 import {
   isWithin,
   normalizeFolder,
@@ -15,7 +15,7 @@ import type { CommitRelation, LocalPath, SourcePort } from "../../ports/source-p
 import { sha256Hex } from "../digest/digests.ts";
 import { findFolder } from "./paths.ts";
 
-const READS_MAX = 16;
+const CONCURRENT_READS_MAX = 16;
 const SKIPPED_FOLDERS: ReadonlySet<string> = new Set([".git", "node_modules"]);
 
 /** The texts of the `.gitignore` files above a path, by folder. */
@@ -28,7 +28,7 @@ type IgnoreFiles = ReadonlyMap<string, string>;
 export class FolderSource implements SourcePort {
   readonly #root: string;
   readonly #stackPath: string;
-  readonly #limit = pLimit(READS_MAX);
+  readonly #limit = pLimit(CONCURRENT_READS_MAX);
   readonly #entries = new Map<string, TreeEntry>();
 
   /** `root` is the repository's root folder, and `stackPath` is the stack's path in it. */
@@ -77,7 +77,7 @@ export class FolderSource implements SourcePort {
   }
 
   async readText(blob: string): Promise<string> {
-    return editableText(await this.readBytes(blob));
+    return decodeEditableText(await this.readBytes(blob));
   }
 
   async readCommit(): Promise<{ readonly message: string; readonly author: string }> {
@@ -111,7 +111,7 @@ export class FolderSource implements SourcePort {
 
   async #listFolder(path: string, inherited: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const isOutside = !isWithin(path, this.#stackPath) && !isWithin(this.#stackPath, path);
-    if (isOutside && findIgnored(inherited)(path, true)) return [];
+    if (isOutside && buildIgnoreMatcher(inherited)(path, true)) return [];
     const names = (await readdir(join(this.#root, path))).toSorted();
     if (path !== "." && (await this.#isSubmodule(path, names))) {
       return [{ path, kind: "submodule", oid: sha256Hex(path) }];
@@ -173,7 +173,7 @@ export function checkFileSize(sizeBytes: number, bytesMax: number = FILE_BYTES_M
  * Decodes bytes to text that encodes back to the same bytes, including a byte order mark.
  * @throws {SourceError} `too-large` over 4 MiB, `unsupported` for bytes that are not UTF-8.
  */
-export function editableText(bytes: Uint8Array): string {
+export function decodeEditableText(bytes: Uint8Array): string {
   checkFileSize(bytes.length, EDITABLE_BYTES_MAX);
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -272,9 +272,11 @@ export function openFolderRevision(root: string, path: string): SourcePort {
 }
 
 async function hashOf(folder: FolderSource): Promise<string> {
-  const own = await folder.readTree();
-  const readsMore = own.some(({ kind, path }) => kind === "symlink" || BUILD_FILE.test(path));
-  const entries = readsMore ? await folder.readRepositoryTree() : own;
+  const stackEntries = await folder.readTree();
+  const mayReadOutsideFolder = stackEntries.some(
+    ({ kind, path }) => kind === "symlink" || BUILD_FILE.test(path),
+  );
+  const entries = mayReadOutsideFolder ? await folder.readRepositoryTree() : stackEntries;
   return sha256Hex(JSON.stringify(entries)).slice(0, 40);
 }
 

@@ -16,21 +16,21 @@ const TOKEN_BYTES_MAX = 64 * 1024;
 export class TokenFile {
   readonly #path: string;
   readonly #label: string;
-  #cached = { mark: "", token: "" };
+  #cached = { fingerprint: "", token: "" };
 
   /** @param label Names the file in error messages. */
-  constructor(path: string, what = "the token file") {
+  constructor(path: string, label = "the token file") {
     this.#path = path;
-    this.#label = what;
+    this.#label = label;
   }
 
   /** @throws {SourceError} `unauthorized` when the file cannot be read or is empty. */
   async read(): Promise<string> {
     try {
       const { mtimeMs, size, ino } = await stat(this.#path);
-      const mark = `${mtimeMs} ${size} ${ino}`;
-      if (mark !== this.#cached.mark && size <= TOKEN_BYTES_MAX) {
-        this.#cached = { mark, token: decodeText(await readFile(this.#path)).text.trim() };
+      const fingerprint = `${mtimeMs} ${size} ${ino}`;
+      if (fingerprint !== this.#cached.fingerprint && size <= TOKEN_BYTES_MAX) {
+        this.#cached = { fingerprint, token: decodeText(await readFile(this.#path)).text.trim() };
       }
     } catch (error) {
       throw new SourceError("unauthorized", `${this.#label} ${this.#path} cannot be read`, error);
@@ -74,7 +74,7 @@ export async function readKeyFile(
  */
 export function openWebhookSecret(
   webhooks: WebhooksConfig | undefined,
-  from: {
+  options: {
     /** The folder of the config file. */
     readonly configFolder: string;
     /** Reads an environment variable. */
@@ -86,15 +86,18 @@ export function openWebhookSecret(
   if (webhooks === undefined) return undefined;
   const { secretFile, secretEnv = "" } = webhooks;
   if (secretFile !== undefined) {
-    const file = new TokenFile(resolve(from.configFolder, secretFile), "the webhook secret file");
+    const file = new TokenFile(
+      resolve(options.configFolder, secretFile),
+      "the webhook secret file",
+    );
     return async () => {
       const secret = await file.read();
-      from.mask(secret);
+      options.mask(secret);
       return secret;
     };
   }
-  const secret = from.read(secretEnv)?.trim() ?? "";
-  from.mask(secret);
+  const secret = options.read(secretEnv)?.trim() ?? "";
+  options.mask(secret);
   return async () => requireVariable(secretEnv, secret);
 }
 

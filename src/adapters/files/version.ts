@@ -3,6 +3,6 @@ import { readFile } from "node:fs/promises";
 /** Lockstep's version, from `package.json`. */
 export async function readVersion(): Promise<string> {
   const text = await readFile(new URL("../../../package.json", import.meta.url), "utf8");
-  const found = /"version": "([^"]+)"/.exec(text);
-  return found?.[1] ?? "0.0.0";
+  const match = /"version": "([^"]+)"/.exec(text);
+  return match?.[1] ?? "0.0.0";
 }

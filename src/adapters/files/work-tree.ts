@@ -18,8 +18,8 @@ export async function chooseWorkTree(
   workingFolder: string,
 ): Promise<Parsed<WorkTreePort>> {
   const sources = stacks.map(async ({ source }) => findCheckout(source.url, configFolder));
-  const own = (await Promise.all(sources)).find((each) => each !== undefined);
-  const found = await findFolder(argument ?? own ?? ".");
+  const localCheckout = (await Promise.all(sources)).find((each) => each !== undefined);
+  const found = await findFolder(argument ?? localCheckout ?? ".");
   return found.ok
     ? { ok: true, value: openWorkTree(found.value, displayPath(found.value, workingFolder)) }
     : found;
@@ -61,8 +61,8 @@ function openWorkTree(root: string, folder: string): WorkTreePort {
 
 async function readText(root: string, path: string): Promise<string | undefined> {
   const target = join(root, path);
-  const real = await realpath(root);
-  if ((await realpath(target)) !== join(real, path.split("/").join(sep))) return undefined;
+  const realRoot = await realpath(root);
+  if ((await realpath(target)) !== join(realRoot, path.split("/").join(sep))) return undefined;
   const found = await stat(target);
   if (!found.isFile() || found.size > FILE_BYTES_MAX) return undefined;
   const bytes = await readFile(target);

@@ -66,11 +66,11 @@ export class ForgeClient {
 
   /** Sends the request and returns the JSON of a 2xx response. Throws for any other. */
   async request(request: ForgeRequest): Promise<Json> {
-    return this.expect(await this.send(request), request);
+    return this.jsonOrThrow(await this.send(request), request);
   }
 
   /** Returns the JSON of a 2xx response. Throws for any other. */
-  expect(response: ForgeResponse, request: ForgeRequest): Json {
+  jsonOrThrow(response: ForgeResponse, request: ForgeRequest): Json {
     if (response.status < 200 || response.status >= 300) throw this.errorOf(response, request);
     if (response.json === undefined) {
       throw new ForgeError(
@@ -135,12 +135,12 @@ export class ForgeClient {
   }
 
   async #readText(response: HttpResponse): Promise<string> {
-    const { responseBytesMax: answerBytesMax } = this.#access.limits;
-    const body = await response.read(answerBytesMax);
+    const { responseBytesMax } = this.#access.limits;
+    const body = await response.read(responseBytesMax);
     if (body !== undefined) return body.toString("utf8");
     throw new ForgeError(
       "bad-answer",
-      `${this.#access.api}: the response exceeds ${answerBytesMax} bytes: check that ${this.#access.section}.api is the base URL of the forge's API`,
+      `${this.#access.api}: the response exceeds ${responseBytesMax} bytes: check that ${this.#access.section}.api is the base URL of the forge's API`,
     );
   }
 
@@ -160,8 +160,8 @@ export class ForgeClient {
         : translateNetworkError(error, this.#access.api, this.#access.httpsProxy);
     if (networkError === undefined) return error;
     const { code, message } = networkError;
-    const known = code === "timed-out" || code === "unauthorized" ? code : "unreachable";
-    return new ForgeError(known, message, { cause: error });
+    const forgeCode = code === "timed-out" || code === "unauthorized" ? code : "unreachable";
+    return new ForgeError(forgeCode, message, { cause: error });
   }
 }
 
@@ -199,6 +199,6 @@ function chooseRedirect(response: HttpResponse, method: string, api: string): UR
 
 function isInside(target: URL, base: URL): boolean {
   const folder = `${base.pathname.replace(/\/+$/, "")}/`;
-  const isPlain = target.username === "" && target.password === "";
-  return isPlain && target.origin === base.origin && target.pathname.startsWith(folder);
+  const hasNoCredentials = target.username === "" && target.password === "";
+  return hasNoCredentials && target.origin === base.origin && target.pathname.startsWith(folder);
 }

@@ -116,7 +116,7 @@ function tokenReader(
  */
 export function openProposalPorts(
   { source, reports }: Pick<StackConfig, "source" | "reports">,
-  commits: Authorship,
+  authorship: Authorship,
   options: Parameters<typeof openProposalBranch>[2] & { readonly forgeToken: string | undefined },
 ): ProposalPorts | undefined {
   const { pullRequest } = reports;
@@ -124,6 +124,6 @@ export function openProposalPorts(
   const { branch } = pullRequest;
   return {
     forge: openForge(pullRequest, { ...options, token: options.forgeToken }),
-    branch: openProposalBranch(source, { ...commits, branch }, options),
+    branch: openProposalBranch(source, { ...authorship, branch }, options),
   };
 }

@@ -25,61 +25,61 @@ interface FailedRequest {
 export function translateForgeError(response: ResponseSummary, request: FailedRequest): ForgeError {
   const { status, detail } = response;
   const where = `${request.api}: ${request.repository}`;
-  const quoted = detail === "" ? `${status}` : `${status}: ${detail}`;
+  const statusText = detail === "" ? `${status}` : `${status}: ${detail}`;
   const retryAtMs = readRetryTime(response, request.nowMs);
   if (retryAtMs !== undefined) {
     const seconds = Math.ceil((retryAtMs - request.nowMs) / 1_000);
     return new ForgeError(
       "rate-limited",
-      `${where}: rate limited by the forge for ${seconds} s (${quoted}): will retry after that`,
+      `${where}: rate limited by the forge for ${seconds} s (${statusText}): will retry after that`,
       { retryAtMs },
     );
   }
-  const { code, text } = describe(response, { ...request, quoted });
+  const { code, text } = describeStatus(response, { ...request, statusText });
   return new ForgeError(code, `${where}: ${text}`, { httpStatus: status });
 }
 
-function describe(
+function describeStatus(
   { status, headers }: ResponseSummary,
-  { api, section, action, quoted }: FailedRequest & { readonly quoted: string },
+  { api, section, action, statusText }: FailedRequest & { readonly statusText: string },
 ): { readonly code: ForgeErrorCode; readonly text: string } {
   if (status < 400)
-    return { code: "bad-answer", text: describeRedirect(headers, { api, section, quoted }) };
+    return { code: "bad-answer", text: describeRedirect(headers, { api, section, statusText }) };
   switch (status) {
     case 401:
       return {
         code: "unauthorized",
-        text: `the forge rejected the token (${quoted}): provide a valid one through ${section}.tokenFile or tokenEnv`,
+        text: `the forge rejected the token (${statusText}): provide a valid one through ${section}.tokenFile or tokenEnv`,
       };
     case 403:
       return {
         code: "forbidden",
-        text: `the token lacks permission to ${action} (${quoted}): grant it read and write access to pull requests, labels, comments and commit statuses`,
+        text: `the token lacks permission to ${action} (${statusText}): grant it read and write access to pull requests, labels, comments and commit statuses`,
       };
     case 404:
     case 410:
       return {
         code: "not-found",
-        text: `cannot ${action}: not found (${quoted}): check ${section}.repository, the branches, and the token's access`,
+        text: `cannot ${action}: not found (${statusText}): check ${section}.repository, the branches, and the token's access`,
       };
     case 405:
       // GitLab does not redirect writes to a renamed project.
       return {
         code: "refused",
-        text: `the forge rejected the request to ${action} (${quoted}): if the repository was renamed or moved, update ${section}.repository`,
+        text: `the forge rejected the request to ${action} (${statusText}): if the repository was renamed or moved, update ${section}.repository`,
       };
     case 408:
     case 504:
-      return { code: "timed-out", text: `the request to ${action} timed out (${quoted})` };
+      return { code: "timed-out", text: `the request to ${action} timed out (${statusText})` };
     default:
       return status >= 500
         ? {
             code: "unreachable",
-            text: `the forge failed to ${action} (${quoted}): will retry`,
+            text: `the forge failed to ${action} (${statusText}): will retry`,
           }
         : {
             code: "refused",
-            text: `the forge rejected the request to ${action} (${quoted}): fix the cause that it reports`,
+            text: `the forge rejected the request to ${action} (${statusText}): fix the cause that it reports`,
           };
   }
 }
@@ -89,11 +89,15 @@ function describe(
  */
 function describeRedirect(
   headers: Readonly<Record<string, string>>,
-  { api, section, quoted }: Pick<FailedRequest, "api" | "section"> & { readonly quoted: string },
+  {
+    api,
+    section,
+    statusText,
+  }: Pick<FailedRequest, "api" | "section"> & { readonly statusText: string },
 ): string {
   const location = headers["location"] ?? "";
   const { origin } = URL.canParse(location, api) ? new URL(location, api) : { origin: "nowhere" };
-  return `the forge redirected outside its API, to ${origin} (${quoted}): set ${section}.api to the current base URL`;
+  return `the forge redirected outside its API, to ${origin} (${statusText}): set ${section}.api to the current base URL`;
 }
 
 const MINUTE_MS = 60_000;
@@ -141,9 +145,9 @@ function retryAfterDelayMs(
   headers: ResponseSummary["headers"],
   serverMs: number,
 ): number | undefined {
-  const after = headers["retry-after"] ?? "";
-  if (/^\d{1,9}$/.test(after)) return Number(after) * 1_000;
-  const afterMs = Date.parse(after);
+  const retryAfter = headers["retry-after"] ?? "";
+  if (/^\d{1,9}$/.test(retryAfter)) return Number(retryAfter) * 1_000;
+  const afterMs = Date.parse(retryAfter);
   return Number.isNaN(afterMs) ? undefined : afterMs - serverMs;
 }
 

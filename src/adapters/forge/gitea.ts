@@ -26,8 +26,8 @@ export function createGiteaForge(
     root,
     // Gitea accepts longer bodies; the body limit is our own.
     limits: { title: 255, body: 262_144, description: 255 },
-    between: "src/branch",
-    find: async (criteria, read) => await find({ http, root, read }, criteria),
+    filePathPrefix: "src/branch",
+    find: async (criteria, read) => await findPullRequest({ http, root, read }, criteria),
     chooseLabels: async (names, action) => {
       const known = await readLabels(http, root, action);
       const ids: number[] = [];
@@ -52,23 +52,25 @@ const LIST_REQUEST = { method: "GET", action: "list pull requests" } as const;
  * branch pair is cheap but returns an arbitrary match, so it only decides whether to list the
  * closed pull requests.
  */
-async function find(
+async function findPullRequest(
   search: SearchContext,
   criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
-  const { head, base, known = 0 } = criteria;
-  const open = await findIn({ state: "open" }, search, criteria);
+  const { head, base, knownNumber = 0 } = criteria;
+  const open = await searchList({ state: "open" }, search, criteria);
   if (open !== undefined) return open;
   const branchPair = `${encodeURIComponent(base)}/${encodeURIComponent(head)}`;
-  const anyMatch = await findOne(branchPair, search, head);
+  const anyMatch = await getPullRequest(branchPair, search, head);
   const newest =
     anyMatch &&
-    ((await findIn({ state: "closed", base_branch: base }, search, criteria)) ?? anyMatch);
-  const isKnown = known <= (newest?.number ?? 0);
-  return isKnown ? newest : ((await findOne(String(known), search, head)) ?? newest);
+    ((await searchList({ state: "closed", base_branch: base }, search, criteria)) ?? anyMatch);
+  const isNewestFound = knownNumber <= (newest?.number ?? 0);
+  return isNewestFound
+    ? newest
+    : ((await getPullRequest(String(knownNumber), search, head)) ?? newest);
 }
 
-async function findIn(
+async function searchList(
   filter: Readonly<Record<string, string>>,
   { http, root, read }: SearchContext,
   criteria: PullRequestQuery,
@@ -84,7 +86,7 @@ async function findIn(
 }
 
 /** @param selector A pull request's number, or `base/head`. */
-async function findOne(
+async function getPullRequest(
   selector: string,
   { http, root, read }: SearchContext,
   head: string,
@@ -92,7 +94,7 @@ async function findOne(
   const request = { ...LIST_REQUEST, path: `${root}/pulls/${selector}` };
   const response = await http.send(request);
   if (response.status === 404) return undefined;
-  const json = http.expect(response, request);
+  const json = http.jsonOrThrow(response, request);
   return isFromBranch(json, head) ? read(json) : undefined;
 }
 

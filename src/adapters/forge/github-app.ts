@@ -83,7 +83,7 @@ export class GitHubApp {
     const response = await http.send(request);
     const advice = ADVICE.get(response.status);
     if (advice === undefined || http.errorOf(response, request).code === "rate-limited") {
-      return http.expect(response, request);
+      return http.jsonOrThrow(response, request);
     }
     throw new ForgeError(
       "unauthorized",

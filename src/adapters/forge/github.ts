@@ -27,7 +27,7 @@ export function createGitHubForge(
     http,
     api: target.api,
     root,
-    between: "blob",
+    filePathPrefix: "blob",
     limits: { title: 256, body: 65_536, description: 140 },
     async find(criteria, read) {
       const query = new URLSearchParams({

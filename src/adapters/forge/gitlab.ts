@@ -27,7 +27,7 @@ interface Project {
 const LIMITS = { title: 255, body: 1_048_576, description: 255 };
 
 /** GitLab's status for a second open merge request between the same branches. */
-const DUPLICATE = 409;
+const DUPLICATE_STATUS = 409;
 
 /** Our state for each GitLab merge request state. `locked` means that a merge is in progress. */
 const STATES: ReadonlyMap<string, PullRequest["state"]> = new Map([
@@ -61,8 +61,8 @@ export function createGitLabForge(
   const project: Project = { http, api: target.api, root };
   return {
     limits: LIMITS,
-    findPullRequest: async (criteria) => await find(project, criteria),
-    createPullRequest: async (request) => await create(project, request),
+    findPullRequest: async (criteria) => await findMergeRequest(project, criteria),
+    createPullRequest: async (request) => await createMergeRequest(project, request),
     async updatePullRequest(number, { title, body }) {
       checkTextLimits({ title, body }, LIMITS, target.api);
       await http.request({
@@ -91,14 +91,19 @@ export function createGitLabForge(
       });
     },
     closePullRequest: async (number) => await closePullRequest(project, number),
-    findFilePage: createFileUrlFinder({ http, root, field: "web_url", between: "-/blob" }),
+    findFilePage: createFileUrlFinder({
+      http,
+      root,
+      webUrlField: "web_url",
+      filePathPrefix: "-/blob",
+    }),
     setCommitStatus: async (commit, status) => await setCommitStatus(project, commit, status),
     findCommitStatus: async (commit, context) => await findStatus(project, commit, context),
     close: async () => await http.close(),
   };
 }
 
-async function create(
+async function createMergeRequest(
   project: Project,
   { head, base, title, body }: NewPullRequest,
 ): Promise<PullRequest> {
@@ -116,9 +121,12 @@ async function create(
     action: "open a merge request",
   } as const;
   const response = await http.send(request);
-  const found = response.status === DUPLICATE ? await find(project, { head, base }) : undefined;
+  const found =
+    response.status === DUPLICATE_STATUS
+      ? await findMergeRequest(project, { head, base })
+      : undefined;
   if (found?.state === "open") return found;
-  return readPullRequest(http.expect(response, request), parse, api);
+  return readPullRequest(http.jsonOrThrow(response, request), parseMergeRequest, api);
 }
 
 async function closePullRequest({ http, api, root }: Project, number: number): Promise<void> {
@@ -126,11 +134,11 @@ async function closePullRequest({ http, api, root }: Project, number: number): P
   const action = `close merge request ${number}`;
   const current = await http.request({ method: "GET", path, action });
   // Check the state first: the response to closing a merged request varies by GitLab version.
-  if (readPullRequest(current, parse, api).state !== "open") return;
+  if (readPullRequest(current, parseMergeRequest, api).state !== "open") return;
   await http.request({ method: "PUT", path, body: { state_event: "close" }, action });
 }
 
-async function find(
+async function findMergeRequest(
   { http, api, root }: Project,
   criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
@@ -144,7 +152,7 @@ async function find(
   return await searchPullRequests(http, { path, action: "list merge requests" }, criteria, (page) =>
     page
       .filter((each) => isFromBranch(each, criteria.head))
-      .map((each) => readPullRequest(each, parse, api)),
+      .map((each) => readPullRequest(each, parseMergeRequest, api)),
   );
 }
 
@@ -182,7 +190,7 @@ async function setCommitStatus(
     // GitLab rejects a transition from pending to pending, which is harmless.
     if ((await findStatus({ http, api, root }, commit, context))?.state === "pending") return;
   }
-  http.expect(response, request);
+  http.jsonOrThrow(response, request);
 }
 
 async function findStatus(
@@ -202,7 +210,7 @@ async function findStatus(
   return newest === undefined ? undefined : readCommitStatus(newest);
 }
 
-function parse(json: Json): PullRequestFields {
+function parseMergeRequest(json: Json): PullRequestFields {
   return {
     number: numberAt(json, "iid"),
     url: textAt(json, "web_url"),

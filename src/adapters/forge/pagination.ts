@@ -23,15 +23,15 @@ export async function* readPages(
   http: ForgeClient,
   { path, action, field }: PagedRequest,
 ): AsyncGenerator<readonly Json[]> {
-  let seen = 0;
+  let itemCount = 0;
   for (let page = 1; page <= PAGES_MAX; page += 1) {
     const request = { method: "GET", path: `${path}&page=${page}`, action } as const;
     const response = await http.send(request);
-    const json = http.expect(response, request);
+    const json = http.jsonOrThrow(response, request);
     const items = field === undefined ? listAt(json) : listAt(json, field);
     yield items;
-    seen += items.length;
-    if (items.length === 0 || !hasMore(response.headers, seen)) return;
+    itemCount += items.length;
+    if (items.length === 0 || !hasMore(response.headers, itemCount)) return;
   }
 }
 
@@ -39,9 +39,9 @@ export async function* readPages(
  * Whether another page follows. Most lists link to it, but Gitea's label list only has a total
  * count.
  */
-function hasMore(headers: Readonly<Record<string, string>>, seen: number): boolean {
+function hasMore(headers: Readonly<Record<string, string>>, itemCount: number): boolean {
   const hasNextLink = /;\s*rel="?next"?/i.test(headers["link"] ?? "");
-  return hasNextLink || Number(headers["x-total-count"] ?? "0") > seen;
+  return hasNextLink || Number(headers["x-total-count"] ?? "0") > itemCount;
 }
 
 interface FileUrlOptions {
@@ -49,31 +49,31 @@ interface FileUrlOptions {
   /** The repository's path in the API. */
   readonly root: string;
   /** The response field that holds the repository's web URL. */
-  readonly field: "html_url" | "web_url";
+  readonly webUrlField: "html_url" | "web_url";
   /** The path between that URL and the branch name: `src/branch`. */
-  readonly between: string;
+  readonly filePathPrefix: string;
 }
 
 /** Implements `ForgePort.findFilePage`. The repository's web URL is requested once. */
 export function createFileUrlFinder({
   http,
   root,
-  field,
-  between,
+  webUrlField,
+  filePathPrefix,
 }: FileUrlOptions): (file: BranchFile) => Promise<string | undefined> {
   let page: string | undefined;
   return async ({ branch, path }) => {
     const request = { method: "GET", path: root, action: "read the repository" } as const;
-    page ??= textAt(await http.request(request), field) ?? "";
+    page ??= textAt(await http.request(request), webUrlField) ?? "";
     if (!/^https?:/i.test(page) || !URL.canParse(page)) return undefined;
     const { origin, pathname } = new URL(page);
-    const segments = [between, branch, path].flatMap((each) => each.split("/"));
+    const segments = [filePathPrefix, branch, path].flatMap((each) => each.split("/"));
     const filePath = segments.map(encodeURIComponent).join("/");
-    return escapeBrackets(`${origin}${pathname.replace(/\/+$/, "")}/${filePath}`);
+    return escapeParentheses(`${origin}${pathname.replace(/\/+$/, "")}/${filePath}`);
   };
 }
 
 /** Escapes parentheses, which would end a Markdown link. */
-function escapeBrackets(url: string): string {
+function escapeParentheses(url: string): string {
   return url.replaceAll("(", "%28").replaceAll(")", "%29");
 }

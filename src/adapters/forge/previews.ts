@@ -134,9 +134,10 @@ export class PreviewApi implements PreviewForge {
 }
 
 function parsePullRequest(json: Json, base: string): OpenPullRequest | undefined {
-  const origin = numberAt(json, "head", "repo", "id");
-  const isOwn = origin !== undefined && origin === numberAt(json, "base", "repo", "id");
-  if (!isOwn || textAt(json, "base", "ref") !== base) return undefined;
+  const headRepositoryId = numberAt(json, "head", "repo", "id");
+  const isSameRepository =
+    headRepositoryId !== undefined && headRepositoryId === numberAt(json, "base", "repo", "id");
+  if (!isSameRepository || textAt(json, "base", "ref") !== base) return undefined;
   return {
     number: numberAt(json, "number") ?? 0,
     url: textAt(json, "html_url") ?? "",
@@ -147,9 +148,10 @@ function parsePullRequest(json: Json, base: string): OpenPullRequest | undefined
 }
 
 function parseMergeRequest(json: Json, base: string): OpenPullRequest | undefined {
-  const origin = numberAt(json, "source_project_id");
-  const isOwn = origin !== undefined && origin === numberAt(json, "target_project_id");
-  if (!isOwn || textAt(json, "target_branch") !== base) return undefined;
+  const headRepositoryId = numberAt(json, "source_project_id");
+  const isSameRepository =
+    headRepositoryId !== undefined && headRepositoryId === numberAt(json, "target_project_id");
+  if (!isSameRepository || textAt(json, "target_branch") !== base) return undefined;
   return {
     number: numberAt(json, "iid") ?? 0,
     url: textAt(json, "web_url") ?? "",

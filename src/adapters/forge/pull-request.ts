@@ -42,13 +42,13 @@ export function readPullRequest(
  */
 export function choosePullRequest(
   found: readonly PullRequest[],
-  { base, known }: Pick<PullRequestQuery, "base" | "known">,
+  { base, knownNumber }: Pick<PullRequestQuery, "base" | "knownNumber">,
 ): PullRequest | undefined {
   const open = found.filter(({ state }) => state === "open");
   return (
     open.find((each) => each.base === base) ??
     open[0] ??
-    found.find((each) => each.base === base || each.number === known)
+    found.find((each) => each.base === base || each.number === knownNumber)
   );
 }
 
@@ -70,10 +70,10 @@ export async function searchPullRequests(
   return undefined;
 }
 
-type Texts = Partial<Readonly<Record<keyof ForgeLimits, string>>>;
+type LimitedFields = Partial<Readonly<Record<keyof ForgeLimits, string>>>;
 
 /** Throws `too-large` for a text over the forge's limit. */
-export function checkTextLimits(texts: Texts, limits: ForgeLimits, api: string): void {
+export function checkTextLimits(texts: LimitedFields, limits: ForgeLimits, api: string): void {
   for (const name of ["title", "body", "description"] as const) {
     const { length } = texts[name] ?? "";
     if (length > limits[name]) {

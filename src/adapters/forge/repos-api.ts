@@ -20,7 +20,7 @@ export interface ReposDialect {
   readonly root: string;
   readonly limits: ForgeLimits;
   /** The path between the repository's web URL and the branch name, in a file's URL. */
-  readonly between: string;
+  readonly filePathPrefix: string;
   /**
    * Finds the pull request of a branch.
    * @param read Parses one pull request.
@@ -56,7 +56,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
   return {
     limits,
     findPullRequest: async (criteria) => await find(dialect, criteria),
-    createPullRequest: async (request) => await create(dialect, request),
+    createPullRequest: async (request) => await createPullRequest(dialect, request),
     async updatePullRequest(number, { title, body }) {
       checkTextLimits({ title, body }, limits, api);
       await http.request({
@@ -81,7 +81,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
       });
     },
     closePullRequest: async (number) => await closePullRequest(dialect, number),
-    findFilePage: createFileUrlFinder({ ...dialect, field: "html_url" }),
+    findFilePage: createFileUrlFinder({ ...dialect, webUrlField: "html_url" }),
     async setCommitStatus(commit, { context, state, description, url }) {
       checkTextLimits({ description }, limits, api);
       await http.request({
@@ -105,7 +105,7 @@ async function find(
   { find: findIn, api }: ReposDialect,
   criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
-  return await findIn(criteria, (json) => readPullRequest(json, parse, api));
+  return await findIn(criteria, (json) => readPullRequest(json, parsePullRequest, api));
 }
 
 /** The commit's newest status for a context, from the forge's combined status. */
@@ -123,7 +123,10 @@ async function findStatus(
   return undefined;
 }
 
-async function create(dialect: ReposDialect, request: NewPullRequest): Promise<PullRequest> {
+async function createPullRequest(
+  dialect: ReposDialect,
+  request: NewPullRequest,
+): Promise<PullRequest> {
   const { http, api, root, limits } = dialect;
   const { head, base, title, body } = request;
   checkTextLimits({ title, body }, limits, api);
@@ -136,7 +139,7 @@ async function create(dialect: ReposDialect, request: NewPullRequest): Promise<P
   const response = await http.send(forgeRequest);
   const found = DUPLICATE_STATUS.has(response.status) ? await find(dialect, request) : undefined;
   if (found?.state === "open") return found;
-  return readPullRequest(http.expect(response, forgeRequest), parse, api);
+  return readPullRequest(http.jsonOrThrow(response, forgeRequest), parsePullRequest, api);
 }
 
 async function closePullRequest({ http, api, root }: ReposDialect, number: number): Promise<void> {
@@ -146,12 +149,12 @@ async function closePullRequest({ http, api, root }: ReposDialect, number: numbe
   const response = await http.send(request);
   if (NOT_OPEN_STATUS.has(response.status)) {
     const current = await http.request({ method: "GET", path, action });
-    if (readPullRequest(current, parse, api).state !== "open") return;
+    if (readPullRequest(current, parsePullRequest, api).state !== "open") return;
   }
-  http.expect(response, request);
+  http.jsonOrThrow(response, request);
 }
 
-function parse(json: Json): PullRequestFields {
+function parsePullRequest(json: Json): PullRequestFields {
   return {
     number: numberAt(json, "number"),
     url: textAt(json, "html_url"),

@@ -7,7 +7,7 @@ import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { LocatedSource, SourceArgument } from "../../ports/source-locator.ts";
 import { findWorkTree } from "../files/folder-source.ts";
-import { dotGit, findGitdir } from "./local/gitdir.ts";
+import { resolveDotGit, findGitdir } from "./local/gitdir.ts";
 import { listLocalRefs } from "./local/ref-files.ts";
 import type { RepositoryOptions } from "./remote/clone-settings.ts";
 import { openTransport } from "./remote/clone-settings.ts";
@@ -15,18 +15,18 @@ import { translateGitError } from "./remote/errors.ts";
 import { DEFAULT_GIT_LIMITS } from "./remote/limits.ts";
 import { locateRepository } from "./remote/location.ts";
 import { atomicFs } from "./store/atomic-fs.ts";
-import { findRef, type GitRef, HEADS, missingRef, TAGS } from "./store/refs.ts";
+import { findRef, type GitRef, HEADS, missingRefError, TAGS } from "./store/refs.ts";
 import { libraryUrl } from "./transport/transport.ts";
 
 /** Implements `SourceLocator`. Paths are relative to `configFolder`. */
 export async function locateSource(
   argument: SourceArgument,
-  folders: "working-tree" | "committed",
+  folderMode: "working-tree" | "committed",
   options: RepositoryOptions,
 ): Promise<LocatedSource> {
   const location = locateRepository(argument.location, options.configFolder);
   if (location.kind === "folder") {
-    return locateLocal(location.path, argument, folders === "working-tree");
+    return locateLocal(location.path, argument, folderMode === "working-tree");
   }
   const { url } = location;
   const path = normalizeFolder(argument.path ?? "");
@@ -67,19 +67,21 @@ async function locateLocal(
   argument: SourceArgument,
   allowsWorkingTree: boolean,
 ): Promise<LocatedSource> {
-  const named = await realpath(location).catch((error: unknown) => {
+  const realPath = await realpath(location).catch((error: unknown) => {
     throw new SourceError("not-found", `${argument.location}: there is no such folder`, error);
   });
-  const folder = (await stat(named)).isFile() ? dirname(named) : named;
+  const folder = (await stat(realPath)).isFile() ? dirname(realPath) : realPath;
   const isBare = ["HEAD", "objects", "refs"].every((name) => existsSync(join(folder, name)));
   const url = isBare ? folder : (findWorkTree(folder) ?? folder);
   const path = normalizeFolder(
-    relative(url, join(named, argument.path ?? "")).replaceAll(sep, "/"),
+    relative(url, join(realPath, argument.path ?? "")).replaceAll(sep, "/"),
   );
   if (allowsWorkingTree && !isBare && argument.ref === undefined) return { url, path };
   const gitdir = await findGitdir(url);
   const name =
-    argument.ref ?? (await currentBranch({ fs: atomicFs, gitdir: await dotGit(url) })) ?? "main";
+    argument.ref ??
+    (await currentBranch({ fs: atomicFs, gitdir: await resolveDotGit(url) })) ??
+    "main";
   return {
     url,
     path,
@@ -94,7 +96,7 @@ async function classifyRef(
 ): Promise<Readonly<Record<string, string>>> {
   if (/^[0-9a-f]{40}$/.test(name)) return { commit: name };
   const found = await findRef({ branch: name, mayBeTag: true }, list);
-  if (found === undefined) throw await missingRef(url, { branch: name }, list);
+  if (found === undefined) throw await missingRefError(url, { branch: name }, list);
   return found.ref.startsWith(TAGS) ? { tag: name } : { branch: name };
 }
 

@@ -23,7 +23,7 @@ export function openSource(
   config: SourceConfig,
   options: SourceOptions,
 ): LocalRepository | RemoteRepository {
-  const { workDir, configFolder, searchPath, clock, seedFolder: madeFrom } = options;
+  const { workDir, configFolder, searchPath, clock, seedFolder } = options;
   const { path, verify } = config;
   const verifier =
     verify &&
@@ -37,7 +37,7 @@ export function openSource(
       verifier,
       path,
       clock,
-      seedFolder: madeFrom,
+      seedFolder,
     });
   }
   const clone = openRemoteClone(config, { url: location.url, ref: config }, options);
@@ -55,8 +55,8 @@ export function resolveSourceOptions(
 ): SourceOptions {
   const { config, stack, configFolder } = target;
   const workDir = join(resolve(configFolder, config.agent.workDir), "stacks", stack.name);
-  const madeFrom = locateExample(config, stack, configFolder)?.manifests;
-  return { ...base, workDir, configFolder, seedFolder: madeFrom };
+  const seedFolder = locateExample(config, stack, configFolder)?.manifests;
+  return { ...base, workDir, configFolder, seedFolder };
 }
 
 /** The result of `seedExample`. `not-example` means that the stack has another source. */

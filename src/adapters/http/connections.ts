@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import type { LookupFunction } from "node:net";
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import { Agent, type Dispatcher } from "undici";
-import { memoizeByText } from "../../core/model/base/memoize.ts";
+import { memoizeByString } from "../../core/model/base/memoize.ts";
 import { openPool } from "./proxy.ts";
 
 /** The values of `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`, which `main.ts` reads. */
@@ -46,7 +46,7 @@ export class CaFileError extends Error {
 export async function createDispatcher(settings: ConnectionSettings): Promise<Dispatcher> {
   if ("addresses" in settings) return createPinnedDispatcher(settings);
   const { caFile, extraCaFile, httpsProxy, noProxy, connectTimeoutMs } = settings;
-  const trust =
+  const caOptions =
     caFile === undefined
       ? {}
       : {
@@ -54,7 +54,7 @@ export async function createDispatcher(settings: ConnectionSettings): Promise<Di
             [await readCa(caFile), ...extraCertificates(extraCaFile)].join("\n"),
           ),
         };
-  const options = { connections: 2, connect: { timeout: connectTimeoutMs, ...trust } };
+  const options = { connections: 2, connect: { timeout: connectTimeoutMs, ...caOptions } };
   return new Agent({
     factory(origin) {
       const url = new URL(origin);
@@ -71,7 +71,7 @@ export async function createDispatcher(settings: ConnectionSettings): Promise<Di
  * A TLS context that trusts Node's roots and these PEM certificates. It is cached, because parsing
  * the roots blocks for tens of milliseconds.
  */
-const secureContextFor = memoizeByText(
+const secureContextFor = memoizeByString(
   (pem): SecureContext => createSecureContext({ ca: [...rootCertificates, pem] }),
   { countMax: 4, lengthMax: 1_000_000 },
 );

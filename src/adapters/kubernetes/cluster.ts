@@ -80,19 +80,20 @@ export class KubernetesCluster implements ClusterPort {
    */
   readonly #lastApplied = new Map<string, JsonObject>();
 
-  constructor(options: KubernetesClusterOptions, agent?: KubernetesCluster) {
+  constructor(options: KubernetesClusterOptions, agentCluster?: KubernetesCluster) {
     const { client, manager, log } = options;
     this.#options = options;
     this.#client = client;
-    this.#discovery = agent === undefined ? new Discovery(client) : agent.#discovery;
-    this.#kindFacts = agent === undefined ? new KindFactsReader(client) : agent.#kindFacts;
+    this.#discovery = agentCluster === undefined ? new Discovery(client) : agentCluster.#discovery;
+    this.#kindFacts =
+      agentCluster === undefined ? new KindFactsReader(client) : agentCluster.#kindFacts;
     this.#events = new EventRecorder(client, manager);
     this.#informers = new InformerPool({
       client,
       log,
       findKind: async (selection) => this.#discovery.find(kindQueryOfSelection(selection)),
     });
-    this.#pools = agent === undefined ? new Set() : agent.#pools;
+    this.#pools = agentCluster === undefined ? new Set() : agentCluster.#pools;
     this.#pools.add(this.#informers);
   }
 
@@ -108,7 +109,7 @@ export class KubernetesCluster implements ClusterPort {
   async findKind(kind: KindQuery): Promise<ServedKind | undefined> {
     const found = await this.#discovery.find(kind);
     if (found === undefined) return undefined;
-    const { hasStatusSubresource: _status, mayHoldMembers: _, ...served } = found;
+    const { hasStatusSubresource: _status, isManageable: _, ...served } = found;
     return { ...served, facts: await this.#kindFacts.read(found) };
   }
 
@@ -124,7 +125,7 @@ export class KubernetesCluster implements ClusterPort {
     if (response.status === 200) return { kind: "present", object: response.body };
     const apiError = apiErrorOf(response, ref);
     if (apiError.code === "unknown-kind") {
-      this.#kindsChanged();
+      this.#invalidateDiscovery();
       return { kind: "not-served" };
     }
     // This includes objects in a missing namespace.
@@ -157,7 +158,7 @@ export class KubernetesCluster implements ClusterPort {
       path: resourcePath(found, { namespace: selection.namespace }),
       query: selectionQuery(selection),
       what: describeSelection(selection),
-      keep: (item) => ({ ...item, apiVersion, kind }),
+      transform: (item) => ({ ...item, apiVersion, kind }),
     });
     return items;
   }
@@ -169,7 +170,7 @@ export class KubernetesCluster implements ClusterPort {
   ): Promise<KindSearchResult> {
     return this.#kindSearch.find(labelSelector, {
       client: this.#client,
-      known: await this.#discovery.all(),
+      discovered: await this.#discovery.all(),
       group,
       namespaces,
       concurrency: this.#options.concurrency,
@@ -189,7 +190,7 @@ export class KubernetesCluster implements ClusterPort {
       contentType: "application/apply-patch+yaml",
       mayWrite,
     });
-    if (!isDryRun && changesDiscovery(ref.id)) this.#kindsChanged();
+    if (!isDryRun && changesDiscovery(ref.id)) this.#invalidateDiscovery();
     const object = shareEqualParts(response.body, this.#lastApplied.get(ref.id.kind));
     this.#lastApplied.set(ref.id.kind, object);
     return { object, isCreated: response.status === 201 };
@@ -230,7 +231,7 @@ export class KubernetesCluster implements ClusterPort {
         preconditions: { uid, resourceVersion },
       },
     });
-    if (changesDiscovery(ref.id)) this.#kindsChanged();
+    if (changesDiscovery(ref.id)) this.#invalidateDiscovery();
     // The plan was based on a stale observation. A conflict makes the caller plan again.
     if (response.status === 404) {
       throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
@@ -240,11 +241,11 @@ export class KubernetesCluster implements ClusterPort {
 
   watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
     const { apiVersion, kind } = selection;
-    const watched = { group: groupOf(apiVersion), version: versionOf(apiVersion), kind };
-    const affectsDiscovery = changesDiscovery(watched);
+    const watchedKind = { group: groupOf(apiVersion), version: versionOf(apiVersion), kind };
+    const affectsDiscovery = changesDiscovery(watchedKind);
     return this.#informers.watch(selection, (key) => {
-      if (affectsDiscovery) this.#kindsChanged();
-      if (key === undefined) this.#kindFacts.retryForbidden(watched);
+      if (affectsDiscovery) this.#invalidateDiscovery();
+      if (key === undefined) this.#kindFacts.retryForbidden(watchedKind);
       onChange(key);
     });
   }
@@ -269,7 +270,7 @@ export class KubernetesCluster implements ClusterPort {
       what: `list of ${sample.id.kind} names`,
       accept: METADATA_ONLY,
       timeoutMs: NAMES_TIMEOUT_MS,
-      keep: (item) => ({ name: idOf(item).name }),
+      transform: (item) => ({ name: idOf(item).name }),
     });
     return new Set(items.map((item) => textAt(item, "name") ?? ""));
   }
@@ -285,7 +286,7 @@ export class KubernetesCluster implements ClusterPort {
     const response = await this.#client.send(request);
     if (response.status < 400) return response;
     const apiError = apiErrorOf(response, ref);
-    if (apiError.code === "unknown-kind") this.#kindsChanged();
+    if (apiError.code === "unknown-kind") this.#invalidateDiscovery();
     throw apiError;
   }
 
@@ -302,10 +303,10 @@ export class KubernetesCluster implements ClusterPort {
    * After a CRD or APIService changes, drops the cached discovery and retries the kinds that were
    * not served.
    */
-  #kindsChanged(): void {
+  #invalidateDiscovery(): void {
     this.#discovery.invalidate();
     this.#kindFacts.invalidate();
-    for (const pool of this.#pools) pool.wake();
+    for (const pool of this.#pools) pool.retryUnservedKinds();
   }
 
   #query(extraQuery: Query): string {

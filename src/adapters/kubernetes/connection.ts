@@ -86,7 +86,7 @@ export function connectKubernetes(options: ConnectOptions): {
   };
 }
 
-const REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
+const ACCESS_REVIEWS_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
 
 function createInspector(
   client: ApiClient,
@@ -99,7 +99,7 @@ function createInspector(
     async isAllowed({ namespace, group, resource, name, verb }, user) {
       const response = await (user === undefined ? client : client.impersonating(user)).send({
         method: "POST",
-        path: REVIEWS,
+        path: ACCESS_REVIEWS_PATH,
         body: { spec: { resourceAttributes: { namespace, group, resource, name, verb } } },
       });
       if (response.status >= 300) {

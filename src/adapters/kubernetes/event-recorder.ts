@@ -14,7 +14,7 @@ const SERIES_MS = 10 * 60_000;
  * Replaces `SERIES_MS` for an event with `isSeries`. It is the API server's default lifetime of an
  * Event.
  */
-const SLOW_SERIES_MS = 60 * 60_000;
+const LONG_SERIES_MS = 60 * 60_000;
 const SERIES_MAX = 2_000;
 /** The API's size limit for an Event's message. */
 const NOTE_BYTES_MAX = 1_024;
@@ -41,7 +41,7 @@ export class EventRecorder {
     const last = this.#series.get(key);
     // Writes to one series are chained, so that no count is lost and no duplicate is created.
     const next = last === undefined ? this.#create(event) : this.#increment(event, last);
-    this.#series.set(key, next, { ttl: event.isSeries === true ? SLOW_SERIES_MS : SERIES_MS });
+    this.#series.set(key, next, { ttl: event.isSeries === true ? LONG_SERIES_MS : SERIES_MS });
     try {
       await next;
     } catch (error) {
@@ -115,7 +115,7 @@ export class EventRecorder {
 
   #eventBody(event: ClusterEvent, metadata: JsonObject): JsonObject {
     const { id, apiVersion, uid } = event.regarding;
-    const at = now();
+    const timestamp = now();
     return {
       apiVersion: "v1",
       kind: "Event",
@@ -127,8 +127,8 @@ export class EventRecorder {
       source: { component: this.#manager },
       reportingComponent: this.#manager,
       reportingInstance: this.#manager,
-      firstTimestamp: at,
-      lastTimestamp: at,
+      firstTimestamp: timestamp,
+      lastTimestamp: timestamp,
       count: 1,
     };
   }
@@ -139,7 +139,7 @@ export class EventRecorder {
 }
 
 function messageOf({ note }: ClusterEvent): string {
-  return clipBytes(note, NOTE_BYTES_MAX);
+  return truncateBytes(note, NOTE_BYTES_MAX);
 }
 
 function seriesKey({ regarding, type, reason, note, isSeries }: ClusterEvent): string {
@@ -155,12 +155,12 @@ function throwOnError(response: ApiResponse, event: ClusterEvent): void {
 }
 
 /** Truncates at a character boundary, to keep the text valid UTF-8. */
-function clipBytes(text: string, sizeBytes: number): string {
+function truncateBytes(text: string, sizeBytes: number): string {
   if (Buffer.byteLength(text) <= sizeBytes) return text;
   const ellipsis = "…";
   const availableBytes = sizeBytes - Buffer.byteLength(ellipsis);
-  const cut = Buffer.from(text).subarray(0, availableBytes).toString("utf8");
-  return cut.replace(/\uFFFD+$/, "") + ellipsis;
+  const truncatedText = Buffer.from(text).subarray(0, availableBytes).toString("utf8");
+  return truncatedText.replace(/\uFFFD+$/, "") + ellipsis;
 }
 
 /** The current time as a `metav1.Time`, which has whole seconds. */

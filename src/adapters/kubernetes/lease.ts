@@ -68,7 +68,7 @@ export class KubernetesLease implements LeasePort {
   readonly #options: KubernetesLeaseOptions;
   readonly #observed = new Map<string, ObservedLease>();
   /** Each Lease as it was last read or written. */
-  readonly #last = new Map<string, JsonObject>();
+  readonly #lastLeases = new Map<string, JsonObject>();
   /**
    * The Leases whose acquisition `hold` has not yet returned. A write may succeed although its
    * response is lost, and the next call then looks like a renewal.
@@ -84,8 +84,9 @@ export class KubernetesLease implements LeasePort {
   async hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState> {
     for (let tries = 1; ; tries += 1) {
       // A renewal needs no read, because it is conditional on the resource version.
-      const last = this.#last.get(name);
-      const ownLease = tries === 1 && holderOf(last) === this.#options.holder ? last : undefined;
+      const lastLease = this.#lastLeases.get(name);
+      const ownLease =
+        tries === 1 && holderOf(lastLease) === this.#options.holder ? lastLease : undefined;
       const state = await this.#tryHold(name, ownLease, mayAcquire);
       if (state !== undefined) {
         return this.#unreportedResets.delete(name) ? { ...state, wasReset: true } : state;
@@ -102,7 +103,7 @@ export class KubernetesLease implements LeasePort {
     const annotations = Object.fromEntries(
       [...changes].map(([id, heartbeat]) => [
         HEARTBEAT_PREFIX + id,
-        heartbeat === undefined ? null : heartbeatText(heartbeat),
+        heartbeat === undefined ? null : formatHeartbeat(heartbeat),
       ]),
     );
     for (let tries = 1; ; tries += 1) {
@@ -119,7 +120,7 @@ export class KubernetesLease implements LeasePort {
 
   async release(name: string): Promise<void> {
     const lease = await this.#read(name);
-    this.#last.delete(name);
+    this.#lastLeases.delete(name);
     if (lease === undefined || holderOf(lease) !== this.#options.holder) return;
     const response = await this.#patch(name, lease, {
       holderIdentity: "",
@@ -167,7 +168,7 @@ export class KubernetesLease implements LeasePort {
     if (response.status === 409 || response.status === 404) return undefined;
     this.#throwOnError(response, name);
     this.#observed.delete(name);
-    this.#last.set(name, response.body);
+    this.#lastLeases.set(name, response.body);
     const isAcquired = this.#unreportedAcquisitions.delete(name);
     return { kind: "held", renewBeforeMs: startedAtMs + RENEW_WITHIN_MS, isAcquired };
   }
@@ -175,8 +176,9 @@ export class KubernetesLease implements LeasePort {
   #expiryOf(name: string, lease: JsonObject): number {
     const spec = objectAt(lease, "spec");
     const record = JSON.stringify([textAt(lease, "metadata", "uid"), spec]);
-    const known = this.#observed.get(name);
-    const atMs = known?.record === record ? known.atMs : this.#options.clock.now();
+    const previousObservation = this.#observed.get(name);
+    const atMs =
+      previousObservation?.record === record ? previousObservation.atMs : this.#options.clock.now();
     this.#observed.set(name, { record, atMs });
     const [, deadlineMs, holder] =
       /^(\d+) (.+)$/.exec(textAt(lease, "metadata", "annotations", RENEW_DEADLINE) ?? "") ?? [];
@@ -209,15 +211,16 @@ export class KubernetesLease implements LeasePort {
   }
 
   async #read(name: string): Promise<JsonObject | undefined> {
-    const last = this.#last.get(name);
+    const lastLease = this.#lastLeases.get(name);
     const response = await this.#send({ method: "GET", path: this.#path(name) });
     if (response.status === 404) {
-      if (this.#last.delete(name)) this.#unreportedResets.add(name);
+      if (this.#lastLeases.delete(name)) this.#unreportedResets.add(name);
       return undefined;
     }
     this.#throwOnError(response, name);
-    if (last !== undefined && !isSuccessorOf(response.body, last)) this.#unreportedResets.add(name);
-    this.#last.set(name, response.body);
+    if (lastLease !== undefined && !isLaterVersionOf(response.body, lastLease))
+      this.#unreportedResets.add(name);
+    this.#lastLeases.set(name, response.body);
     return response.body;
   }
 
@@ -269,14 +272,15 @@ export class KubernetesLease implements LeasePort {
    * Creates the agent's namespace, which may be missing because the Lease is the first write.
    * Returns `undefined`, so that the caller retries.
    */
-  async #createNamespace(missing: ApiResponse, lease: string): Promise<undefined> {
+  async #createNamespace(notFoundResponse: ApiResponse, lease: string): Promise<undefined> {
     const { namespace } = this.#options;
     const response = await this.#options.client.send({
       method: "POST",
       path: this.#query("/api/v1/namespaces"),
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
     });
-    if (response.status >= 400 && response.status !== 409) this.#throwOnError(missing, lease);
+    if (response.status >= 400 && response.status !== 409)
+      this.#throwOnError(notFoundResponse, lease);
   }
 
   async #send(request: ApiRequest): Promise<ApiResponse> {
@@ -312,14 +316,14 @@ function isMissingNamespace(response: ApiResponse): boolean {
   return response.status === 404 && textAt(response.body, "details", "kind") === "namespaces";
 }
 
-function isSuccessorOf(lease: JsonObject, earlier: JsonObject): boolean {
+function isLaterVersionOf(lease: JsonObject, previousLease: JsonObject): boolean {
   return (
-    uidOf(lease) === uidOf(earlier) &&
-    !(Number(resourceVersionOf(lease)) < Number(resourceVersionOf(earlier)))
+    uidOf(lease) === uidOf(previousLease) &&
+    !(Number(resourceVersionOf(lease)) < Number(resourceVersionOf(previousLease)))
   );
 }
 
-function heartbeatText({ group, sequence, readable, webhooks }: Heartbeat): string {
+function formatHeartbeat({ group, sequence, readable, webhooks }: Heartbeat): string {
   return `group=${group} sequence=${sequence} readable=${readable} webhooks=${webhooks}`;
 }
 

@@ -83,12 +83,12 @@ function maskField(value: LogFields[string], mask: SecretMask): LogFields[string
 function textLines({ write }: LogOptions): (entry: Entry) => void {
   return ({ level, message, fields }) => {
     const time = new Date().toISOString().slice(11, 19);
-    const pairs = Object.entries(fields).map(([key, value]) => `${key}=${fieldText(value)}`);
+    const pairs = Object.entries(fields).map(([key, value]) => `${key}=${formatField(value)}`);
     write(`${visibleText([time, level.padEnd(5), message, ...pairs].join(" "))}\n`);
   };
 }
 
-function fieldText(value: LogFields[string]): string {
+function formatField(value: LogFields[string]): string {
   if (typeof value === "string") return /^[^\s"=]+$/.test(value) ? value : JSON.stringify(value);
   return typeof value === "object" ? value.join(",") : String(value);
 }
@@ -118,7 +118,7 @@ class SecretMask {
 
   apply(text: string): string {
     const masked = this.#encodings.reduce(
-      (left, encoding) => left.replaceAll(encoding, MASK),
+      (partlyMasked, encoding) => partlyMasked.replaceAll(encoding, MASK),
       text,
     );
     return maskCredentials(masked);
@@ -151,10 +151,10 @@ export function createLogSink(write: (line: string) => void): LogSink {
   return {
     write: (line) => current(line),
     redirect(print) {
-      const before = current;
+      const previousWriter = current;
       current = print;
       return () => {
-        current = before;
+        current = previousWriter;
       };
     },
   };

@@ -19,7 +19,7 @@ interface ScrapedMetrics extends MetricsPort, WebhookMetrics, NotificationMetric
 export function createMetrics(): ScrapedMetrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
-  const instruments = makeInstruments(registry);
+  const instruments = createInstruments(registry);
   const webhooks = new Counter({
     name: "lockstep_hooks_total",
     help: "Webhook requests, by outcome",
@@ -34,8 +34,8 @@ export function createMetrics(): ScrapedMetrics {
   });
   let readStacks: (() => readonly StackHealth[]) | undefined;
   registerStackGauges(registry, () => readStacks?.() ?? []);
-  const contestedOf = new Map<string, readonly ContestedLabels[]>();
-  const phasesOf = new Map<string, ReadonlySet<string>>();
+  const contestedLabelsByStack = new Map<string, readonly ContestedLabels[]>();
+  const phasesByStack = new Map<string, ReadonlySet<string>>();
   const passStartsMs = new Map<string, number>();
   const passAge: Gauge<"stack"> = new Gauge({
     name: "lockstep_pass_age_seconds",
@@ -63,19 +63,20 @@ export function createMetrics(): ScrapedMetrics {
       instruments.drift.inc({ stack, class: driftClass, action }),
     phases(stack, counts) {
       // Reset the phases that have become empty, which would otherwise keep their last value.
-      for (const phase of phasesOf.get(stack) ?? []) {
+      for (const phase of phasesByStack.get(stack) ?? []) {
         if (!counts.has(phase)) instruments.objects.set({ stack, phase }, 0);
       }
       for (const [phase, count] of counts) instruments.objects.set({ stack, phase }, count);
-      phasesOf.set(stack, new Set([...(phasesOf.get(stack) ?? []), ...counts.keys()]));
+      phasesByStack.set(stack, new Set([...(phasesByStack.get(stack) ?? []), ...counts.keys()]));
     },
     contested(stack, fights) {
-      for (const labels of contestedOf.get(stack) ?? []) instruments.contested.remove(labels);
-      const all = fights.map(({ count, ...field }) => ({ count, labels: { stack, ...field } }));
-      for (const { labels, count } of all) instruments.contested.set(labels, count);
-      contestedOf.set(
+      for (const labels of contestedLabelsByStack.get(stack) ?? [])
+        instruments.contested.remove(labels);
+      const series = fights.map(({ count, ...field }) => ({ count, labels: { stack, ...field } }));
+      for (const { labels, count } of series) instruments.contested.set(labels, count);
+      contestedLabelsByStack.set(
         stack,
-        all.map(({ labels }) => labels),
+        series.map(({ labels }) => labels),
       );
     },
     webhookHandled: (outcome) => webhooks.inc({ outcome }),
@@ -91,7 +92,7 @@ export function createMetrics(): ScrapedMetrics {
 type ContestedLabels = Record<"stack" | "object" | "path" | "manager", string>;
 
 /** @see https://prometheus.io/docs/practices/naming/ */
-function makeInstruments(registry: Registry): {
+function createInstruments(registry: Registry): {
   readonly passes: Counter<"stack" | "outcome">;
   readonly duration: Histogram<"stack">;
   readonly writes: Counter<"stack" | "verb">;

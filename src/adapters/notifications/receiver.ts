@@ -41,7 +41,7 @@ export class Receiver implements NotificationPort {
   readonly #options: ReceiverOptions;
   readonly #client: HttpClient;
   readonly #queue: Delivery[] = [];
-  #draining: Promise<void> | undefined;
+  #drainPromise: Promise<void> | undefined;
   #endPause: (() => void) | undefined;
   #isClosed = false;
 
@@ -59,29 +59,29 @@ export class Receiver implements NotificationPort {
     this.#queue.push({ id: randomUUID(), time, cluster, ...notification });
     const oldest = this.#queue.length > QUEUE_LENGTH_MAX ? this.#queue.shift() : undefined;
     if (oldest !== undefined) this.#record(oldest, { reason: "the queue is full" });
-    this.#draining ??= this.#drain();
+    this.#drainPromise ??= this.#drain();
   }
 
   async close(): Promise<void> {
     await new Promise<void>((done) => {
       const cancel = this.#options.clock.after(CLOSE_TIMEOUT_MS, done);
-      void Promise.resolve(this.#draining).finally(cancel).finally(done);
+      void Promise.resolve(this.#drainPromise).finally(cancel).finally(done);
     });
     this.#isClosed = true;
     this.#endPause?.();
     await this.#client.close();
-    await this.#draining;
+    await this.#drainPromise;
   }
 
   async #drain(): Promise<void> {
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       this.#record(next, await this.#deliver(next));
     }
-    this.#draining = undefined;
+    this.#drainPromise = undefined;
   }
 
   async #deliver(delivery: Delivery, retries = 0): Promise<Failure | undefined> {
-    const failure = await this.#post(delivery).catch((error: unknown) => this.#describe(error));
+    const failure = await this.#post(delivery).catch((error: unknown) => this.#toFailure(error));
     const delayMs = RETRY_DELAYS_MS[retries];
     if (failure?.retryAfterMs === undefined || delayMs === undefined) return failure;
     await this.#pause(Math.max(delayMs, failure.retryAfterMs));
@@ -124,7 +124,7 @@ export class Receiver implements NotificationPort {
    * Turns an error into a failure. It uses only the code of a network error, because the message
    * may quote the URL.
    */
-  #describe(error: unknown): Failure {
+  #toFailure(error: unknown): Failure {
     if (error instanceof SourceError) return { reason: error.message };
     if (this.#isClosed) return { reason: "no response before shutdown" };
     if (!(error instanceof Error)) throw error;

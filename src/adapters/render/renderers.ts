@@ -56,7 +56,7 @@ export function openRenderers(
       new Downloader(access, { httpsProxy, noProxy, timeoutMs }),
       cache,
     ),
-    repositories: new Repositories({ source: stack.source, surroundings: options, access, cache }),
+    repositories: new Repositories({ source: stack.source, sourceOptions: options, access, cache }),
   };
   return RENDERERS.map((open) => open(tools));
 }

@@ -1,4 +1,4 @@
-import { openSourceText, type SourceText } from "../../core/drift/adopt/built/source-edit.ts";
+import { parseSourceText, type SourceText } from "../../core/drift/adopt/built/source-edit.ts";
 import type { SelectedFile } from "../../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
@@ -18,22 +18,22 @@ interface FileText {
 export class DraftCommit {
   readonly entries: ReadonlyMap<string, TreeEntry>;
   readonly #options: CheckOutOptions;
-  readonly #edited = new Map<string, string>();
-  readonly #opened = new Map<string, SourceText | undefined>();
-  #hadOutage = false;
+  readonly #editedFiles = new Map<string, string>();
+  readonly #openedFiles = new Map<string, SourceText | undefined>();
+  #hadTransientError = false;
 
   constructor(entries: readonly TreeEntry[], options: CheckOutOptions) {
     this.entries = new Map(entries.map((entry) => [entry.path, entry]));
     this.#options = options;
   }
 
-  get edited(): ReadonlyMap<string, string> {
-    return this.#edited;
+  get editedFiles(): ReadonlyMap<string, string> {
+    return this.#editedFiles;
   }
 
   /** Whether a render failed with a transient error. */
   get hadTransientError(): boolean {
-    return this.#hadOutage;
+    return this.#hadTransientError;
   }
 
   /**
@@ -41,18 +41,18 @@ export class DraftCommit {
    */
   async open(path: string): Promise<SourceText | undefined> {
     const entry = this.entries.get(path);
-    if (entry?.kind === "file" && !this.#opened.has(path)) {
-      this.#opened.set(
+    if (entry?.kind === "file" && !this.#openedFiles.has(path)) {
+      this.#openedFiles.set(
         path,
-        openSourceText(path, await readEditable(this.#options.source, entry.oid)),
+        parseSourceText(path, await readEditable(this.#options.source, entry.oid)),
       );
     }
-    return this.#opened.get(path);
+    return this.#openedFiles.get(path);
   }
 
-  keep({ path, text }: FileText): void {
-    this.#edited.set(path, text);
-    this.#opened.set(path, openSourceText(path, text));
+  acceptEdit({ path, text }: FileText): void {
+    this.#editedFiles.set(path, text);
+    this.#openedFiles.set(path, parseSourceText(path, text));
   }
 
   /**
@@ -64,19 +64,19 @@ export class DraftCommit {
     trial?: FileText,
   ): Promise<readonly ParsedManifest[] | undefined> {
     const { variables } = this.#options;
-    const { files, problems } = await this.run(builds, trial);
+    const { files, problems } = await this.renderRaw(builds, trial);
     if (problems.length > 0 || variables?.ok === false) return undefined;
     const cache = openSourceCache();
-    const parsed = await Promise.all(
+    const parsedFiles = await Promise.all(
       files.map(async (file) => parseRendered(file, cache, variables?.value)),
     );
-    return parsed.every((each) => each.ok)
-      ? parsed.flatMap(({ value }) => value.manifests)
+    return parsedFiles.every((each) => each.ok)
+      ? parsedFiles.flatMap(({ value }) => value.manifests)
       : undefined;
   }
 
-  async run(builds: readonly SelectedFile[], trial?: FileText): Promise<Outputs> {
-    const texts = new Map(this.#edited);
+  async renderRaw(builds: readonly SelectedFile[], trial?: FileText): Promise<Outputs> {
+    const texts = new Map(this.#editedFiles);
     if (trial !== undefined) texts.set(trial.path, trial.text);
     const entries = new Map(this.entries);
     const blobs = new Map<string, Uint8Array>();
@@ -95,7 +95,7 @@ export class DraftCommit {
         readBytes: async (oid) => blobs.get(oid) ?? this.#options.source.readBytes(oid),
       },
     });
-    this.#hadOutage ||= outputs.retryAtMs !== undefined;
+    this.#hadTransientError ||= outputs.retryAtMs !== undefined;
     return outputs;
   }
 }

@@ -6,11 +6,11 @@ import type {
   UnadoptedDrift,
   UnadoptedReason,
 } from "../../core/drift/adopt/adoption.ts";
-import { overlayEdits, ownFilesOf } from "../../core/drift/adopt/built/overlay.ts";
+import { overlayEdits, localFilesOf } from "../../core/drift/adopt/built/overlay.ts";
 import {
   compareRenders,
-  type FieldGoal,
-  findGoal,
+  type RenderedField,
+  findRenderedField,
   isObjectLost,
 } from "../../core/drift/adopt/built/proof.ts";
 import {
@@ -19,7 +19,7 @@ import {
   type SourceText,
 } from "../../core/drift/adopt/built/source-edit.ts";
 import { type ChartValues, valuesEdits } from "../../core/drift/adopt/built/values.ts";
-import { findUnadoptable, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
+import { findUnadoptableReason, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
@@ -27,7 +27,7 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import { parseJsonText } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { describeCheckOut } from "../source/checkout.ts";
+import { buildCheckOutOptions } from "../source/checkout.ts";
 import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
@@ -65,23 +65,23 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     return { files: new Map(), edited: [], refused: [], hadTransientError: false };
   }
   const options = {
-    ...describeCheckOut(setup, { ...setup.ports, source, cache: openSourceCache() }),
+    ...buildCheckOutOptions(setup, { ...setup.ports, source, cache: openSourceCache() }),
     ...request.inputs,
   };
   const markers = setup.renderers.flatMap((each) => each.markers);
   const { builds } = await selectSource(revision, { ...options, markers });
   const entries = await source.readRepositoryTree(revision);
   const draft = new DraftCommit(entries, options);
-  const sharing = await SharedFiles.read(entries, source, setup.stacksOnBranch);
+  const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch);
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const search = new EditSearch<D>(
-    { draft, sharing, valuesFiles: options.helm.valuesFiles },
+    { draft, sharedFiles, valuesFiles: options.helm.valuesFiles },
     () => options.now() > deadlineMs || request.isCancelled?.() === true,
   );
-  for (const [unit, located] of groupBy(drifts, ({ file }) => renderUnitOf(file))) {
+  for (const [unit, unitDrifts] of groupBy(drifts, ({ file }) => renderUnitOf(file))) {
     await search.run(
       builds.filter(({ path }) => renderUnitOf(path) === unit),
-      located.map(({ drift }) => drift),
+      unitDrifts.map(({ drift }) => drift),
     );
   }
   const edited: AdoptedDrift<D>[] = [];
@@ -97,7 +97,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
       });
     }
   }
-  return { files: draft.edited, edited, refused, hadTransientError: draft.hadTransientError };
+  return { files: draft.editedFiles, edited, refused, hadTransientError: draft.hadTransientError };
 }
 
 /**
@@ -117,16 +117,16 @@ interface RenderUnit<D> {
 
 class EditSearch<D extends AdoptableDrift> {
   readonly outcomes = new Map<D, SourceEdit | UnadoptedReason>();
-  readonly #repository: Repository;
+  readonly #context: EditContext;
   readonly #shouldStop: () => boolean;
 
-  constructor(repository: Repository, shouldStop: () => boolean) {
-    this.#repository = repository;
+  constructor(context: EditContext, shouldStop: () => boolean) {
+    this.#context = context;
     this.#shouldStop = shouldStop;
   }
 
   async run(builds: readonly SelectedFile[], drifts: readonly D[]): Promise<void> {
-    const objects = this.#shouldStop() ? [] : await this.#repository.draft.render(builds);
+    const objects = this.#shouldStop() ? [] : await this.#context.draft.render(builds);
     if (objects === undefined) return;
     const unit = { builds, drifts, objects };
     for (const drift of drifts) {
@@ -136,11 +136,11 @@ class EditSearch<D extends AdoptableDrift> {
 
   async #adopt(drift: D, unit: RenderUnit<D>): Promise<SourceEdit | UnadoptedReason> {
     if (this.#shouldStop()) return "search-limit";
-    const goal = findGoal(unit.objects, drift);
+    const goal = findRenderedField(unit.objects, drift);
     if (typeof goal === "string") return goal;
     // Check again: the working tree may encrypt or substitute a value that is plain in the active
     // revision.
-    const reason = findUnadoptable(drift, { manifest: goal.object, includesRights: true });
+    const reason = findUnadoptableReason(drift, { manifest: goal.object, includesRights: true });
     if (reason !== undefined) return reason;
     const { file } = goal.object.location;
     const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
@@ -149,7 +149,7 @@ class EditSearch<D extends AdoptableDrift> {
     const candidates = await (isOverlay ? findOverlayEdits : findValuesEdits)(
       goal,
       build,
-      this.#repository,
+      this.#context,
     );
     if (typeof candidates === "string") return candidates;
     return (
@@ -166,26 +166,26 @@ class EditSearch<D extends AdoptableDrift> {
     candidates: Iterable<SourceEdit>,
     unit: RenderUnit<D>,
   ): Promise<SourceEdit | UnadoptedReason | undefined> {
-    const { draft } = this.#repository;
-    const tried = new Set<string>();
+    const { draft } = this.#context;
+    const triedTexts = new Set<string>();
     let reason: UnadoptedReason | undefined;
     for (const edit of candidates) {
-      if (tried.size === TRIALS_PER_FIELD_MAX) break;
+      if (triedTexts.size === TRIALS_PER_FIELD_MAX) break;
       if (this.#shouldStop()) return "search-limit";
-      if (tried.has(edit.text)) continue;
-      tried.add(edit.text);
-      const after = await draft.render(unit.builds, edit);
-      if (after === undefined) continue;
-      const { adopted, isExact } = compareRenders(unit.objects, after, unit.drifts);
+      if (triedTexts.has(edit.text)) continue;
+      triedTexts.add(edit.text);
+      const renderedObjects = await draft.render(unit.builds, edit);
+      if (renderedObjects === undefined) continue;
+      const { adopted, isExact } = compareRenders(unit.objects, renderedObjects, unit.drifts);
       if (adopted.includes(drift) && isExact) {
-        draft.keep(edit);
-        unit.objects = after;
+        draft.acceptEdit(edit);
+        unit.objects = renderedObjects;
         for (const each of adopted) this.outcomes.set(each, edit);
         return edit;
       }
       if (
         adopted.includes(drift) ||
-        (KUSTOMIZATION_FILE.test(edit.path) && isObjectLost(after, drift))
+        (KUSTOMIZATION_FILE.test(edit.path) && isObjectLost(renderedObjects, drift))
       ) {
         reason = "side-effects";
       }
@@ -197,36 +197,38 @@ class EditSearch<D extends AdoptableDrift> {
 /** The edits to try for a field, or why the build has no file that may be edited. */
 type CandidateEdits = Generator<SourceEdit> | UnadoptedReason;
 
-interface Repository {
+interface EditContext {
   readonly draft: DraftCommit;
-  readonly sharing: SharedFiles;
+  readonly sharedFiles: SharedFiles;
   readonly valuesFiles: readonly string[];
 }
 
 async function findOverlayEdits(
-  goal: FieldGoal,
+  goal: RenderedField,
   { path }: SelectedFile,
-  { draft, sharing }: Repository,
+  { draft, sharedFiles }: EditContext,
 ): Promise<CandidateEdits> {
-  if (sharing.isBuildShared(path)) return "shared-base";
+  if (sharedFiles.isBuildShared(path)) return "shared-base";
   const overlay = await draft.open(path);
   if (overlay === undefined) return "no-file";
   const files: SourceText[] = [];
-  for (const own of ownFilesOf(overlay)) {
-    const file = sharing.isFileShared(own, path) ? undefined : await draft.open(own);
+  for (const referencedPath of localFilesOf(overlay)) {
+    const file = sharedFiles.isFileShared(referencedPath, path)
+      ? undefined
+      : await draft.open(referencedPath);
     if (file !== undefined) files.push(file);
   }
   return overlayEdits(goal, overlay, files);
 }
 
 async function findValuesEdits(
-  goal: FieldGoal,
+  goal: RenderedField,
   chart: SelectedFile,
-  repository: Repository,
+  context: EditContext,
 ): Promise<CandidateEdits> {
-  const file = await findValuesFile(chart.path, repository);
+  const file = await findValuesFile(chart.path, context);
   if (file === undefined) return "no-values-file";
-  const values = await readValues(chart, repository.draft);
+  const values = await readValues(chart, context.draft);
   return values === undefined ? "render-failed" : valuesEdits(goal, file, values);
 }
 
@@ -236,22 +238,22 @@ async function findValuesEdits(
  */
 async function findValuesFile(
   chart: string,
-  { draft, sharing, valuesFiles }: Repository,
+  { draft, sharedFiles, valuesFiles }: EditContext,
 ): Promise<SourceText | undefined> {
   const folder = folderOf(chart);
-  const defaults = posix.join(folder, "values.yaml");
-  const listed = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
+  const defaultsPath = posix.join(folder, "values.yaml");
+  const configuredPaths = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
   const hasOtherEnvironments = [...draft.entries.keys()].some(
     (path) =>
       folderOf(path) === folder &&
       /values[^/]*\.ya?ml$/.test(path) &&
-      path !== defaults &&
-      !listed.includes(path),
+      path !== defaultsPath &&
+      !configuredPaths.includes(path),
   );
-  for (const path of listed.length === 0 ? [defaults] : listed.toReversed()) {
+  for (const path of configuredPaths.length === 0 ? [defaultsPath] : configuredPaths.toReversed()) {
     const isShared =
-      sharing.isFileShared(path, chart) ||
-      (path === defaults && (hasOtherEnvironments || sharing.isBuildShared(chart)));
+      sharedFiles.isFileShared(path, chart) ||
+      (path === defaultsPath && (hasOtherEnvironments || sharedFiles.isBuildShared(chart)));
     const file = isShared ? undefined : await draft.open(path);
     if (file !== undefined) return file;
   }
@@ -267,7 +269,7 @@ async function readValues(
   draft: DraftCommit,
 ): Promise<ChartValues | undefined> {
   const path = posix.join(folderOf(chart.path), "templates/zz-lockstep-values.yaml");
-  const { files } = await draft.run([chart], {
+  const { files } = await draft.renderRaw([chart], {
     path,
     text: "values: {{ toJson .Values | b64enc }}\n",
   });

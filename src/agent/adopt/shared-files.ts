@@ -3,7 +3,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { KUSTOMIZATION_FILE } from "../../core/manifests/files/selection.ts";
 import {
   folderOf,
-  foldersAbove,
+  ancestorsOf,
   isWithin,
   normalizeFolder,
   type TreeEntry,
@@ -16,28 +16,31 @@ import { readEditable } from "./draft-commit.ts";
 /** Finds the files of a repository that more than one build reads. */
 export class SharedFiles {
   /** For each path, the kustomizations, charts and symlinks that refer to it. */
-  readonly #users = new Map<string, Set<TreeEntry>>();
-  readonly #others: readonly StackConfig[];
+  readonly #referrers = new Map<string, Set<TreeEntry>>();
+  readonly #otherStacks: readonly StackConfig[];
 
   /** @param otherStacks The other stacks that follow the same branch. */
   static async read(
     entries: readonly TreeEntry[],
     source: SourcePort,
-    others: readonly StackConfig[],
+    otherStacks: readonly StackConfig[],
   ): Promise<SharedFiles> {
-    const sharing = new SharedFiles(others);
-    for (const entry of entries.filter(mayRefer)) {
+    const sharedFiles = new SharedFiles(otherStacks);
+    for (const entry of entries.filter(mayReferToFiles)) {
       const text = (await readEditable(source, entry.oid)) ?? "";
       for (const reference of entry.kind === "symlink" ? [text] : referencesIn(entry.path, text)) {
         const path = normalizeFolder(posix.join(folderOf(entry.path), reference));
-        sharing.#users.set(path, (sharing.#users.get(path) ?? new Set<TreeEntry>()).add(entry));
+        sharedFiles.#referrers.set(
+          path,
+          (sharedFiles.#referrers.get(path) ?? new Set<TreeEntry>()).add(entry),
+        );
       }
     }
-    return sharing;
+    return sharedFiles;
   }
 
-  private constructor(others: readonly StackConfig[]) {
-    this.#others = others;
+  private constructor(otherStacks: readonly StackConfig[]) {
+    this.#otherStacks = otherStacks;
   }
 
   /**
@@ -46,20 +49,20 @@ export class SharedFiles {
    */
   isBuildShared(build: string): boolean {
     return (
-      this.#isUsed(folderOf(build), build) ||
-      this.#isUsed(build, build) ||
-      foldersAbove(build).some((folder) =>
-        [...(this.#users.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
+      this.#isUsedOutside(folderOf(build), build) ||
+      this.#isUsedOutside(build, build) ||
+      ancestorsOf(build).some((folder) =>
+        [...(this.#referrers.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
       ) ||
-      this.#others.some(({ source }) => isWithin(build, normalizeFolder(source.path)))
+      this.#otherStacks.some(({ source }) => isWithin(build, normalizeFolder(source.path)))
     );
   }
 
   /** Whether anything besides `build` reads this patch, resource or values file. */
   isFileShared(path: string, build: string): boolean {
     return (
-      this.#isUsed(path, build) ||
-      this.#others.some(({ source, helm }) => {
+      this.#isUsedOutside(path, build) ||
+      this.#otherStacks.some(({ source, helm }) => {
         const folder = normalizeFolder(source.path);
         const chart = isWithin(build, folder) ? folderOf(build) : folder;
         return helm.valuesFiles.some((reference) => valuesPath(chart, reference) === path);
@@ -67,8 +70,8 @@ export class SharedFiles {
     );
   }
 
-  #isUsed(path: string, build: string): boolean {
-    return [...(this.#users.get(path) ?? [])].some((user) => user.path !== build);
+  #isUsedOutside(path: string, build: string): boolean {
+    return [...(this.#referrers.get(path) ?? [])].some((referrer) => referrer.path !== build);
   }
 }
 
@@ -77,7 +80,7 @@ export function valuesPath(chartFolder: string, reference: string): string {
   return posix.join(reference.startsWith("/") ? "." : chartFolder, reference);
 }
 
-function mayRefer({ kind, path }: TreeEntry): boolean {
+function mayReferToFiles({ kind, path }: TreeEntry): boolean {
   return (
     kind === "symlink" ||
     (kind === "file" && (KUSTOMIZATION_FILE.test(path) || posix.basename(path) === "Chart.yaml"))
@@ -97,10 +100,10 @@ function referencesIn(path: string, text: string): readonly string[] {
       ...(/^file:\/\/(.+)/.exec(textAt(each, "repository") ?? "")?.slice(1) ?? []),
     ]);
   }
-  const home = textAt(root, "helmGlobals", "chartHome") ?? "charts";
+  const chartHome = textAt(root, "helmGlobals", "chartHome") ?? "charts";
   return [
     ...pathsIn(root),
-    ...listAt(root, "helmCharts").map((each) => `${home}/${textAt(each, "name")}`),
+    ...listAt(root, "helmCharts").map((each) => `${chartHome}/${textAt(each, "name")}`),
   ];
 }
 

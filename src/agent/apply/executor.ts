@@ -47,13 +47,13 @@ export interface Execution {
   /**
    * Whether another pass is due at once, because a step succeeded, hit a conflict or was skipped.
    */
-  readonly isMoving: boolean;
+  readonly needsRequeue: boolean;
 }
 
 interface Parts {
   readonly state: StateStore;
   readonly source: Pick<SourceTracker, "inputs" | "isCurrent">;
-  readonly cache: Pick<ClusterCache, "noteWritten" | "noteDeleted">;
+  readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
   readonly requests: SlowRequests;
 }
 
@@ -92,39 +92,41 @@ export class Executor {
   /** @param scope The kinds and namespaces in Git. @throws {ClusterError} if the state cannot be recorded. */
   async execute(plan: Plan, scope: ApplySetScope, isLeader: () => boolean): Promise<Execution> {
     this.#isWriting = hasSteps(plan);
-    const sent = await this.#send(plan, scope, isLeader).finally(() => {
+    const sendResult = await this.#send(plan, scope, isLeader).finally(() => {
       this.#isWriting = false;
     });
-    const ended = new Map([...this.#slowWrites].filter(([, { outcome }]) => outcome !== undefined));
-    const merged = withEarlierPlans(plan, ended);
+    const finishedWrites = new Map(
+      [...this.#slowWrites].filter(([, { outcome }]) => outcome !== undefined),
+    );
+    const mergedPlan = withSlowWritePlans(plan, finishedWrites);
     const results = new Map<ObjectKey, Outcome>();
     const steps: PassStep[] = [];
-    let writes = 0;
-    for (const { step } of [...merged.active, ...merged.orphans]) {
+    let writeCount = 0;
+    for (const { step } of [...mergedPlan.active, ...mergedPlan.orphans]) {
       if (step === undefined) continue;
       const key = objectKey(step.ref.id);
-      const outcome = ended.get(key)?.outcome ?? sent.results.get(key) ?? SKIPPED;
+      const outcome = finishedWrites.get(key)?.outcome ?? sendResult.results.get(key) ?? SKIPPED;
       results.set(key, outcome);
       steps.push(...describeStep(key, "why" in step ? step.why : "prune", outcome));
-      writes += countWrites(step, outcome);
+      writeCount += countWrites(step, outcome);
     }
-    for (const [key, outcome] of sent.acknowledgements) {
+    for (const [key, outcome] of sendResult.acknowledgements) {
       steps.push(...describeStep(key, "answer", outcome));
-      if (outcome.kind === "written") writes += 1;
+      if (outcome.kind === "written") writeCount += 1;
     }
-    for (const key of ended.keys()) this.#slowWrites.delete(key);
-    const isMoving =
-      ended.size > 0 ||
-      [...sent.results.values(), ...sent.acknowledgements.values()].some(
+    for (const key of finishedWrites.keys()) this.#slowWrites.delete(key);
+    const needsRequeue =
+      finishedWrites.size > 0 ||
+      [...sendResult.results.values(), ...sendResult.acknowledgements.values()].some(
         ({ kind }) => kind !== "refused",
       );
     return {
-      plan: merged,
+      plan: mergedPlan,
       results,
-      acknowledgements: sent.acknowledgements,
+      acknowledgements: sendResult.acknowledgements,
       steps,
-      writes,
-      isMoving,
+      writes: writeCount,
+      needsRequeue,
     };
   }
 
@@ -156,13 +158,13 @@ export class Executor {
       mayWrite: () => isRecorded && mayWrite(),
       send: async (step, request) => this.#sendStep(plan, step, request),
     };
-    const written = await executeSteps(steps, options);
-    const acknowledgements = await acknowledgeRevertRequests(plan.active, written, options);
-    const deleted = await executeSteps(
+    const writeOutcomes = await executeSteps(steps, options);
+    const acknowledgements = await acknowledgeRevertRequests(plan.active, writeOutcomes, options);
+    const deleteOutcomes = await executeSteps(
       plan.orphans.flatMap(({ step }) => step ?? []),
       options,
     );
-    return { results: new Map([...written, ...deleted]), acknowledgements };
+    return { results: new Map([...writeOutcomes, ...deleteOutcomes]), acknowledgements };
   }
 
   async #sendStep(
@@ -171,12 +173,12 @@ export class Executor {
     request: () => Promise<Outcome>,
   ): Promise<Outcome | undefined> {
     const key = objectKey(step.ref.id);
-    let late: Outcome | undefined;
+    let lateOutcome: Outcome | undefined;
     const outcome = await this.#parts.requests.run({
       keys: [key],
       send: async () => this.#recordOutcome(key, step, await request()),
-      onLate: (result) => {
-        late = result;
+      onLateResult: (result) => {
+        lateOutcome = result;
       },
     });
     if (outcome === undefined && "after" in step) {
@@ -184,7 +186,7 @@ export class Executor {
         object: plan.active.find((each) => each.step === step),
         orphan: plan.orphans.find((each) => each.step === step),
         get outcome() {
-          return late;
+          return lateOutcome;
         },
       });
     }
@@ -193,8 +195,8 @@ export class Executor {
 
   #recordOutcome(key: ObjectKey, step: Step | AcknowledgeStep, outcome: Outcome): Outcome {
     const { config, ports } = this.#setup;
-    if (outcome.object !== undefined) this.#parts.cache.noteWritten(key, outcome.object);
-    if (outcome.kind === "deleted") this.#parts.cache.noteDeleted(key);
+    if (outcome.object !== undefined) this.#parts.cache.recordWrite(key, outcome.object);
+    if (outcome.kind === "deleted") this.#parts.cache.recordDelete(key);
     if ("after" in step) {
       const count = countWrites(step, outcome);
       const verb = outcome.kind === "written" && count === 1 ? "apply" : "transfer";
@@ -226,16 +228,16 @@ function hasSteps({ active, orphans }: Plan): boolean {
  * Restores the original plans of slow writes that have finished, so that they are recorded and
  * reported like any other write.
  */
-function withEarlierPlans(plan: Plan, ended: ReadonlyMap<ObjectKey, SlowWrite>): Plan {
-  if (ended.size === 0) return plan;
+function withSlowWritePlans(plan: Plan, finishedWrites: ReadonlyMap<ObjectKey, SlowWrite>): Plan {
+  if (finishedWrites.size === 0) return plan;
   function replace(each: ObjectPlan): ObjectPlan {
-    return ended.get(objectKey(each.ref.id))?.object ?? each;
+    return finishedWrites.get(objectKey(each.ref.id))?.object ?? each;
   }
   return {
     ...plan,
     objects: plan.objects.map(replace),
     active: plan.active.map(replace),
-    orphans: plan.orphans.map((each) => ended.get(objectKey(each.ref.id))?.orphan ?? each),
+    orphans: plan.orphans.map((each) => finishedWrites.get(objectKey(each.ref.id))?.orphan ?? each),
   };
 }
 

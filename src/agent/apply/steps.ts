@@ -51,19 +51,19 @@ export async function executeSteps(
   options: StepOptions,
 ): Promise<ReadonlyMap<ObjectKey, Outcome>> {
   const limit = pLimit(options.concurrency);
-  const running = new Map<ObjectKey, Promise<Outcome>>();
+  const outcomes = new Map<ObjectKey, Promise<Outcome>>();
   async function start(step: Step): Promise<Outcome> {
-    const before = await Promise.all(step.after.map(async (key) => running.get(key)));
-    const mayStart = before.every((each) =>
+    const prerequisites = await Promise.all(step.after.map(async (key) => outcomes.get(key)));
+    const mayStart = prerequisites.every((each) =>
       "why" in step ? each === undefined || each.kind === "written" : each?.kind === "deleted",
     );
     return mayStart
       ? limit(async () => attempt(step, options, async () => execute(step, options)))
       : SKIPPED;
   }
-  for (const step of steps) running.set(objectKey(step.ref.id), start(step));
+  for (const step of steps) outcomes.set(objectKey(step.ref.id), start(step));
   return new Map(
-    await Promise.all([...running].map(async ([key, outcome]) => [key, await outcome] as const)),
+    await Promise.all([...outcomes].map(async ([key, outcome]) => [key, await outcome] as const)),
   );
 }
 
@@ -108,9 +108,9 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   const { ref, why, transfer, desired } = step;
   let { live } = step;
   if (why === "recreate" && live !== undefined) {
-    const guards = { uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite };
-    const pods = step.keepsPods === true ? { keepsDependents: true } : {};
-    return remove({ ref, ...guards, ...pods }, cluster);
+    const preconditions = { uid: uidOf(live), resourceVersion: resourceVersionOf(live), mayWrite };
+    const propagation = step.keepsPods === true ? { keepsDependents: true } : {};
+    return remove({ ref, ...preconditions, ...propagation }, cluster);
   }
   let isHalfDone = false;
   try {
@@ -147,11 +147,11 @@ async function removeRevertAnnotation(
 ): Promise<Outcome> {
   if (annotationOf(live, CONTROL_KEYS.revert) === undefined) return SKIPPED;
   return cluster
-    .patchOwnership({ ref, patch: patchOf(live) })
+    .patchOwnership({ ref, patch: removeAnnotationPatch(live) })
     .then((object): Outcome => ({ kind: "written", object }), failureOf);
 }
 
-function patchOf(live: JsonObject): readonly JsonPatchOperation[] {
+function removeAnnotationPatch(live: JsonObject): readonly JsonPatchOperation[] {
   const key = escapePathComponent(CONTROL_KEYS.revert);
   return [
     { op: "remove", path: `/metadata/annotations/${key}` },

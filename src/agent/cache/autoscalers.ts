@@ -30,11 +30,15 @@ export class Autoscalers {
   readonly #apiVersions = new Map<string, string>();
   #selections: readonly Selection[] = [];
 
-  constructor(cluster: ClusterPort, watches: Watches, configured?: readonly AutoscalerEntry[]) {
+  constructor(
+    cluster: ClusterPort,
+    watches: Watches,
+    configuredEntries?: readonly AutoscalerEntry[],
+  ) {
     this.#cluster = cluster;
     this.#watches = watches;
     // Knowing the version lets a watch start before its CRD, which may be in Git, is installed.
-    for (const entry of autoscalerEntries(configured)) {
+    for (const entry of autoscalerEntries(configuredEntries)) {
       const { group, kind } = parseKind(entry.kind);
       this.#apiVersions.set(kind, `${group}/${entry.version}`);
     }
@@ -49,8 +53,8 @@ export class Autoscalers {
     for (const { group, kind } of uniqueBy(autoscalers, (each) => each.kind)) {
       let apiVersion = this.#apiVersions.get(kind);
       if (apiVersion === undefined || (apiVersion === "" && this.#isKedaInUse(kinds))) {
-        const served = await this.#cluster.findKind({ group, kind });
-        apiVersion = served === undefined ? "" : apiVersionOf(served);
+        const servedKind = await this.#cluster.findKind({ group, kind });
+        apiVersion = servedKind === undefined ? "" : apiVersionOf(servedKind);
         this.#apiVersions.set(kind, apiVersion);
       }
       if (apiVersion === "") continue;
@@ -110,21 +114,21 @@ export function indexReplicasPaths(
 export async function listAutoscalers(
   cluster: ClusterPort,
   object: JsonObject,
-  configured?: readonly AutoscalerEntry[],
+  configuredEntries?: readonly AutoscalerEntry[],
 ): Promise<Snapshot["autoscalers"]> {
   const id = idOf(object);
   const { namespace } = id;
   const version = versionOf(textAt(object, "apiVersion") ?? "");
-  const path = (await cluster.findKind({ group: id.group, kind: id.kind, version }))?.facts
+  const replicasPath = (await cluster.findKind({ group: id.group, kind: id.kind, version }))?.facts
     .replicasPath;
   const live: JsonObject[] = [];
   const listErrors = new Map<string, string>();
-  for (const { group, kind } of autoscalerKindsOf(id, object, configured)) {
+  for (const { group, kind } of autoscalerKindsOf(id, object, configuredEntries)) {
     try {
-      const served = await cluster.findKind({ group, kind });
-      if (served === undefined) continue;
+      const servedKind = await cluster.findKind({ group, kind });
+      if (servedKind === undefined) continue;
       const selection = { kind, namespace, labelSelector: "", name: "" };
-      live.push(...(await cluster.list({ ...selection, apiVersion: apiVersionOf(served) })));
+      live.push(...(await cluster.list({ ...selection, apiVersion: apiVersionOf(servedKind) })));
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       listErrors.set(namespace, error.message);
@@ -133,6 +137,6 @@ export async function listAutoscalers(
   return {
     live,
     listFailed: listErrors,
-    replicasPaths: new Map(path === undefined ? [] : [[kindKey(id), path]]),
+    replicasPaths: new Map(replicasPath === undefined ? [] : [[kindKey(id), replicasPath]]),
   };
 }

@@ -17,7 +17,7 @@ import {
   versionOf,
 } from "../../core/model/object/object-id.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
-import { mayRefer } from "../../core/plan/context/live-edges.ts";
+import { mayHaveReferences } from "../../core/plan/context/live-edges.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
@@ -26,7 +26,7 @@ import {
   indexAssociations,
 } from "../../core/rollout/graph/associations/association-index.ts";
 import { findWorkloadNamespaces } from "../../core/rollout/owned/scope.ts";
-import { findRelated, type Related } from "../../core/rollout/pods/related.ts";
+import { findRelatedReads, type RelatedReads } from "../../core/rollout/pods/related.ts";
 import type { ConfigSourceRead } from "../../core/rollout/restart/source-view.ts";
 import type {
   KindFacts,
@@ -35,12 +35,12 @@ import type {
 } from "../../core/rollout/rollout-status.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
-import { reuse } from "../runtime/identity.ts";
+import { reuseIfEqual } from "../runtime/identity.ts";
 import {
   isMemberSelection,
   type KindAtVersion,
   kindKeyOf,
-  memberLabel,
+  memberLabelSelector,
   namedSelection,
   scopeOfKey,
 } from "../runtime/selections.ts";
@@ -93,13 +93,13 @@ export interface ObservedState
   > {
   readonly index: RevisionIndex;
   /** The objects whose entries changed since the previous observation. */
-  readonly changed: ReadonlySet<ObjectKey>;
+  readonly changedKeys: ReadonlySet<ObjectKey>;
 }
 
 interface ObserveOptions {
   readonly unknownKinds: readonly Pick<ObjectId, "group" | "kind">[];
   /** Objects to watch by name. */
-  readonly unmanaged: readonly ObjectRef[];
+  readonly watchByName: readonly ObjectRef[];
   readonly mayWrite: boolean;
 }
 
@@ -119,32 +119,32 @@ export class ClusterCache {
    * Watches that use the agent's identity. They are kept separate so that a tenant's manifests
    * cannot read through them.
    */
-  readonly #ownWatches: Watches;
+  readonly #agentWatches: Watches;
   readonly #setup: StackSetup;
   readonly #state: StateStore;
   readonly #queue: WorkQueue;
   readonly #autoscalers: Autoscalers;
   readonly #references: ReferencedObjects;
   readonly #digestKeys: DigestKeys;
-  readonly #related: RelatedObjects;
-  readonly #owned: OwnedObjects;
+  readonly #relatedObjects: RelatedObjects;
+  readonly #ownedObjects: OwnedObjects;
   readonly #catalogue: AssociationIndex;
   readonly #responses = new ResponseCache();
   readonly #pods = new PodIndex();
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
-  readonly #referring = new Set<ObjectKey>();
-  readonly #deleted = new Map<ObjectKey, JsonObject>();
+  readonly #referringKeys = new Set<ObjectKey>();
+  readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
   readonly #edits = new Map<ObjectKey, WatchedHistory>();
   readonly #members = new Set<ObjectKey>();
   readonly #orphans = new Set<ObjectKey>();
   /** Keyed by `apiVersion/kind`. */
-  readonly #facts = new Map<string, KindFacts>();
+  readonly #kindFacts = new Map<string, KindFacts>();
   /**
    * Keys to refresh at the next observation. Unlike the work queue, adding a key requests no pass.
    */
-  readonly #dirty = new Set<ObjectKey>();
-  #named: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
+  readonly #dirtyKeys = new Set<ObjectKey>();
+  #namedRefs: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
   #revision: { readonly desired: DesiredState; readonly index: RevisionIndex } | undefined;
   #needsResync = true;
   #version = 0;
@@ -154,12 +154,12 @@ export class ClusterCache {
     this.#state = state;
     this.#queue = queue;
     this.watches = new Watches(setup.ports, queue);
-    this.#ownWatches = new Watches({ ...setup.ports, cluster: setup.ports.ownCluster }, queue);
+    this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
     this.#references = new ReferencedObjects(setup, this.watches);
-    this.#related = new RelatedObjects(this.watches);
-    this.#owned = new OwnedObjects(setup.ports, queue);
+    this.#relatedObjects = new RelatedObjects(this.watches);
+    this.#ownedObjects = new OwnedObjects(setup.ports, queue);
     this.#digestKeys = new DigestKeys(setup);
     this.#catalogue = indexAssociations(setup.rules.associations);
   }
@@ -170,8 +170,8 @@ export class ClusterCache {
   }
 
   /** The objects that may refer to objects of other stacks. */
-  get referring(): ReadonlySet<ObjectKey> {
-    return this.#referring;
+  get referringKeys(): ReadonlySet<ObjectKey> {
+    return this.#referringKeys;
   }
 
   /** Members that are not in Git. */
@@ -190,43 +190,50 @@ export class ClusterCache {
    */
   async observe(desired: DesiredState, options: ObserveOptions): Promise<ObservedState> {
     const index = this.#indexOf(desired);
-    await this.#watch(index, options);
-    const stateWatch = this.#ownWatches.stateOf(namedSelection(this.#state.ref));
+    await this.#updateWatches(index, options);
+    const stateWatch = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
     const state = stateWatch?.objects.get(objectKey(this.#state.ref.id));
     if (state !== undefined) this.#state.onWatchUpdate(state);
     else if (stateWatch !== undefined) this.#state.onWatchAbsence(stateWatch);
-    await this.kinds.findRemoved();
+    await this.kinds.detectRemovedKinds();
     const keys =
       index.references.length === 0
         ? undefined
-        : await this.#digestKeys.read(this.#ownWatches, options.mayWrite);
+        : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
     // There is no `await` after the last refresh, so the result is consistent.
-    const changed = this.#refresh(index);
-    if (this.#related.needsNewWatch) {
+    const changedKeys = this.#refresh(index);
+    if (this.#relatedObjects.needsNewWatch) {
       // The related objects to watch depend on the live objects, so their watches start only now.
       this.watches.set([
         ...this.watches.all.map(({ selection }) => selection),
-        ...this.#related.selections,
+        ...this.#relatedObjects.selections,
       ]);
       await this.watches.waitForInitialLists();
-      for (const key of this.#refresh(index)) changed.add(key);
-      if (this.#related.needsNewWatch) this.#queue.requestPass();
+      for (const key of this.#refresh(index)) changedKeys.add(key);
+      if (this.#relatedObjects.needsNewWatch) this.#queue.requestPass();
     }
-    for (let depth = 0; this.#owned.needsWatches && depth < OWNER_DEPTH_MAX; depth += 1) {
-      await this.#owned.watch();
-      for (const key of this.#refresh(index)) changed.add(key);
+    for (
+      let depth = 0;
+      this.#ownedObjects.needsWatchUpdate && depth < OWNER_DEPTH_MAX;
+      depth += 1
+    ) {
+      await this.#ownedObjects.updateWatches();
+      for (const key of this.#refresh(index)) changedKeys.add(key);
     }
-    if (this.#owned.needsWatches) this.#queue.requestPass();
-    if (changed.size > 0 || this.#version === 0) this.#version += 1;
+    if (this.#ownedObjects.needsWatchUpdate) this.#queue.requestPass();
+    if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
     return {
       index,
-      changed,
+      changedKeys,
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,
-      gone: this.#deleted,
+      deletedJobs: this.#deletedJobs,
       edits: this.#edits,
       members: this.#members,
-      autoscalers: { ...this.#autoscalers.read(), replicasPaths: indexReplicasPaths(this.#facts) },
+      autoscalers: {
+        ...this.#autoscalers.read(),
+        replicasPaths: indexReplicasPaths(this.#kindFacts),
+      },
       ...this.kinds.findListFailures(),
       ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
     };
@@ -238,7 +245,7 @@ export class ClusterCache {
    */
   findErrors(): readonly ErrorStatus[] {
     const errors = this.#setup.ports.cluster.findErrors();
-    const state = this.#ownWatches.stateOf(namedSelection(this.#state.ref));
+    const state = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
     if (state === undefined || !isForbidden(state)) return errors;
     return [
       ...errors,
@@ -248,71 +255,73 @@ export class ClusterCache {
 
   /** Returns warnings about objects that the stack lacks the permission to see. */
   findWarnings(): readonly Warning[] {
-    return [...this.#setup.ports.cluster.findWarnings(), ...this.#owned.findWarnings()];
+    return [...this.#setup.ports.cluster.findWarnings(), ...this.#ownedObjects.findWarnings()];
   }
 
   relist(): void {
-    this.#owned.relist();
-    for (const watch of [...this.watches.all, ...this.#ownWatches.all]) watch.relist();
+    this.#ownedObjects.relist();
+    for (const watch of [...this.watches.all, ...this.#agentWatches.all]) watch.relist();
   }
 
   close(): void {
-    this.#owned.close();
+    this.#ownedObjects.close();
     this.watches.set([]);
-    this.#ownWatches.set([]);
+    this.#agentWatches.set([]);
   }
 
   /**
    * The other objects that are needed to assess an object's rollout, under the last observed
    * revision.
    */
-  relatedOf(key: ObjectKey, object: JsonObject): Related | undefined {
-    return findRelated(
+  relatedOf(key: ObjectKey, object: JsonObject): RelatedReads | undefined {
+    return findRelatedReads(
       object,
       this.#setup.rules.versionPaths,
-      this.#revision?.index.versionGated.has(key) === true,
+      this.#revision?.index.versionGatedKeys.has(key) === true,
     );
   }
 
   /** Lists what a freshly read custom resource owns. */
   async readOwned(object: JsonObject, lists: OwnedLists): Promise<OwnedResources | undefined> {
     const { namespace } = idOf(object);
-    const cached = this.#rolloutStatuses.get(objectKey(idOf(object)));
+    const cachedStatus = this.#rolloutStatuses.get(objectKey(idOf(object)));
     // Search only the namespaces known to have its workloads: for a cluster-scoped resource,
     // listing all would take too long.
-    const used = new Set(cached?.owned?.objects.map((each) => idOf(each).namespace));
+    const usedNamespaces = new Set(
+      cachedStatus?.owned?.objects.map((each) => idOf(each).namespace),
+    );
     const selections = this.#namespacesOf(object)
-      .filter((each) => each === namespace || used.has(each))
-      .flatMap((each) => this.#owned.selectionsIn(each));
-    return selections.length === 0 ? undefined : lists.read(object, selections, cached);
+      .filter((each) => each === namespace || usedNamespaces.has(each))
+      .flatMap((each) => this.#ownedObjects.selectionsIn(each));
+    return selections.length === 0 ? undefined : lists.read(object, selections, cachedStatus);
   }
 
   /** The namespaces to search for an object's workloads. */
   #namespacesOf(object: JsonObject): readonly string[] {
-    const stack = this.#revision?.index.namespaces ?? [];
-    return findWorkloadNamespaces(object, stack, this.#setup.rules.health);
+    const stackNamespaces = this.#revision?.index.namespaces ?? [];
+    return findWorkloadNamespaces(object, stackNamespaces, this.#setup.rules.health);
   }
 
-  noteWritten(key: ObjectKey, object: JsonObject): void {
-    this.#responses.noteWritten(key, object);
+  recordWrite(key: ObjectKey, object: JsonObject): void {
+    this.#responses.recordWrite(key, object);
   }
 
-  noteDeleted(key: ObjectKey): void {
-    this.#responses.noteDeleted(key);
+  recordDelete(key: ObjectKey): void {
+    this.#responses.recordDelete(key);
   }
 
-  noteAbsent(key: ObjectKey): void {
-    this.#responses.noteAbsent(key);
-    this.#dirty.add(key);
+  recordAbsence(key: ObjectKey): void {
+    this.#responses.recordAbsence(key);
+    this.#dirtyKeys.add(key);
   }
 
   /**
    * Records a fresh read of a referenced Secret or ConfigMap. `undefined` means that the read is
    * still running.
    */
-  noteReferenceRead(key: ObjectKey, reading: ConfigSourceRead | undefined): void {
-    this.#references.noteRead(key, reading);
-    this.#dirty.add(key);
+  recordReferenceRead(key: ObjectKey, sourceRead: ConfigSourceRead | undefined): void {
+    this.#references.recordRead(key, sourceRead);
+    this.#dirtyKeys.add(key);
   }
 
   /**
@@ -320,21 +329,21 @@ export class ClusterCache {
    * again, so a fresh LIST must confirm that it is empty.
    */
   async mayHaveMembers(kind: string): Promise<boolean> {
-    if (this.kinds.gone.has(kind)) return false;
+    if (this.kinds.removedKinds.has(kind)) return false;
     const { ports, rules } = this.#setup;
     const lists = this.watches.all.filter(
       ({ selection }) => isMemberSelection(selection) && kindKeyOf(selection) === kind,
     );
     if (lists.length === 0 || lists.some((each) => each.state().kind !== "synced")) return true;
     if (
-      [...this.#orphans, ...this.#responses.written.keys()].some(
+      [...this.#orphans, ...this.#responses.writtenObjects.keys()].some(
         (key) => scopeOfKey(key).kind === kind,
       )
     ) {
       return true;
     }
     try {
-      return (await listMembers(ports.cluster.permitted, rules, kind)).length > 0;
+      return (await listMembers(ports.cluster.permittedView, rules, kind)).length > 0;
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       return true;
@@ -342,9 +351,9 @@ export class ClusterCache {
   }
 
   /** Whether any member may still be labelled with an earlier name of the stack. */
-  hasEarlierMembers(): boolean {
+  hasMembersWithEarlierName(): boolean {
     const { rules } = this.#setup;
-    const labels = [...rules.earlierSets].map((set) => memberLabel(set));
+    const labels = [...rules.earlierApplySetIds].map((set) => memberLabelSelector(set));
     return this.watches.all.some((watch) => {
       const { kind, objects } = watch.state();
       if (!labels.includes(watch.selection.labelSelector) || kind === "not-served") return false;
@@ -361,7 +370,7 @@ export class ClusterCache {
    */
   #hasCurrentName(key: ObjectKey): boolean {
     const versions = [
-      this.#responses.written.get(key),
+      this.#responses.writtenObjects.get(key),
       ...this.watches.covering(key).map((each) => each.state().objects.get(key)),
     ];
     return versions.some(
@@ -370,9 +379,9 @@ export class ClusterCache {
   }
 
   #indexOf(desired: DesiredState): RevisionIndex {
-    const before = this.#revision;
-    const isSame = before !== undefined && haveSameIndex(before.desired, desired, this.#setup);
-    const index = isSame ? before.index : indexRevision(desired, this.#setup);
+    const previous = this.#revision;
+    const isSame = previous !== undefined && haveSameIndex(previous.desired, desired, this.#setup);
+    const index = isSame ? previous.index : indexRevision(desired, this.#setup);
     this.#revision = { desired, index };
     if (!isSame) {
       this.#setup.ports.cluster.setDesired(index.refs.values());
@@ -382,87 +391,107 @@ export class ClusterCache {
     return index;
   }
 
-  async #watch(index: RevisionIndex, { unknownKinds, unmanaged }: ObserveOptions): Promise<void> {
-    this.#setup.ports.cluster.setRecorded((await this.#state.read()).content.scope.namespaces);
+  async #updateWatches(
+    index: RevisionIndex,
+    { unknownKinds, watchByName }: ObserveOptions,
+  ): Promise<void> {
+    this.#setup.ports.cluster.setRecordedNamespaces(
+      (await this.#state.read()).content.scope.namespaces,
+    );
     const members = await this.kinds.select(index, unknownKinds);
     const targets: ObjectRef[] = [];
     for (const id of index.unmanagedTargets) {
-      const served = await this.#setup.ports.cluster.findKind({ group: id.group, kind: id.kind });
-      targets.push({ id, apiVersion: apiVersionOf(served ?? { group: id.group, version: "v1" }) });
+      const servedKind = await this.#setup.ports.cluster.findKind({
+        group: id.group,
+        kind: id.kind,
+      });
+      targets.push({
+        id,
+        apiVersion: apiVersionOf(servedKind ?? { group: id.group, version: "v1" }),
+      });
     }
-    const named = reuse(
-      this.#named,
-      new Map([...targets, ...unmanaged].map((ref) => [objectKey(ref.id), ref])),
+    const named = reuseIfEqual(
+      this.#namedRefs,
+      new Map([...targets, ...watchByName].map((ref) => [objectKey(ref.id), ref])),
     );
-    this.#needsResync ||= named !== this.#named;
-    this.#named = named;
+    this.#needsResync ||= named !== this.#namedRefs;
+    this.#namedRefs = named;
     const refs = [...named.values()];
     this.watches.set([
       ...members,
       ...refs.slice(0, NAMED_WATCHES_MAX).map(namedSelection),
       ...index.podSelections,
       ...refs.flatMap((ref) => podSelections(bodyOfRef(ref), this.#setup.rules.versionPaths)),
-      ...this.#related.selections,
+      ...this.#relatedObjects.selections,
       ...(await this.#autoscalers.select(index)),
       ...this.#references.selections,
     ]);
-    this.#ownWatches.set([
+    this.#agentWatches.set([
       namedSelection(this.#state.ref),
       ...(index.references.length === 0 ? [] : [this.#digestKeys.selection]),
     ]);
-    await Promise.all([this.watches.waitForInitialLists(), this.#ownWatches.waitForInitialLists()]);
-    this.#ownWatches.takeResync();
+    await Promise.all([
+      this.watches.waitForInitialLists(),
+      this.#agentWatches.waitForInitialLists(),
+    ]);
+    this.#agentWatches.takeResync();
     await this.#readFacts([...members, ...targets.map(namedSelection)]);
   }
 
   async #readFacts(kinds: readonly KindAtVersion[]): Promise<void> {
     for (const { apiVersion, kind } of kinds) {
       const key = `${apiVersion}/${kind}`;
-      const served = await this.#setup.ports.cluster.findKind({
+      const servedKind = await this.#setup.ports.cluster.findKind({
         group: groupOf(apiVersion),
         kind,
         version: versionOf(apiVersion),
       });
-      if (put(this.#facts, key, reuse(this.#facts.get(key), served?.facts ?? NO_FACTS))) {
+      if (
+        put(
+          this.#kindFacts,
+          key,
+          reuseIfEqual(this.#kindFacts.get(key), servedKind?.facts ?? NO_FACTS),
+        )
+      ) {
         this.#needsResync = true;
       }
     }
   }
 
   #refresh(index: RevisionIndex): Set<ObjectKey> {
-    const { written } = this.#responses;
+    const { writtenObjects } = this.#responses;
     const keySets: Iterable<ObjectKey>[] = [
-      this.#dirty,
-      written.keys(),
-      this.#deleted.keys(),
-      this.#references.expiring,
-      this.#owned.takeResync(),
+      this.#dirtyKeys,
+      writtenObjects.keys(),
+      this.#deletedJobs.keys(),
+      this.#references.expiringKeys,
+      this.#ownedObjects.takeResync(),
     ];
     if (this.watches.takeResync() || this.#needsResync) {
       keySets.push(
         index.refs.keys(),
-        this.#named.keys(),
+        this.#namedRefs.keys(),
         this.#observations.keys(),
         this.#edits.keys(),
         this.#pods.keys,
         this.#references.keys,
       );
       for (const watch of this.watches.all) {
-        keySets.push(watch.state().objects.keys(), watch.state().gone.keys());
+        keySets.push(watch.state().objects.keys(), watch.state().deletedJobs.keys());
       }
     }
     const keys = this.#queue.take();
-    for (const source of keySets) for (const key of source) keys.add(key);
-    this.#dirty.clear();
+    for (const keySet of keySets) for (const key of keySet) keys.add(key);
+    this.#dirtyKeys.clear();
     this.#needsResync = false;
     for (const key of keys) {
       for (const workload of this.#pods.update(key, this.watches)) keys.add(workload);
-      for (const reader of this.#related.readersOf(key)) keys.add(reader);
+      for (const dependent of this.#relatedObjects.dependentsOf(key)) keys.add(dependent);
     }
     for (const key of keys) {
       const watches = this.watches.covering(key);
       const changes = [
-        this.#references.update(key, written.get(key)),
+        this.#references.update(key, writtenObjects.get(key)),
         this.#refreshObject(key, index.refs.get(key), watches),
         this.#refreshRolloutStatus(key),
         this.#refreshHistory(key, watches),
@@ -472,8 +501,8 @@ export class ClusterCache {
     // Refresh the custom resources that take their pod template from a changed workload. They may
     // have been refreshed before it.
     for (const key of keys) {
-      for (const reader of this.#owned.readersOf(key)) {
-        if (this.#refreshRolloutStatus(reader)) keys.add(reader);
+      for (const dependent of this.#ownedObjects.dependentsOf(key)) {
+        if (this.#refreshRolloutStatus(dependent)) keys.add(dependent);
       }
     }
     return keys;
@@ -481,12 +510,12 @@ export class ClusterCache {
 
   #refreshObject(
     key: ObjectKey,
-    inGit: ObjectRef | undefined,
+    gitRef: ObjectRef | undefined,
     watches: readonly ResourceWatch[],
   ): boolean {
     const lists = watches.filter(({ selection }) => isMemberSelection(selection));
     const named = watches.filter(({ selection }) => selection.name !== "");
-    const ref = inGit ?? this.#named.get(key);
+    const ref = gitRef ?? this.#namedRefs.get(key);
     const observed =
       ref &&
       this.#responses.observe(
@@ -494,24 +523,24 @@ export class ClusterCache {
         [...lists, ...named].filter(({ selection }) => selection.apiVersion === ref.apiVersion),
       );
     const member = this.#findMember(key, lists);
-    const isOrphan = member !== undefined && inGit === undefined;
+    const isOrphan = member !== undefined && gitRef === undefined;
     const observation: Observation | undefined = isOrphan
       ? { kind: "present", object: member }
       : observed;
     if (observation === undefined) this.#responses.forget(key);
     toggle(this.#orphans, key, isOrphan);
-    const before = this.#observations.get(key);
+    const previous = this.#observations.get(key);
     const isSame =
-      before?.kind === "present" && observation?.kind === "present"
-        ? before.object === observation.object
-        : isDeepStrictEqual(before, observation);
+      previous?.kind === "present" && observation?.kind === "present"
+        ? previous.object === observation.object
+        : isDeepStrictEqual(previous, observation);
     if (!isSame) put(this.#observations, key, observation);
     return toggle(this.#members, key, member !== undefined) || !isSame;
   }
 
   #findMember(key: ObjectKey, lists: readonly ResourceWatch[]): JsonObject | undefined {
-    if (this.kinds.gone.has(scopeOfKey(key).kind)) return undefined;
-    const object = this.#responses.newest(key, lists);
+    if (this.kinds.removedKinds.has(scopeOfKey(key).kind)) return undefined;
+    const object = this.#responses.findNewest(key, lists);
     return object !== undefined && this.#isMember(object) ? object : undefined;
   }
 
@@ -527,21 +556,25 @@ export class ClusterCache {
   #refreshRolloutStatus(key: ObjectKey): boolean {
     const object = this.#findLive(key);
     const { pods, replicaSets } = this.#pods.track(key, object, this.#setup.rules.versionPaths);
-    const related = this.#related.track(key, object && this.relatedOf(key, object));
+    const related = this.#relatedObjects.track(key, object && this.relatedOf(key, object));
     const resource = object && { object, namespaces: this.#namespacesOf(object) };
-    const owned = this.#owned.track(key, resource, this.#findLive);
-    toggle(this.#referring, key, object !== undefined && mayRefer(object, this.#catalogue));
+    const owned = this.#ownedObjects.track(key, resource, this.#findLive);
+    toggle(
+      this.#referringKeys,
+      key,
+      object !== undefined && mayHaveReferences(object, this.#catalogue),
+    );
     if (object === undefined) return this.#rolloutStatuses.delete(key);
     const facts =
-      this.#facts.get(`${textAt(object, "apiVersion")}/${textAt(object, "kind")}`) ?? NO_FACTS;
-    const before = this.#rolloutStatuses.get(key);
+      this.#kindFacts.get(`${textAt(object, "apiVersion")}/${textAt(object, "kind")}`) ?? NO_FACTS;
+    const previous = this.#rolloutStatuses.get(key);
     if (
-      before?.object === object &&
-      before.facts === facts &&
-      isSameOwned(before.owned, owned) &&
-      haveSameItems(before.pods, pods) &&
-      haveSameItems(before.related ?? [], related ?? []) &&
-      haveSameItems(before.replicaSets, replicaSets)
+      previous?.object === object &&
+      previous.facts === facts &&
+      isSameOwned(previous.owned, owned) &&
+      haveSameItems(previous.pods, pods) &&
+      haveSameItems(previous.related ?? [], related ?? []) &&
+      haveSameItems(previous.replicaSets, replicaSets)
     ) {
       return false;
     }
@@ -563,20 +596,20 @@ export class ClusterCache {
    * individual writes.
    */
   #refreshHistory(key: ObjectKey, watches: readonly ResourceWatch[]): boolean {
-    let deleted: JsonObject | undefined;
+    let deletedJob: JsonObject | undefined;
     let history: WatchedHistory | undefined;
     for (const watch of watches) {
       const state = watch.state();
       const edits = state.edits?.get(key);
-      deleted ??= state.gone.get(key);
+      deletedJob ??= state.deletedJobs.get(key);
       history ??= edits && {
         resourceVersion: resourceVersionOf(state.objects.get(key) ?? {}),
         edits,
       };
     }
     return [
-      put(this.#deleted, key, deleted),
-      put(this.#edits, key, reuse(this.#edits.get(key), history)),
+      put(this.#deletedJobs, key, deletedJob),
+      put(this.#edits, key, reuseIfEqual(this.#edits.get(key), history)),
     ].includes(true);
   }
 }

@@ -9,12 +9,12 @@ import { createAgentNamespace } from "../state/store.ts";
 import type { Watches } from "./watches.ts";
 
 /** The Secret that holds the keys. All stacks of an installation share it. */
-const KEYS_NAME = "lockstep-digest-keys";
+const SECRET_NAME = "lockstep-digest-keys";
 
 /** How long to wait after the Secret could not be created. */
 const RETRY_MS = 60_000;
 
-type Keys = Pick<ConfigSourceView, "keys" | "reason">;
+type KeysResult = Pick<ConfigSourceView, "keys" | "reason">;
 
 /** The keys for the content digests of referenced Secrets and ConfigMaps. */
 export class DigestKeys {
@@ -22,12 +22,15 @@ export class DigestKeys {
   readonly #ports: StackPorts;
   readonly #ref: ObjectRef;
   #failure: { readonly reason: string; readonly retryAtMs: number } | undefined;
-  #temporary: JsonObject | undefined;
-  #opened: { readonly data: Json | undefined; readonly keys: Keys } | undefined;
+  #temporarySecret: JsonObject | undefined;
+  #cachedKeys: { readonly data: Json | undefined; readonly keys: KeysResult } | undefined;
 
   constructor({ ports, agentNamespace: namespace }: StackSetup) {
     this.#ports = ports;
-    this.#ref = { id: { group: "", kind: "Secret", namespace, name: KEYS_NAME }, apiVersion: "v1" };
+    this.#ref = {
+      id: { group: "", kind: "Secret", namespace, name: SECRET_NAME },
+      apiVersion: "v1",
+    };
     this.selection = namedSelection(this.#ref);
   }
 
@@ -35,21 +38,21 @@ export class DigestKeys {
    * Returns the keys, and creates their Secret if it is missing. Without `mayCreate` it uses
    * temporary keys, so all content counts as a new baseline.
    */
-  async read(watches: Watches, mayCreate: boolean): Promise<Keys> {
+  async read(watches: Watches, mayCreate: boolean): Promise<KeysResult> {
     const { clock, contentKeys } = this.#ports;
     const state = watches.stateOf(this.selection);
     const secret = state?.objects.get(objectKey(this.#ref.id));
-    if (secret !== undefined) return this.#open(secret);
+    if (secret !== undefined) return this.#loadKeys(secret);
     if (state?.kind !== "synced") {
       return { keys: undefined, reason: state?.reason || "the digest keys have not been read yet" };
     }
     if (!mayCreate) {
-      this.#temporary ??= { data: contentKeys.make() };
-      return this.#open(this.#temporary);
+      this.#temporarySecret ??= { data: contentKeys.generate() };
+      return this.#loadKeys(this.#temporarySecret);
     }
     if (this.#failure === undefined || this.#failure.retryAtMs <= clock.now()) {
       try {
-        return this.#open(await this.#create());
+        return this.#loadKeys(await this.#create());
       } catch (error) {
         if (!(error instanceof ClusterError)) throw error;
         this.#failure = { reason: error.message, retryAtMs: clock.now() + RETRY_MS };
@@ -59,7 +62,7 @@ export class DigestKeys {
   }
 
   async #create(): Promise<JsonObject> {
-    const { ownCluster: cluster, contentKeys } = this.#ports;
+    const { agentCluster: cluster, contentKeys } = this.#ports;
     const ref = this.#ref;
     const observed = await cluster.read(ref);
     if (observed.kind === "present") return observed.object;
@@ -69,7 +72,7 @@ export class DigestKeys {
       kind: "Secret",
       metadata: { name, namespace },
       type: "Opaque",
-      data: contentKeys.make(),
+      data: contentKeys.generate(),
     };
     try {
       return await createOrGet(cluster, { ref, body });
@@ -84,17 +87,17 @@ export class DigestKeys {
    * Loads the keys from the Secret. They cache their digests, so they are reused until the Secret's
    * data changes.
    */
-  #open(secret: JsonObject): Keys {
+  #loadKeys(secret: JsonObject): KeysResult {
     const { data } = secret;
-    if (this.#opened === undefined || !isJsonEqual(this.#opened.data, data)) {
+    if (this.#cachedKeys === undefined || !isJsonEqual(this.#cachedKeys.data, data)) {
       const keys = this.#ports.contentKeys.open(secret);
       const reason =
         keys === undefined
           ? `${objectKey(this.#ref.id)} has no valid digest key (k1: at least 16 bytes); delete it so that Lockstep recreates it`
           : "";
-      this.#opened = { data, keys: { keys, reason } };
+      this.#cachedKeys = { data, keys: { keys, reason } };
     }
-    return this.#opened.keys;
+    return this.#cachedKeys.keys;
   }
 }
 
@@ -107,8 +110,8 @@ async function createOrGet(
     return await cluster.create(request);
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== "conflict") throw error;
-    const other = await cluster.read(request.ref);
-    if (other.kind !== "present") throw error;
-    return other.object;
+    const existing = await cluster.read(request.ref);
+    if (existing.kind !== "present") throw error;
+    return existing.object;
   }
 }

@@ -18,7 +18,7 @@ import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import {
   type KindAtVersion,
   kindKeyOf,
-  memberLabel,
+  memberLabelSelector,
   memberSelection,
 } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -30,11 +30,14 @@ import type { Watches } from "./watches.ts";
 const BACKOFF: Backoff = { firstMs: 1_000, maxMs: 60_000 };
 
 /** The groups of CRDs and APIServices. */
-const API_GROUPS: ReadonlySet<string> = new Set(["apiextensions.k8s.io", "apiregistration.k8s.io"]);
+const API_DEFINITION_GROUPS: ReadonlySet<string> = new Set([
+  "apiextensions.k8s.io",
+  "apiregistration.k8s.io",
+]);
 
 const NOT_SERVED = "the cluster does not currently serve it";
 
-type State = Pick<StateStore, "read" | "addKinds" | "memberSets">;
+type State = Pick<StateStore, "read" | "addKinds" | "applySetIds">;
 
 /** The kinds that may have members: those in Git, and those that the state ConfigMap records, where orphans are found. */
 export class MemberKinds {
@@ -45,11 +48,11 @@ export class MemberKinds {
   /**
    * The combined state versions of the CRD and APIService watches. A change clears all backoffs.
    */
-  #apiVersions = "";
-  #inGit: readonly string[] = [];
-  #watched: KindAtVersion[] = [];
-  #unserved: string[] = [];
-  #removed = new Set<string>();
+  #apiWatchVersions = "";
+  #kindsInGit: readonly string[] = [];
+  #watchedKinds: KindAtVersion[] = [];
+  #unservedKinds: string[] = [];
+  #removedKinds = new Set<string>();
 
   constructor(ports: StackPorts, state: State, watches: Watches) {
     this.#ports = ports;
@@ -58,8 +61,8 @@ export class MemberKinds {
   }
 
   /** Recorded kinds that no longer exist. */
-  get gone(): ReadonlySet<string> {
-    return this.#removed;
+  get removedKinds(): ReadonlySet<string> {
+    return this.#removedKinds;
   }
 
   /**
@@ -69,41 +72,41 @@ export class MemberKinds {
    */
   async select(
     index: RevisionIndex,
-    unknown: readonly Pick<ObjectId, "group" | "kind">[],
+    unknownKinds: readonly Pick<ObjectId, "group" | "kind">[],
   ): Promise<readonly Selection[]> {
-    const apiVersions = this.#watches.all
-      .filter(({ selection }) => API_GROUPS.has(groupOf(selection.apiVersion)))
+    const apiWatchVersions = this.#watches.all
+      .filter(({ selection }) => API_DEFINITION_GROUPS.has(groupOf(selection.apiVersion)))
       .map((each) => each.state().version)
       .join();
-    if (apiVersions !== this.#apiVersions) this.#backoff.clear();
-    this.#apiVersions = apiVersions;
-    this.#inGit = index.kinds.map(kindKeyOf);
-    this.#watched = [...index.kinds];
-    this.#unserved = unknown.map(kindKey);
-    this.#removed = new Set();
-    for (const text of await this.#readRecorded()) {
-      if (this.#inGit.includes(text)) continue;
-      const kind = parseKind(text);
-      const served =
-        kind.kind !== ANY_KIND && this.#isDue(text)
+    if (apiWatchVersions !== this.#apiWatchVersions) this.#backoff.clear();
+    this.#apiWatchVersions = apiWatchVersions;
+    this.#kindsInGit = index.kinds.map(kindKeyOf);
+    this.#watchedKinds = [...index.kinds];
+    this.#unservedKinds = unknownKinds.map(kindKey);
+    this.#removedKinds = new Set();
+    for (const recordedKind of await this.#readRecordedKinds()) {
+      if (this.#kindsInGit.includes(recordedKind)) continue;
+      const kind = parseKind(recordedKind);
+      const servedKind =
+        kind.kind !== ANY_KIND && this.#isDue(recordedKind)
           ? await this.#ports.cluster.findKind(kind)
           : undefined;
-      if (served === undefined) {
-        this.#unserved.push(text);
+      if (servedKind === undefined) {
+        this.#unservedKinds.push(recordedKind);
         continue;
       }
-      this.#backoff.delete(text);
-      this.#watched.push({ apiVersion: apiVersionOf(served), kind: served.kind });
+      this.#backoff.delete(recordedKind);
+      this.#watchedKinds.push({ apiVersion: apiVersionOf(servedKind), kind: servedKind.kind });
     }
     return this.#selections();
   }
 
   /** Finds out which of the unserved kinds were removed from the cluster. */
-  async findRemoved(): Promise<void> {
+  async detectRemovedKinds(): Promise<void> {
     for (const [kind, reason] of this.findListFailures().listFailed) {
-      if (reason !== NOT_SERVED || this.#inGit.includes(kind) || !this.#isDue(kind)) continue;
-      if (await isKindRemoved(this.#ports.ownCluster, kind)) {
-        this.#removed.add(kind);
+      if (reason !== NOT_SERVED || this.#kindsInGit.includes(kind) || !this.#isDue(kind)) continue;
+      if (await isKindRemoved(this.#ports.agentCluster, kind)) {
+        this.#removedKinds.add(kind);
         continue;
       }
       const count = (this.#backoff.get(kind)?.count ?? 0) + 1;
@@ -117,17 +120,19 @@ export class MemberKinds {
    * because a watch can fail at any time.
    */
   findListFailures(): Pick<Snapshot, "listFailed" | "listForbidden"> {
-    const listFailed = new Map(this.#unserved.map((kind) => [kind, NOT_SERVED]));
+    const listFailed = new Map(this.#unservedKinds.map((kind) => [kind, NOT_SERVED]));
     const listForbidden = new Map<string, string>();
     for (const selection of this.#selections()) {
       const kind = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
       const reason = explainListFailure(state);
       const isForbidden =
-        state?.kind === "unreadable" && state.code === "forbidden" && !this.#inGit.includes(kind);
+        state?.kind === "unreadable" &&
+        state.code === "forbidden" &&
+        !this.#kindsInGit.includes(kind);
       if (reason !== undefined) (isForbidden ? listForbidden : listFailed).set(kind, reason);
     }
-    for (const kind of this.#removed) {
+    for (const kind of this.#removedKinds) {
       if (listFailed.get(kind) === NOT_SERVED) listFailed.delete(kind);
     }
     return { listFailed, listForbidden };
@@ -137,14 +142,14 @@ export class MemberKinds {
    * Warns about kinds in Git whose watch failed after a successful list. Their cached objects may
    * be out of date.
    */
-  findStale(): readonly Warning[] {
+  findStaleWatchWarnings(): readonly Warning[] {
     return this.#selections().flatMap((selection) => {
       const where = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
       const isStale =
         state?.kind === "unreadable" && // A watch over several namespaces has no single resource version.
         (state.resourceVersion !== "" || state.objects.size > 0) &&
-        this.#inGit.includes(where);
+        this.#kindsInGit.includes(where);
       return isStale
         ? [{ where, what: `drift is unknown until the watch recovers: ${state.reason}` }]
         : [];
@@ -152,8 +157,8 @@ export class MemberKinds {
   }
 
   #selections(): readonly Selection[] {
-    return this.#watched.flatMap((kind) =>
-      this.#state.memberSets.map((set) => memberSelection(kind, set)),
+    return this.#watchedKinds.flatMap((kind) =>
+      this.#state.applySetIds.map((applySetId) => memberSelection(kind, applySetId)),
     );
   }
 
@@ -161,21 +166,21 @@ export class MemberKinds {
    * Returns the kinds in the inventory. An API group that was down when the state was rebuilt is
    * recorded as a wildcard, which is replaced here once the group responds.
    */
-  async #readRecorded(): Promise<ReadonlySet<string>> {
+  async #readRecordedKinds(): Promise<ReadonlySet<string>> {
     const kinds = new Set((await this.#state.read()).content.scope.kinds);
-    for (const text of kinds) {
-      const { group, kind } = parseKind(text);
-      if (kind !== ANY_KIND || !this.#isDue(text)) continue;
-      const found = await this.#ports.cluster.findKindsOf(
-        memberLabel(...this.#state.memberSets),
+    for (const recordedKind of kinds) {
+      const { group, kind } = parseKind(recordedKind);
+      if (kind !== ANY_KIND || !this.#isDue(recordedKind)) continue;
+      const searchResult = await this.#ports.cluster.findKindsOf(
+        memberLabelSelector(...this.#state.applySetIds),
         group,
       );
-      if (found.unanswered.length > 0) continue;
-      const replacements = [...found.kinds, ...found.unknown];
+      if (searchResult.unavailableKinds.length > 0) continue;
+      const replacements = [...searchResult.kinds, ...searchResult.forbiddenKinds];
       this.#state.addKinds(replacements);
-      this.#removed.add(text);
+      this.#removedKinds.add(recordedKind);
       for (const each of replacements) kinds.add(each);
-      kinds.delete(text);
+      kinds.delete(recordedKind);
     }
     return kinds;
   }
@@ -195,21 +200,21 @@ function explainListFailure(state: WatchState | undefined): string | undefined {
  * Whether no CRD defines the kind and no aggregated API server has its group. A CRD is deleted only
  * after its last object, so no members remain.
  */
-async function isKindRemoved(cluster: ClusterPort, kindText: string): Promise<boolean> {
-  const { group, kind } = parseKind(kindText);
+async function isKindRemoved(cluster: ClusterPort, kindName: string): Promise<boolean> {
+  const { group, kind } = parseKind(kindName);
   try {
-    const services = await cluster.list(
+    const apiServices = await cluster.list(
       clusterWideSelection("apiregistration.k8s.io/v1", "APIService"),
     );
-    const isAggregated = services.some(
+    const isAggregated = apiServices.some(
       (each) =>
         textAt(each, "spec", "group") === group && objectAt(each, "spec", "service") !== undefined,
     );
     if (isAggregated) return false;
-    const definitions = await cluster.list(
+    const crds = await cluster.list(
       clusterWideSelection("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
     );
-    return !definitions.some(
+    return !crds.some(
       (each) =>
         textAt(each, "spec", "group") === group && textAt(each, "spec", "names", "kind") === kind,
     );
@@ -226,19 +231,19 @@ function clusterWideSelection(apiVersion: string, kind: string): Selection {
 /** The members of one kind, from a fresh LIST. @throws {ClusterError} `unknown-kind` if it is not served. */
 export async function listMembers(
   cluster: Pick<ClusterPort, "findKind" | "list">,
-  rules: Parameters<typeof isMember>[1] & Pick<StackRules, "applySetId" | "earlierSets">,
-  kindText: string,
+  rules: Parameters<typeof isMember>[1] & Pick<StackRules, "applySetId" | "earlierApplySetIds">,
+  kindName: string,
 ): Promise<readonly ObjectRef[]> {
-  const { group, kind } = parseKind(kindText);
-  const served = await cluster.findKind({ group, kind });
-  if (served === undefined) {
-    const message = `${kindText}: the cluster does not currently serve this kind, so the stack's objects of this kind cannot be listed`;
+  const { group, kind } = parseKind(kindName);
+  const servedKind = await cluster.findKind({ group, kind });
+  if (servedKind === undefined) {
+    const message = `${kindName}: the cluster does not currently serve this kind, so the stack's objects of this kind cannot be listed`;
     throw new ClusterError("unknown-kind", message);
   }
-  const apiVersion = apiVersionOf(served);
+  const apiVersion = apiVersionOf(servedKind);
   const lists = await Promise.all(
-    [rules.applySetId, ...rules.earlierSets].map(async (set) =>
-      cluster.list(memberSelection({ apiVersion, kind }, set)),
+    [rules.applySetId, ...rules.earlierApplySetIds].map(async (applySetId) =>
+      cluster.list(memberSelection({ apiVersion, kind }, applySetId)),
     ),
   );
   return lists

@@ -32,22 +32,24 @@ export class OwnedLists {
   /**
    * Lists what a custom resource owns.
    * @param object The custom resource, freshly read.
-   * @param cached Its rollout status from before this round.
+   * @param cachedStatus Its rollout status from before this round.
    */
   async read(
     object: JsonObject,
     selections: readonly Selection[],
-    cached: RolloutStatus | undefined,
+    cachedStatus: RolloutStatus | undefined,
   ): Promise<OwnedResources | undefined> {
     const key = [...new Set(selections.map(({ namespace }) => namespace))].join();
     // Reuse the lists only if the resource is unchanged. An operator updates its workloads before
     // its status, so the lists must not be older than the status.
-    const isKnown = cached && resourceVersionOf(cached.object) === resourceVersionOf(object);
-    const listed = (isKnown ? this.#lists.get(key) : undefined) ?? this.#list(selections);
-    this.#lists.set(key, listed);
-    const { index, failures } = await listed;
-    const source = findTemplateWorkload(object);
-    const template = source && (index.get(source) ?? cached?.owned?.templateWorkload);
+    const isUnchanged =
+      cachedStatus && resourceVersionOf(cachedStatus.object) === resourceVersionOf(object);
+    const listResult = (isUnchanged ? this.#lists.get(key) : undefined) ?? this.#list(selections);
+    this.#lists.set(key, listResult);
+    const { index, failures } = await listResult;
+    const templateKey = findTemplateWorkload(object);
+    const template =
+      templateKey && (index.get(templateKey) ?? cachedStatus?.owned?.templateWorkload);
     return describeOwned(index.findDescendants(uidOf(object)), failures, template);
   }
 
@@ -82,16 +84,19 @@ export function describeOwned(
 ): OwnedResources | undefined {
   // Failed lists of custom kinds are ignored, because such a kind may be unrelated to this
   // resource.
-  const own = failures.filter(({ selection: { apiVersion, kind } }) =>
+  const builtInFailures = failures.filter(({ selection: { apiVersion, kind } }) =>
     isBuiltInKind({ apiVersion, kind }),
   );
-  if (descendants.length + own.length === 0 && templateWorkload === undefined) return undefined;
-  const missing = new Set(own.map(({ selection }) => `${selection.kind} ${selection.namespace}`));
+  if (descendants.length + builtInFailures.length === 0 && templateWorkload === undefined)
+    return undefined;
+  const failedScopes = new Set(
+    builtInFailures.map(({ selection }) => `${selection.kind} ${selection.namespace}`),
+  );
   return {
-    objects: descendants.filter((each) => hasVisiblePods(each, missing)),
+    objects: descendants.filter((each) => hasVisiblePods(each, failedScopes)),
     templateWorkload,
-    isPartial: own.length > 0,
-    unreadable: own.find(({ isForbidden }) => !isForbidden)?.reason,
+    isPartial: builtInFailures.length > 0,
+    unreadable: builtInFailures.find(({ isForbidden }) => !isForbidden)?.reason,
   };
 }
 
@@ -99,11 +104,11 @@ export function describeOwned(
  * Whether the workload's pods could be listed. If not, it is ignored, because it would never count
  * as rolled out.
  */
-function hasVisiblePods(object: JsonObject, missing: ReadonlySet<string>): boolean {
+function hasVisiblePods(object: JsonObject, failedScopes: ReadonlySet<string>): boolean {
   const { kind, namespace } = idOf(object);
   return (
-    !missing.has(`Pod ${namespace}`) &&
-    (kind !== "Deployment" || !missing.has(`ReplicaSet ${namespace}`))
+    !failedScopes.has(`Pod ${namespace}`) &&
+    (kind !== "Deployment" || !failedScopes.has(`ReplicaSet ${namespace}`))
   );
 }
 

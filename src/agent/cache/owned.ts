@@ -21,7 +21,7 @@ import { Watches } from "./watches.ts";
 const WARNING_NAMESPACES_MAX = 3;
 
 /** A custom resource whose workloads are tracked. */
-interface Root {
+interface TrackedResource {
   readonly uid: string;
   readonly name: string;
   readonly hasOwner: boolean;
@@ -39,16 +39,16 @@ export class OwnedObjects {
   readonly #queue: WorkQueue;
   readonly #watches: Watches;
   #index = new OwnerIndex();
-  readonly #roots = new Map<ObjectKey, Root>();
+  readonly #roots = new Map<ObjectKey, TrackedResource>();
   readonly #rootsByUid = new Map<string, ObjectKey>();
   readonly #rootsByNamespace = new Map<string, Set<ObjectKey>>();
-  readonly #rootsBySource = new Index<ObjectKey>();
+  readonly #rootsByTemplate = new Index<ObjectKey>();
   /** Keyed by namespace. */
   #selections: ReadonlyMap<string, readonly Selection[]> = new Map();
   #failures: ReadonlyMap<string, readonly ListFailure[]> = new Map();
   /** Keyed by `apiVersion/kind`. */
   readonly #isNamespaced = new Map<string, boolean>();
-  #needsWatches = false;
+  #needsWatchUpdate = false;
   #warnings: readonly Warning[] | undefined;
 
   constructor(ports: Pick<StackPorts, "clock" | "cluster">, queue: WorkQueue) {
@@ -61,30 +61,30 @@ export class OwnedObjects {
   }
 
   /** Whether `watch` must be called to start or stop watches. */
-  get needsWatches(): boolean {
-    return this.#needsWatches;
+  get needsWatchUpdate(): boolean {
+    return this.#needsWatchUpdate;
   }
 
   /** The selections that are watched for the custom resources of a namespace. */
   selectionsIn(namespace: string): readonly Selection[] {
-    return this.#selections.get(namespace) ?? workloadsIn(namespace);
+    return this.#selections.get(namespace) ?? workloadSelectionsIn(namespace);
   }
 
   /** The custom resources that take their pod template from a workload. */
-  readersOf(source: ObjectKey): Iterable<ObjectKey> {
-    return this.#rootsBySource.get(source);
+  dependentsOf(templateKey: ObjectKey): Iterable<ObjectKey> {
+    return this.#rootsByTemplate.get(templateKey);
   }
 
   /** Starts and stops watches for the tracked resources. */
-  async watch(): Promise<void> {
-    this.#needsWatches = false;
-    const links = [...this.#index.customOwners].flatMap(([uid, owner]) =>
-      this.#isTopOwner(uid) ? [] : [owner],
+  async updateWatches(): Promise<void> {
+    this.#needsWatchUpdate = false;
+    const intermediateOwners = [...this.#index.customOwners].flatMap(([uid, owner]) =>
+      this.#isRootWithoutOwner(uid) ? [] : [owner],
     );
     const selections = new Map(
-      [...this.#rootsByNamespace.keys()].map((each) => [each, [...workloadsIn(each)]]),
+      [...this.#rootsByNamespace.keys()].map((each) => [each, [...workloadSelectionsIn(each)]]),
     );
-    for (const { apiVersion, kind, namespace } of uniqueBy(links, linkKey)) {
+    for (const { apiVersion, kind, namespace } of uniqueBy(intermediateOwners, ownerKey)) {
       const scope = (await this.#isNamespacedKind(apiVersion, kind)) ? namespace : "";
       const selection = optionalSelection({ apiVersion, kind }, scope);
       // A cluster-scoped intermediate owner may own workloads in any namespace.
@@ -113,7 +113,7 @@ export class OwnedObjects {
         selections.flatMap((each) => this.#findFailure(each)),
       ]),
     );
-    this.#needsWatches = true;
+    this.#needsWatchUpdate = true;
     return this.#roots.keys();
   }
 
@@ -133,9 +133,9 @@ export class OwnedObjects {
       : undefined;
     if (!isSameRoot(this.#roots.get(key), root)) this.#setRoot(key, root);
     if (root === undefined) return undefined;
-    const { uid, namespaces, templateWorkload: source } = root;
+    const { uid, namespaces, templateWorkload: templateKey } = root;
     const failures = namespaces.flatMap((each) => this.#failures.get(each) ?? []);
-    const template = source && newest(this.#index.get(source), findLive(source));
+    const template = templateKey && newest(this.#index.get(templateKey), findLive(templateKey));
     return describeOwned(this.#index.findDescendants(uid), failures, template);
   }
 
@@ -160,38 +160,38 @@ export class OwnedObjects {
       .covering(key)
       .map((each) => each.state().objects.get(key))
       .find((each) => each !== undefined);
-    const before = this.#index.findAncestors(key);
+    const previous = this.#index.findAncestors(key);
     if (this.#index.set(key, object)) {
-      this.#needsWatches = true;
+      this.#needsWatchUpdate = true;
       this.#queue.requestPass();
     }
-    for (const uid of [...before, ...this.#index.findAncestors(key)]) {
+    for (const uid of [...previous, ...this.#index.findAncestors(key)]) {
       const root = this.#rootsByUid.get(uid);
       if (root !== undefined) this.#queue.add(root);
     }
-    for (const root of this.#rootsBySource.get(key)) this.#queue.add(root);
+    for (const root of this.#rootsByTemplate.get(key)) this.#queue.add(root);
   }
 
-  #setRoot(key: ObjectKey, root: Root | undefined): void {
-    const before = this.#roots.get(key);
+  #setRoot(key: ObjectKey, root: TrackedResource | undefined): void {
+    const previous = this.#roots.get(key);
     put(this.#roots, key, root);
-    this.#needsWatches = true;
-    if (before !== undefined) this.#rootsByUid.delete(before.uid);
-    if (before?.templateWorkload) this.#rootsBySource.delete(before.templateWorkload, key);
-    for (const namespace of before?.namespaces ?? []) {
+    this.#needsWatchUpdate = true;
+    if (previous !== undefined) this.#rootsByUid.delete(previous.uid);
+    if (previous?.templateWorkload) this.#rootsByTemplate.delete(previous.templateWorkload, key);
+    for (const namespace of previous?.namespaces ?? []) {
       const keys = this.#rootsByNamespace.get(namespace);
       if (keys?.delete(key) === true && keys.size === 0) this.#rootsByNamespace.delete(namespace);
     }
     if (root === undefined) return;
     this.#rootsByUid.set(root.uid, key);
-    if (root.templateWorkload) this.#rootsBySource.add(root.templateWorkload, key);
+    if (root.templateWorkload) this.#rootsByTemplate.add(root.templateWorkload, key);
     for (const namespace of root.namespaces) {
       const keys = this.#rootsByNamespace.get(namespace) ?? new Set<ObjectKey>();
       this.#rootsByNamespace.set(namespace, keys.add(key));
     }
   }
 
-  #isTopOwner(uid: string): boolean {
+  #isRootWithoutOwner(uid: string): boolean {
     const key = this.#rootsByUid.get(uid);
     return key !== undefined && this.#roots.get(key)?.hasOwner === false;
   }
@@ -227,9 +227,9 @@ export class OwnedObjects {
     );
     if (forbidden.length === 0) return [];
     const kinds = [...groupBy(forbidden, ({ kind }) => kind).keys()].toSorted().join(", ");
-    const all = [...groupBy(forbidden, ({ namespace }) => namespace).keys()].toSorted();
-    const more = all.length - WARNING_NAMESPACES_MAX;
-    const namespaces = `${all.slice(0, WARNING_NAMESPACES_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+    const allNamespaces = [...groupBy(forbidden, ({ namespace }) => namespace).keys()].toSorted();
+    const omittedCount = allNamespaces.length - WARNING_NAMESPACES_MAX;
+    const namespaces = `${allNamespaces.slice(0, WARNING_NAMESPACES_MAX).join(", ")}${omittedCount > 0 ? ` and ${omittedCount} more` : ""}`;
     const what = `${kinds} cannot be listed in namespace ${namespaces} (forbidden), so a custom resource there may count as rolled out before its pods are; grant list and watch on these kinds, or apply the output of lockstep install again`;
     return [{ where: "permissions", what }];
   }
@@ -239,7 +239,9 @@ export class OwnedObjects {
    * object is unknown, so this compares names: operators name their objects after the resource.
    */
   #mayHideWorkloads(selection: Selection, namespace: string): boolean {
-    if (workloadsIn(namespace).some((each) => selectionKey(each) === selectionKey(selection))) {
+    if (
+      workloadSelectionsIn(namespace).some((each) => selectionKey(each) === selectionKey(selection))
+    ) {
       return true;
     }
     const roots = [...(this.#rootsByNamespace.get(namespace) ?? [])];
@@ -257,7 +259,7 @@ function ignoreApiError(error: unknown): undefined {
   if (!(error instanceof ClusterError)) throw error;
 }
 
-function workloadsIn(namespace: string): readonly Selection[] {
+function workloadSelectionsIn(namespace: string): readonly Selection[] {
   return OWNED_KINDS.map((kind) => optionalSelection(kind, namespace));
 }
 
@@ -268,11 +270,11 @@ function optionalSelection(
   return { ...kind, namespace, labelSelector: "", name: "", isOptional: true };
 }
 
-function linkKey(owner: Pick<Selection, "apiVersion" | "kind" | "namespace">): string {
+function ownerKey(owner: Pick<Selection, "apiVersion" | "kind" | "namespace">): string {
   return `${kindKeyOf(owner)} ${owner.namespace}`;
 }
 
-function rootOf(object: JsonObject, namespaces: readonly string[]): Root {
+function rootOf(object: JsonObject, namespaces: readonly string[]): TrackedResource {
   return {
     uid: uidOf(object),
     name: idOf(object).name,
@@ -282,7 +284,7 @@ function rootOf(object: JsonObject, namespaces: readonly string[]): Root {
   };
 }
 
-function isSameRoot(a: Root | undefined, b: Root | undefined): boolean {
+function isSameRoot(a: TrackedResource | undefined, b: TrackedResource | undefined): boolean {
   return (
     a?.uid === b?.uid &&
     a?.hasOwner === b?.hasOwner &&

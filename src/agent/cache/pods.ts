@@ -50,22 +50,22 @@ export class PodIndex {
     const object = watches
       .stateOf(podSelection(isPod ? "Pod" : "ReplicaSet", namespace))
       ?.objects.get(key);
-    const before = this.#objects.get(key);
+    const previous = this.#objects.get(key);
     if (!put(this.#objects, key, object)) return [];
-    const affected: ObjectKey[] = [];
-    for (const version of [before, object].filter((each) => each !== undefined)) {
+    const affectedWorkloads: ObjectKey[] = [];
+    for (const version of [previous, object].filter((each) => each !== undefined)) {
       const labels = objectAt(version, "metadata", "labels");
       for (const label of indexKeys(namespace, labels)) {
-        if (version === before) this.#objectsByLabel.delete(label, key);
+        if (version === previous) this.#objectsByLabel.delete(label, key);
         else this.#objectsByLabel.add(label, key);
         for (const workload of this.#workloadsByLabel.get(label)) {
           if (isSelected(labels, this.#workloads.get(workload)?.selector ?? null)) {
-            affected.push(workload);
+            affectedWorkloads.push(workload);
           }
         }
       }
     }
-    return affected;
+    return affectedWorkloads;
   }
 
   /**
@@ -73,30 +73,30 @@ export class PodIndex {
    * `update`.
    */
   track(key: ObjectKey, workload: JsonObject | undefined, paths: VersionPaths): Pods {
-    const before = this.#workloads.get(key);
-    if (before !== undefined) this.#workloadsByLabel.delete(before.label, key);
+    const previous = this.#workloads.get(key);
+    if (previous !== undefined) this.#workloadsByLabel.delete(previous.label, key);
     this.#workloads.delete(key);
     const selection = workload && podSelectionOf(workload, paths);
     if (selection === undefined) return NO_PODS;
     const { selector, hasReplicaSets } = selection;
     const label = indexKeys(scopeOfKey(key).namespace, objectAt(selector, "matchLabels")).reduce(
-      (rarest, each) => (this.#count(each) < this.#count(rarest) ? each : rarest),
+      (rarest, each) => (this.#countWithLabel(each) < this.#countWithLabel(rarest) ? each : rarest),
     );
     this.#workloads.set(key, { label, selector });
     this.#workloadsByLabel.add(label, key);
-    const found: Record<keyof Pods, JsonObject[]> = { pods: [], replicaSets: [] };
+    const selectedObjects: Record<keyof Pods, JsonObject[]> = { pods: [], replicaSets: [] };
     for (const each of [...this.#objectsByLabel.get(label)].toSorted(compareText)) {
       const object = this.#objects.get(each);
       if (object === undefined || !isSelected(objectAt(object, "metadata", "labels"), selector)) {
         continue;
       }
-      if (each.startsWith("Pod/")) found.pods.push(object);
-      else if (hasReplicaSets) found.replicaSets.push(object);
+      if (each.startsWith("Pod/")) selectedObjects.pods.push(object);
+      else if (hasReplicaSets) selectedObjects.replicaSets.push(object);
     }
-    return found;
+    return selectedObjects;
   }
 
-  #count(label: string): number {
+  #countWithLabel(label: string): number {
     return this.#objectsByLabel.get(label).size + this.#workloadsByLabel.get(label).size;
   }
 }

@@ -2,7 +2,7 @@ import { put } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { isLabelled } from "../../core/rollout/restart/rules.ts";
+import { hasWatchLabel } from "../../core/rollout/restart/rules.ts";
 import {
   type ConfigSourceRead,
   type ConfigSourceView,
@@ -26,15 +26,15 @@ const RETRY_MS = 60_000;
 export class ReferencedObjects {
   readonly #setup: StackSetup;
   readonly #watches: Watches;
-  readonly #watched = new Map<ObjectKey, JsonObject>();
+  readonly #watchedObjects = new Map<ObjectKey, JsonObject>();
   readonly #reads = new Map<ObjectKey, ConfigSourceRead>();
   /** Results of GETs for objects that no watch covers, without their data. */
-  readonly #remembered = new Map<ObjectKey, ConfigSourceRead>();
+  readonly #cachedReads = new Map<ObjectKey, ConfigSourceRead>();
   readonly #retryAtMs = new Map<ObjectKey, number>();
-  #used: ReadonlySet<ObjectKey> = new Set();
+  #referencedKeys: ReadonlySet<ObjectKey> = new Set();
   /** Keyed by `listKey`. */
-  #lists: ReadonlyMap<string, Selection> = new Map();
-  #named: ReadonlyMap<ObjectKey, Selection> = new Map();
+  #listSelections: ReadonlyMap<string, Selection> = new Map();
+  #namedSelections: ReadonlyMap<ObjectKey, Selection> = new Map();
   #unwatchedCount = 0;
 
   constructor(setup: StackSetup, watches: Watches) {
@@ -43,15 +43,15 @@ export class ReferencedObjects {
   }
 
   get selections(): readonly Selection[] {
-    return [...this.#lists.values(), ...this.#named.values()];
+    return [...this.#listSelections.values(), ...this.#namedSelections.values()];
   }
 
   get keys(): readonly ObjectKey[] {
-    return [...this.#used, ...this.#watched.keys(), ...this.#reads.keys()];
+    return [...this.#referencedKeys, ...this.#watchedObjects.keys(), ...this.#reads.keys()];
   }
 
   /** The unreadable objects. Their cached results expire by time, not by a watch event. */
-  get expiring(): Iterable<ObjectKey> {
+  get expiringKeys(): Iterable<ObjectKey> {
     return this.#retryAtMs.keys();
   }
 
@@ -59,20 +59,20 @@ export class ReferencedObjects {
     const { config, ports, rules } = this.#setup;
     const watchesAll = rules.restarts.watch === "all";
     const labelSelector = watchesAll ? "" : `${CONTROL_KEYS.watchedBy}=${rules.manager}`;
-    this.#used = new Set(references.map(({ id }) => objectKey(id)));
-    this.#lists = new Map(
+    this.#referencedKeys = new Set(references.map(({ id }) => objectKey(id)));
+    this.#listSelections = new Map(
       references.map(({ id }) => [
         listKey(id),
         { apiVersion: "v1", kind: id.kind, namespace: id.namespace, labelSelector, name: "" },
       ]),
     );
-    const requested = new Map(
+    const optedInSelections = new Map(
       references
-        .filter(({ isRequested }) => isRequested && !watchesAll)
+        .filter(({ isOptedIn }) => isOptedIn && !watchesAll)
         .map(({ id }) => [objectKey(id), namedSelection({ id, apiVersion: "v1" })]),
     );
-    this.#named = new Map([...requested].slice(0, NAMED_WATCHES_MAX));
-    this.#unwatchedCount = requested.size - this.#named.size;
+    this.#namedSelections = new Map([...optedInSelections].slice(0, NAMED_WATCHES_MAX));
+    this.#unwatchedCount = optedInSelections.size - this.#namedSelections.size;
     if (this.#unwatchedCount > 0) {
       ports.log.warn(explainWatchLimit(this.#unwatchedCount), { stack: config.name });
     }
@@ -82,22 +82,26 @@ export class ReferencedObjects {
    * Updates one object from the watches. `written` is our own write, which they may not show yet.
    * @returns whether it changed.
    */
-  update(key: ObjectKey, written: JsonObject | undefined): boolean {
-    const [named, list] = [this.#named.get(key), this.#lists.get(listKey(scopeOfKey(key)))].map(
-      (each) => each && this.#watches.stateOf(each),
-    );
-    const watched = named?.objects.get(key) ?? list?.objects.get(key);
-    const object = watched && written && isNewer(written, watched) ? written : watched;
-    const isAbsent = named?.kind === "synced" && !named.objects.has(key);
-    const read = this.#findRemembered(key, object !== undefined) ?? (isAbsent ? ABSENT : undefined);
-    return [put(this.#watched, key, object), put(this.#reads, key, read)].includes(true);
+  update(key: ObjectKey, writtenObject: JsonObject | undefined): boolean {
+    const [namedState, list] = [
+      this.#namedSelections.get(key),
+      this.#listSelections.get(listKey(scopeOfKey(key))),
+    ].map((each) => each && this.#watches.stateOf(each));
+    const watchedObject = namedState?.objects.get(key) ?? list?.objects.get(key);
+    const object =
+      watchedObject && writtenObject && isNewer(writtenObject, watchedObject)
+        ? writtenObject
+        : watchedObject;
+    const isAbsent = namedState?.kind === "synced" && !namedState.objects.has(key);
+    const read = this.#findCachedRead(key, object !== undefined) ?? (isAbsent ? ABSENT : undefined);
+    return [put(this.#watchedObjects, key, object), put(this.#reads, key, read)].includes(true);
   }
 
   /**
    * Records a fresh read, which is used until the next `update` of its key. `undefined` means that
    * the read is still running.
    */
-  noteRead(key: ObjectKey, read: ConfigSourceRead | undefined): void {
+  recordRead(key: ObjectKey, read: ConfigSourceRead | undefined): void {
     if (read === undefined) {
       this.#reads.set(key, {
         isFresh: true,
@@ -113,11 +117,11 @@ export class ReferencedObjects {
       key,
       observation.kind === "unreadable" ? ports.clock.now() + RETRY_MS : undefined,
     );
-    if (observation.kind !== "present") this.#remembered.set(key, { isFresh: false, observation });
-    else if (observation.object !== undefined && isLabelled(observation.object, rules.manager)) {
-      this.#remembered.delete(key);
+    if (observation.kind !== "present") this.#cachedReads.set(key, { isFresh: false, observation });
+    else if (observation.object !== undefined && hasWatchLabel(observation.object, rules.manager)) {
+      this.#cachedReads.delete(key);
     } else {
-      this.#remembered.set(key, {
+      this.#cachedReads.set(key, {
         isFresh: false,
         observation: { kind: "present", object: undefined },
       });
@@ -126,7 +130,7 @@ export class ReferencedObjects {
 
   view(keys: Pick<ConfigSourceView, "keys" | "reason">): ConfigSourceView {
     const lists = new Map(
-      [...this.#lists].map(([list, selection]) => {
+      [...this.#listSelections].map(([list, selection]) => {
         const state = this.#watches.stateOf(selection);
         return [
           list,
@@ -136,24 +140,24 @@ export class ReferencedObjects {
     );
     return {
       ...keys,
-      followed: this.#watched,
+      watched: this.#watchedObjects,
       lists,
       read: this.#reads,
-      leftOut: this.#unwatchedCount,
+      unwatchedCount: this.#unwatchedCount,
     };
   }
 
-  #findRemembered(key: ObjectKey, isWatched: boolean): ConfigSourceRead | undefined {
+  #findCachedRead(key: ObjectKey, isWatched: boolean): ConfigSourceRead | undefined {
     const retryAtMs = this.#retryAtMs.get(key);
     if (
       isWatched ||
-      !this.#used.has(key) ||
+      !this.#referencedKeys.has(key) ||
       (retryAtMs !== undefined && retryAtMs <= this.#setup.ports.clock.now())
     ) {
-      this.#remembered.delete(key);
+      this.#cachedReads.delete(key);
       this.#retryAtMs.delete(key);
     }
-    return this.#remembered.get(key);
+    return this.#cachedReads.get(key);
   }
 }
 

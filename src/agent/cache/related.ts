@@ -2,7 +2,7 @@ import { Index } from "../../core/model/base/collections.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
-import type { Related } from "../../core/rollout/pods/related.ts";
+import type { RelatedReads } from "../../core/rollout/pods/related.ts";
 import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
@@ -15,7 +15,7 @@ export class RelatedObjects {
   readonly #watches: Watches;
   readonly #selections = new Map<ObjectKey, readonly Selection[]>();
   /** The objects that depend on related objects, keyed by the kind and namespace of those. */
-  readonly #readers = new Index<ObjectKey>();
+  readonly #dependents = new Index<ObjectKey>();
 
   constructor(watches: Watches) {
     this.#watches = watches;
@@ -30,10 +30,10 @@ export class RelatedObjects {
   }
 
   /** The objects whose rollout status may depend on the given object. */
-  readersOf(key: ObjectKey): Iterable<ObjectKey> {
+  dependentsOf(key: ObjectKey): Iterable<ObjectKey> {
     if (this.#selections.size === 0) return [];
     const { kind, namespace } = scopeOfKey(key);
-    return this.#readers.get(`${kind} ${namespace}`);
+    return this.#dependents.get(`${kind} ${namespace}`);
   }
 
   /**
@@ -41,13 +41,14 @@ export class RelatedObjects {
    * unless every required watch is synced, because a subset of the pods cannot show the lowest
    * running version.
    */
-  track(key: ObjectKey, related: Related | undefined): readonly JsonObject[] | undefined {
-    for (const each of this.#selections.get(key) ?? []) this.#readers.delete(scopeKey(each), key);
+  track(key: ObjectKey, related: RelatedReads | undefined): readonly JsonObject[] | undefined {
+    for (const each of this.#selections.get(key) ?? [])
+      this.#dependents.delete(scopeKey(each), key);
     this.#selections.delete(key);
     if (related === undefined) return undefined;
     const selections = selectionsOf(related);
     this.#selections.set(key, selections);
-    for (const each of selections) this.#readers.add(scopeKey(each), key);
+    for (const each of selections) this.#dependents.add(scopeKey(each), key);
     const states = selections.map((each) => this.#watches.stateOf(each));
     const isMissing = related.sources.some(
       ({ isOptional }, index) => isOptional !== true && states[index]?.kind !== "synced",
@@ -62,7 +63,7 @@ export class RelatedObjects {
  * forbidden. @throws {ClusterError}
  */
 export async function listRelated(
-  related: Related,
+  related: RelatedReads,
   cluster: ClusterPort,
 ): Promise<readonly JsonObject[] | undefined> {
   const lists = await Promise.all(
@@ -76,7 +77,7 @@ export async function listRelated(
   return lists.every((each) => each !== undefined) ? related.pick(lists.flat()) : undefined;
 }
 
-function selectionsOf({ sources }: Related): readonly Selection[] {
+function selectionsOf({ sources }: RelatedReads): readonly Selection[] {
   return sources.map(({ apiVersion, kind, namespace, name }) => ({
     apiVersion,
     kind,

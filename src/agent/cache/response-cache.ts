@@ -8,53 +8,53 @@ import { hasCaughtUp, isNewer } from "../runtime/selections.ts";
 
 /** Keeps the responses to the stack's own requests until the watches catch up. */
 export class ResponseCache {
-  readonly #written = new Map<ObjectKey, JsonObject>();
+  readonly #writtenObjects = new Map<ObjectKey, JsonObject>();
   /**
    * Objects that a GET did not find. A stale entry is safe: it can only delay other objects,
    * because a create reads again first.
    */
-  readonly #absent = new Set<ObjectKey>();
+  readonly #absentKeys = new Set<ObjectKey>();
 
-  get written(): ReadonlyMap<ObjectKey, JsonObject> {
-    return this.#written;
+  get writtenObjects(): ReadonlyMap<ObjectKey, JsonObject> {
+    return this.#writtenObjects;
   }
 
-  noteWritten(key: ObjectKey, object: JsonObject): void {
-    this.#absent.delete(key);
-    this.#written.set(key, object);
+  recordWrite(key: ObjectKey, object: JsonObject): void {
+    this.#absentKeys.delete(key);
+    this.#writtenObjects.set(key, object);
   }
 
   /** Marks a written object that no watch has shown yet as terminating. */
-  noteDeleted(key: ObjectKey): void {
-    const written = this.#written.get(key);
-    if (written === undefined) return;
+  recordDelete(key: ObjectKey): void {
+    const writtenObject = this.#writtenObjects.get(key);
+    if (writtenObject === undefined) return;
     const metadata = {
-      ...objectAt(written, "metadata"),
+      ...objectAt(writtenObject, "metadata"),
       deletionTimestamp: "1970-01-01T00:00:00Z",
     };
-    this.#written.set(key, { ...written, metadata });
+    this.#writtenObjects.set(key, { ...writtenObject, metadata });
   }
 
-  noteAbsent(key: ObjectKey): void {
-    this.#absent.add(key);
+  recordAbsence(key: ObjectKey): void {
+    this.#absentKeys.add(key);
   }
 
   forget(key: ObjectKey): void {
-    this.#absent.delete(key);
-    this.#written.delete(key);
+    this.#absentKeys.delete(key);
+    this.#writtenObjects.delete(key);
   }
 
   /** The newest known state of an object, or `undefined` if it must be read. */
   observe(key: ObjectKey, watches: readonly ResourceWatch[]): Observation | undefined {
-    const object = this.newest(key, watches);
+    const object = this.findNewest(key, watches);
     if (object !== undefined) {
-      this.#absent.delete(key);
+      this.#absentKeys.delete(key);
       return { kind: "present", object };
     }
     const states = watches.map((each) => each.state());
-    const broken = states.find(({ kind }) => kind === "unreadable" || kind === "syncing");
-    if (broken !== undefined) {
-      const { reason, isPolicyDenial } = broken;
+    const unsyncedState = states.find(({ kind }) => kind === "unreadable" || kind === "syncing");
+    if (unsyncedState !== undefined) {
+      const { reason, isPolicyDenial } = unsyncedState;
       return {
         kind: "unreadable",
         reason: reason || "its kind has not been listed yet",
@@ -64,28 +64,32 @@ export class ResponseCache {
     if (states.length > 0 && states.every(({ kind }) => kind === "not-served")) {
       return { kind: "not-served" };
     }
-    return this.#absent.has(key) ? { kind: "absent" } : undefined;
+    return this.#absentKeys.has(key) ? { kind: "absent" } : undefined;
   }
 
   /**
    * Returns our own write while the watches lag behind it. Once they catch up, returns the watched
    * object, or `undefined` if it is gone.
    */
-  newest(key: ObjectKey, watches: readonly ResourceWatch[]): JsonObject | undefined {
-    const watched = watches
+  findNewest(key: ObjectKey, watches: readonly ResourceWatch[]): JsonObject | undefined {
+    const watchedObject = watches
       .map((each) => each.state().objects.get(key))
       .find((each) => each !== undefined);
-    const written = this.#written.get(key);
-    if (written === undefined) return watched;
-    if (watched !== undefined && isTruncated(watched, written)) return written;
-    const caughtUp = watches.filter((each) => hasCaughtUp(each.state(), written));
+    const writtenObject = this.#writtenObjects.get(key);
+    if (writtenObject === undefined) return watchedObject;
+    if (watchedObject !== undefined && isTruncated(watchedObject, writtenObject))
+      return writtenObject;
+    const caughtUpWatches = watches.filter((each) => hasCaughtUp(each.state(), writtenObject));
     // Membership comes from the label-selector watches, so keep the write until one of those has
     // caught up.
-    if (caughtUp.some(({ selection }) => selection.name === "")) this.#written.delete(key);
-    if (caughtUp.length > 0) return watched;
-    return watched !== undefined && uidOf(watched) === uidOf(written) && isNewer(watched, written)
-      ? watched
-      : written;
+    if (caughtUpWatches.some(({ selection }) => selection.name === ""))
+      this.#writtenObjects.delete(key);
+    if (caughtUpWatches.length > 0) return watchedObject;
+    return watchedObject !== undefined &&
+      uidOf(watchedObject) === uidOf(writtenObject) &&
+      isNewer(watchedObject, writtenObject)
+      ? watchedObject
+      : writtenObject;
   }
 }
 
@@ -93,11 +97,11 @@ export class ResponseCache {
  * Whether the watch dropped fields of our write. For a moment after a CRD changes, open watches
  * still drop fields that its old schema lacks.
  */
-function isTruncated(watched: JsonObject, written: JsonObject): boolean {
+function isTruncated(watchedObject: JsonObject, writtenObject: JsonObject): boolean {
   return (
-    resourceVersionOf(watched) === resourceVersionOf(written) &&
-    watched["apiVersion"] === written["apiVersion"] &&
-    !isBuiltInKind(watched) &&
-    !isJsonEqual(watched["spec"], written["spec"])
+    resourceVersionOf(watchedObject) === resourceVersionOf(writtenObject) &&
+    watchedObject["apiVersion"] === writtenObject["apiVersion"] &&
+    !isBuiltInKind(watchedObject) &&
+    !isJsonEqual(watchedObject["spec"], writtenObject["spec"])
   );
 }

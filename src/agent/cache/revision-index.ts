@@ -16,7 +16,7 @@ import {
 } from "../../core/rollout/graph/associations/association-index.ts";
 import { findVersionGated } from "../../core/rollout/graph/unversioned.ts";
 import { namespacesOf } from "../../core/rollout/owned/scope.ts";
-import { restartChoice, templateOf } from "../../core/rollout/restart/rules.ts";
+import { restartAnnotationOf, podTemplatePathOf } from "../../core/rollout/restart/rules.ts";
 import { configSourceId } from "../../core/rollout/restart/source-view.ts";
 import { findConfigSources, findOperatorSources } from "../../core/rollout/restart/sources.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
@@ -38,14 +38,14 @@ export interface RevisionIndex {
    * Dependency targets that are not in Git. They can hold writes, but are never written themselves.
    */
   readonly unmanagedTargets: readonly ObjectId[];
-  readonly versionGated: ReadonlySet<ObjectKey>;
+  readonly versionGatedKeys: ReadonlySet<ObjectKey>;
 }
 
 /** A Secret or ConfigMap that a workload uses. */
 interface Reference {
   readonly id: ObjectId;
   /** Whether the workload opts in to restarts, regardless of the referenced object's labels. */
-  readonly isRequested: boolean;
+  readonly isOptedIn: boolean;
 }
 
 type Setup = Pick<StackSetup, "rules" | "stateId">;
@@ -55,7 +55,7 @@ export function indexRevision({ manifests, graph }: DesiredState, setup: Setup):
   const targets = graph.edges.filter((edge) => !edge.informational).map(({ target }) => target);
   return {
     ...index,
-    versionGated: findVersionGated(graph.edges),
+    versionGatedKeys: findVersionGated(graph.edges),
     unmanagedTargets: uniqueBy(targets, objectKey).filter((id) => !index.refs.has(objectKey(id))),
   };
 }
@@ -64,15 +64,15 @@ export function indexRevision({ manifests, graph }: DesiredState, setup: Setup):
 export function haveSameIndex(a: DesiredState, b: DesiredState, setup: Setup): boolean {
   if (a === b) return true;
   if (a.manifests.length !== b.manifests.length || a.graph.edges !== b.graph.edges) return false;
-  const onlyInA = a.manifests.filter((each, at) => each !== b.manifests[at]);
-  const onlyInB = b.manifests.filter((each, at) => each !== a.manifests[at]);
+  const onlyInA = a.manifests.filter((each, position) => each !== b.manifests[position]);
+  const onlyInB = b.manifests.filter((each, position) => each !== a.manifests[position]);
   return isDeepStrictEqual(indexManifests(onlyInA, setup), indexManifests(onlyInB, setup));
 }
 
 function indexManifests(
   manifests: readonly Manifest[],
   { rules, stateId }: Setup,
-): Omit<RevisionIndex, "unmanagedTargets" | "versionGated"> {
+): Omit<RevisionIndex, "unmanagedTargets" | "versionGatedKeys"> {
   const catalogue = indexAssociations(rules.associations);
   const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
   return {
@@ -106,12 +106,12 @@ function findReferences(
   catalogue: AssociationIndex,
 ): readonly Reference[] {
   const { id, body } = manifest;
-  const choice = restartChoice(body);
-  if (restarts.watch === "off" || choice === "off") return [];
-  const template = templateOf(id, restarts);
-  const ofPods = template === undefined ? [] : findConfigSources(body, template, restarts);
-  return [...ofPods, ...findOperatorSources(manifest, catalogue)].map((source) => ({
+  const restartSetting = restartAnnotationOf(body);
+  if (restarts.watch === "off" || restartSetting === "off") return [];
+  const template = podTemplatePathOf(id, restarts);
+  const podSources = template === undefined ? [] : findConfigSources(body, template, restarts);
+  return [...podSources, ...findOperatorSources(manifest, catalogue)].map((source) => ({
     id: configSourceId(source, id.namespace),
-    isRequested: choice === "on",
+    isOptedIn: restartSetting === "on",
   }));
 }

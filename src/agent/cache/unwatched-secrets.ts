@@ -20,7 +20,7 @@ export class UnwatchedSecrets {
    * Digests of the edits that caused the last read, so that unchanged drift causes no further
    * requests.
    */
-  #edits: ReadonlySet<string> = new Set();
+  #editDigests: ReadonlySet<string> = new Set();
 
   constructor(ports: Pick<StackPorts, "cluster" | "digest">) {
     this.#ports = ports;
@@ -38,18 +38,20 @@ export class UnwatchedSecrets {
     const ids = references
       .map(({ id }) => id)
       .filter((id) => id.kind === "Secret" && !snapshot.members.has(objectKey(id)))
-      .filter((id) => snapshot.sources?.followed.has(objectKey(id)) !== true)
+      .filter((id) => snapshot.sources?.watched.has(objectKey(id)) !== true)
       // If listing Secrets is forbidden in a namespace, reading them would be too.
       .filter((id) => snapshot.sources?.lists.get(listKey(id)) === "");
     if (ids.length === 0) return [];
-    const edits = plan.active
+    const editDigests = plan.active
       .flatMap(({ drifts }) => drifts)
       .filter(({ drift }) => drift.live !== undefined && drift.live !== null)
       .map(({ drift }) => this.#ports.digest(JSON.stringify([drift.path, drift.live])));
-    if (edits.every((each) => this.#edits.has(each))) return [];
-    this.#edits = new Set(edits);
+    if (editDigests.every((each) => this.#editDigests.has(each))) return [];
+    this.#editDigests = new Set(editDigests);
     const refs = uniqueBy(ids, objectKey).map((id) => ({ id, apiVersion: "v1" }));
-    const observed = await this.#ports.cluster.readMany(refs.slice(0, READS_MAX));
-    return [...observed.values()].flatMap((each) => (each.kind === "present" ? [each.object] : []));
+    const observations = await this.#ports.cluster.readMany(refs.slice(0, READS_MAX));
+    return [...observations.values()].flatMap((each) =>
+      each.kind === "present" ? [each.object] : [],
+    );
   }
 }

@@ -26,7 +26,7 @@ export class Watches {
   readonly #watches = new Map<string, ResourceWatch>();
   /** Keyed by `scopeKey`. */
   readonly #byScope = new Index<ResourceWatch>();
-  readonly #listed = new Trigger();
+  readonly #listTrigger = new Trigger();
   #needsResync = false;
 
   constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">) {
@@ -51,17 +51,17 @@ export class Watches {
 
   /** Starts and stops watches so that exactly these run. */
   set(selections: readonly Selection[]): void {
-    const wanted = new Map(selections.map((each) => [selectionKey(each), each]));
+    const wantedSelections = new Map(selections.map((each) => [selectionKey(each), each]));
     for (const [key, watch] of this.#watches) {
-      if (wanted.delete(key)) continue;
+      if (wantedSelections.delete(key)) continue;
       watch.stop();
       this.#watches.delete(key);
       this.#byScope.delete(scopeKey(watch.selection), watch);
       this.#needsResync = true;
     }
-    for (const [key, selection] of wanted) {
-      const watch = this.#ports.cluster.watch(selection, (changed) =>
-        this.#onChange(selection, changed),
+    for (const [key, selection] of wantedSelections) {
+      const watch = this.#ports.cluster.watch(selection, (changedKey) =>
+        this.#onChange(selection, changedKey),
       );
       this.#watches.set(key, watch);
       this.#byScope.add(scopeKey(selection), watch);
@@ -77,7 +77,7 @@ export class Watches {
       this.all.some((each) => each.state().kind === "syncing") &&
       clock.now() < deadlineMs
     ) {
-      await Promise.race([this.#listed.wait(), pause(clock, 250)]);
+      await Promise.race([this.#listTrigger.wait(), pause(clock, 250)]);
     }
   }
 
@@ -90,8 +90,8 @@ export class Watches {
 
   #onChange(selection: Selection, key: ObjectKey | undefined): void {
     if (key !== undefined) return this.#queue.add(key);
-    this.#listed.fire();
-    if (selection.name !== "") return this.#queue.add(keyOfNamed(selection));
+    this.#listTrigger.fire();
+    if (selection.name !== "") return this.#queue.add(keyOfNamedSelection(selection));
     this.#needsResync = true;
     this.#queue.requestPass();
   }
@@ -100,9 +100,9 @@ export class Watches {
 function scopeKey(selection: Selection): string {
   return selection.name === ""
     ? `${kindKeyOf(selection)} ${selection.namespace}`
-    : keyOfNamed(selection);
+    : keyOfNamedSelection(selection);
 }
 
-function keyOfNamed({ apiVersion, ...id }: Selection): ObjectKey {
+function keyOfNamedSelection({ apiVersion, ...id }: Selection): ObjectKey {
   return objectKey({ ...id, group: groupOf(apiVersion) });
 }

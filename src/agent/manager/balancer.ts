@@ -9,20 +9,20 @@ const BACKOFF_MS = 300_000;
 
 /** Keeps the number of Leases that this replica holds at its share of the stacks. */
 export class StackBalancer {
-  readonly #members: Membership;
-  readonly #stacks: number;
+  readonly #membership: Membership;
+  readonly #stackCount: number;
   readonly #clock: ClockPort;
   /**
    * The Leases that this replica holds or is acquiring. The latter count because all stacks try at
    * the same time.
    */
-  readonly #held = new Set<string>();
+  readonly #heldLeases = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
   #noHandOverUntilMs = 0;
 
-  constructor(members: Membership, stacks: number, clock: ClockPort) {
-    this.#members = members;
-    this.#stacks = stacks;
+  constructor(membership: Membership, stackCount: number, clock: ClockPort) {
+    this.#membership = membership;
+    this.#stackCount = stackCount;
     this.#clock = clock;
   }
 
@@ -32,8 +32,8 @@ export class StackBalancer {
    */
   async hold(lease: LeasePort, name: string): Promise<LeaseState> {
     const state = await lease.hold(name, () => this.#reserve(name));
-    if (state.kind === "held") this.#held.add(name);
-    else this.#held.delete(name);
+    if (state.kind === "held") this.#heldLeases.add(name);
+    else this.#heldLeases.delete(name);
     if (state.kind === "held" || state.holder !== "") this.#freeSinceMs.delete(name);
     return state;
   }
@@ -41,9 +41,9 @@ export class StackBalancer {
   /** Whether a stack should be handed over now. */
   get hasSurplus(): boolean {
     return (
-      this.#held.size > this.#members.shareOf(this.#stacks) &&
+      this.#heldLeases.size > this.#membership.shareOf(this.#stackCount) &&
       this.#clock.now() >= this.#noHandOverUntilMs &&
-      this.#members.arePeersReady
+      this.#membership.arePeersReady
     );
   }
 
@@ -51,20 +51,20 @@ export class StackBalancer {
    * Gives up a Lease if this replica holds too many. If it returns true, the caller must release
    * the Lease.
    */
-  shed(name: string): boolean {
-    return this.hasSurplus && this.#held.delete(name);
+  dropIfSurplus(name: string): boolean {
+    return this.hasSurplus && this.#heldLeases.delete(name);
   }
 
   #reserve(name: string): boolean {
-    this.#held.delete(name);
-    if (this.#held.size >= this.#members.shareOf(this.#stacks)) {
+    this.#heldLeases.delete(name);
+    if (this.#heldLeases.size >= this.#membership.shareOf(this.#stackCount)) {
       const nowMs = this.#clock.now();
       const sinceMs = this.#freeSinceMs.get(name) ?? nowMs;
       this.#freeSinceMs.set(name, sinceMs);
       if (nowMs - sinceMs < FREE_LEASE_WAIT_MS) return false;
       this.#noHandOverUntilMs = nowMs + BACKOFF_MS;
     }
-    this.#held.add(name);
+    this.#heldLeases.add(name);
     return true;
   }
 }

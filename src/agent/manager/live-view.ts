@@ -25,7 +25,7 @@ export interface LiveView {
 export interface LiveViewStore {
   readonly view: LiveView;
   /** Records the stack's current status, and the outcome of a pass if there is one. */
-  take(stack: Reconciler, outcome: PassOutcome | undefined): void;
+  update(stack: Reconciler, outcome: PassOutcome | undefined): void;
 }
 
 export function openLiveViewStore(
@@ -45,16 +45,16 @@ export function openLiveViewStore(
         };
       },
     },
-    take(stack, outcome) {
+    update(stack, outcome) {
       const { name } = stack.setup.config;
-      const before = views.get(name) ?? initialView(stack.setup.config);
+      const previous = views.get(name) ?? initialView(stack.setup.config);
       views.set(name, {
-        ...before,
+        ...previous,
         status: stack.status,
         edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
         ...(outcome && {
           lastPassAt: new Date(outcome.startedAtMs + outcome.durationMs).toISOString(),
-          passes: recordHistory(before.passes, outcome),
+          passes: recordHistory(previous.passes, outcome),
         }),
       });
       for (const onChange of listeners) onChange();
@@ -94,17 +94,17 @@ export function recordHistory(
   outcome: PassOutcome,
 ): readonly PassRecord[] {
   const record = recordOf(outcome);
-  const [last, ...earlier] = history;
-  if (last !== undefined && outcome.steps.length === 0 && isSame(last, record)) {
-    return [{ ...last, quietPasses: last.quietPasses + 1 }, ...earlier];
+  const [last, ...olderRecords] = history;
+  if (last !== undefined && outcome.steps.length === 0 && isSameResult(last, record)) {
+    return [{ ...last, quietPasses: last.quietPasses + 1 }, ...olderRecords];
   }
   return [record, ...history].slice(0, RECORDS_MAX);
 }
 
 function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): PassRecord {
-  const written = steps.filter(({ kind }) => kind === "written");
-  const reverted = written.filter(({ why }) => why === "revert").length;
-  const acknowledged = written.filter(({ why }) => why === "answer").length;
+  const writtenSteps = steps.filter(({ kind }) => kind === "written");
+  const revertedCount = writtenSteps.filter(({ why }) => why === "revert").length;
+  const acknowledgedCount = writtenSteps.filter(({ why }) => why === "answer").length;
   return {
     at: new Date(startedAtMs).toISOString(),
     durationMs,
@@ -112,8 +112,8 @@ function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): Pass
     inSync: status.inSync,
     steps: steps.slice(0, STEPS_MAX).map(recordStep),
     counts: {
-      applied: written.length - reverted - acknowledged,
-      reverted,
+      applied: writtenSteps.length - revertedCount - acknowledgedCount,
+      reverted: revertedCount,
       refused: steps.filter(({ kind }) => kind === "refused").length,
       held: withoutReady(status.objects).filter(({ blockers }) => blockers.length > 0).length,
     },
@@ -124,10 +124,10 @@ function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): Pass
 function recordStep({ id, why, kind }: PassStep): PassStepRecord {
   if (kind === "refused") return { id, done: "refused" };
   if (kind === "conflict") return { id, done: "conflicted" };
-  return { id, done: DONE[why] };
+  return { id, done: STEP_LABELS[why] };
 }
 
-const DONE = {
+const STEP_LABELS = {
   create: "created",
   change: "changed",
   revert: "reverted",
@@ -139,6 +139,6 @@ const DONE = {
   record: "noted",
 } as const;
 
-function isSame(a: PassRecord, b: PassRecord): boolean {
+function isSameResult(a: PassRecord, b: PassRecord): boolean {
   return a.revision === b.revision && a.inSync === b.inSync && a.counts.held === b.counts.held;
 }

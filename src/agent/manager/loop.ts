@@ -9,7 +9,7 @@ import { pause, Timer } from "../runtime/timers.ts";
 import type { StackBalancer } from "./balancer.ts";
 
 /** How often a running pass checks whether the stack is still in sync. */
-const CHECK_MS = 1_000;
+const IN_SYNC_CHECK_MS = 1_000;
 
 /** How long the first fetch may take before the status reports that the stack is not enforced. */
 const FIRST_FETCH_MS = 10_000;
@@ -40,62 +40,62 @@ export interface RunOptions {
 export async function runStack(stack: Reconciler, options: RunOptions): Promise<void> {
   const { elector, queue, requests, setup, source } = stack;
   const { lease, balancer } = options;
-  const ended = new AbortController();
-  const { signal } = ended;
+  const abortController = new AbortController();
+  const { signal } = abortController;
   function wake(): void {
-    source.fetches.fire();
+    source.fetchTrigger.fire();
     queue.requestPass();
   }
-  function end(): void {
-    ended.abort();
+  function stopRun(): void {
+    abortController.abort();
     wake();
   }
-  options.signal.addEventListener("abort", end, { once: true });
-  const stops = [
-    setup.ports.source.watch(() => source.fetches.fire()),
+  options.signal.addEventListener("abort", stopRun, { once: true });
+  const stopFunctions = [
+    setup.ports.source.watch(() => source.fetchTrigger.fire()),
     options.schedule.repeat(setup.config.schedule, wake),
   ];
   requests.enable();
   try {
-    if (lease !== undefined) await renew(stack, lease, balancer);
+    if (lease !== undefined) await renewLease(stack, lease, balancer);
     // Fetch before the first pass, so that an older revision is not applied.
-    source.fetches.fire();
-    const fetched = source.fetches.wait().then(async () => fetchTip(stack));
+    source.fetchTrigger.fire();
+    const firstFetch = source.fetchTrigger.wait().then(async () => fetchTip(stack));
     await Promise.all([
-      fetched.then(async () => fetchLoop(stack, signal)),
-      awaitFirstFetch(stack, fetched, options)
+      firstFetch.then(async () => fetchLoop(stack, signal)),
+      awaitFirstFetch(stack, firstFetch, options)
         .then(async () => passLoop(stack, options, signal))
-        .finally(end),
+        .finally(stopRun),
       // A sync ends with the rollout, so it cannot observe the healthy period that a promotion
       // needs.
       options.isDone === undefined ? stack.promoter.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
       lease &&
-        elector.repeat(async () => {
-          await renew(stack, lease, balancer);
+        elector.runRenewLoop(async () => {
+          await renewLease(stack, lease, balancer);
           if (balancer !== undefined) await rebalance(stack, lease, balancer);
         }, signal),
     ]);
   } finally {
-    end();
-    options.signal.removeEventListener("abort", end);
-    for (const stop of stops) stop();
+    stopRun();
+    options.signal.removeEventListener("abort", stopRun);
+    for (const stop of stopFunctions) stop();
     await requests.disable();
     if (elector.isLeader) await flushStatus(stack);
     if (lease !== undefined && options.keepsLease !== true) await elector.release(lease);
   }
 }
 
-async function renew(
+async function renewLease(
   { elector, queue, setup, watchdog }: Reconciler,
   lease: LeasePort,
   balancer: StackBalancer | undefined,
 ): Promise<void> {
-  const limited = balancer && { hold: async (name: string) => balancer.hold(lease, name) };
-  const before = elector.otherHolder;
-  await watchdog.guard("lease", async () => elector.tryAcquire(limited ?? lease));
+  const balancedLease = balancer && { hold: async (name: string) => balancer.hold(lease, name) };
+  const previousHolder = elector.otherHolder;
+  await watchdog.guard("lease", async () => elector.tryAcquire(balancedLease ?? lease));
   const holder = elector.otherHolder;
-  if (holder === before) return;
+  if (holder === previousHolder) return;
   queue.requestPass();
   const stack = setup.config.name;
   if (holder === undefined) {
@@ -120,7 +120,7 @@ async function rebalance(
     if (
       stack.isIdle &&
       stack.status === status &&
-      balancer.shed(stackObjectName(setup.config.name))
+      balancer.dropIfSurplus(stackObjectName(setup.config.name))
     ) {
       await elector.handOver(lease, async () => stack.flush());
     }
@@ -138,31 +138,31 @@ async function fetchTip({ errors, queue, source, watchdog }: Reconciler): Promis
  */
 async function awaitFirstFetch(
   stack: Reconciler,
-  fetched: Promise<void>,
+  firstFetch: Promise<void>,
   { onStatus }: RunOptions,
 ): Promise<void> {
   const { config, ports } = stack.setup;
   const timer = new Timer(ports.clock);
-  let reported: Promise<void> | undefined;
+  let statusWrite: Promise<void> | undefined;
   timer.set(FIRST_FETCH_MS, () => {
     if (!stack.elector.isLeader) return;
-    reported = warnOnApiError(ports.log, config.name, async () => {
-      if (!(await stack.withdrawStoredStatus())) return;
+    statusWrite = warnOnApiError(ports.log, config.name, async () => {
+      if (!(await stack.markStoredStatusOutdated())) return;
       onStatus(stack.status);
       await stack.recorder.flush();
     });
   });
   try {
-    await fetched;
+    await firstFetch;
   } finally {
     timer.stop();
-    await reported;
+    await statusWrite;
   }
 }
 
 async function fetchLoop(stack: Reconciler, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    await stack.source.fetches.wait();
+    await stack.source.fetchTrigger.wait();
     if (!signal.aborted) await fetchTip(stack);
   }
 }
@@ -174,7 +174,7 @@ async function passLoop(
 ): Promise<void> {
   const { queue, setup } = stack;
   const { clock } = setup.ports;
-  const limit = new PassRateLimit();
+  const rateLimit = new PassRateLimit();
   const timer = new Timer(clock);
   queue.requestPass();
   while (!signal.aborted) {
@@ -184,10 +184,12 @@ async function passLoop(
     const outcome = await runPass(stack, options);
     options.onStatus(outcome.status, outcome);
     if (options.isDone?.(outcome) === true) break;
-    limit.note(outcome, clock.now());
-    const atMs = outcome.requeues ? clock.now() + limit.requeueDelayMs : outcome.requeueAtMs;
+    rateLimit.recordPass(outcome, clock.now());
+    const atMs = outcome.needsRequeue
+      ? clock.now() + rateLimit.requeueDelayMs
+      : outcome.requeueAtMs;
     if (atMs !== undefined) timer.set(atMs - clock.now(), () => queue.requestPass());
-    await pause(clock, limit.pauseMs, signal);
+    await pause(clock, rateLimit.pauseMs, signal);
   }
   timer.stop();
 }
@@ -195,18 +197,18 @@ async function passLoop(
 /** Runs a pass. If a change is detected meanwhile, the stack stops reporting "in sync" at once. */
 async function runPass(stack: Reconciler, { onStatus }: RunOptions): Promise<PassOutcome> {
   const timer = new Timer(stack.setup.ports.clock);
-  let flushed: Promise<void> | undefined;
+  let statusFlush: Promise<void> | undefined;
   function check(): void {
-    if (!stack.withdrawInSync()) return timer.set(CHECK_MS, check);
+    if (!stack.clearInSyncIfChanged()) return timer.set(IN_SYNC_CHECK_MS, check);
     onStatus(stack.status);
-    flushed = flushStatus(stack);
+    statusFlush = flushStatus(stack);
   }
-  timer.set(CHECK_MS, check);
+  timer.set(IN_SYNC_CHECK_MS, check);
   try {
     return await stack.pass();
   } finally {
     timer.stop();
-    await flushed;
+    await statusFlush;
   }
 }
 
@@ -224,9 +226,9 @@ const CONTENDED_PAUSE_MS = 1_000;
  * The number of consecutive passes that may requeue without a successful write before the loop
  * slows down.
  */
-const FUTILE_PASSES_MAX = 5;
+const NO_PROGRESS_PASSES_MAX = 5;
 
-const FUTILE_DELAY_MS_MAX = 10_000;
+const NO_PROGRESS_DELAY_MS_MAX = 10_000;
 
 /**
  * The number of passes per window that may only repeat earlier reverts before the loop slows down.
@@ -240,10 +242,10 @@ class PassRateLimit {
   /** When each object was last reverted, oldest first. */
   readonly #revertedAtMs = new Map<string, number>();
   #repeatsAtMs: readonly number[] = [];
-  #futilePasses = 0;
+  #noProgressPasses = 0;
 
   get pauseMs(): number {
-    return this.#repeatsAtMs.length > REPEATS_MAX || this.#futilePasses > FUTILE_PASSES_MAX
+    return this.#repeatsAtMs.length > REPEATS_MAX || this.#noProgressPasses > NO_PROGRESS_PASSES_MAX
       ? CONTENDED_PAUSE_MS
       : PAUSE_MS;
   }
@@ -251,21 +253,25 @@ class PassRateLimit {
   /** The delay for a pass that the previous one requested. */
   get requeueDelayMs(): number {
     return Math.min(
-      Math.max(0, this.#futilePasses - FUTILE_PASSES_MAX) * CONTENDED_PAUSE_MS,
-      FUTILE_DELAY_MS_MAX,
+      Math.max(0, this.#noProgressPasses - NO_PROGRESS_PASSES_MAX) * CONTENDED_PAUSE_MS,
+      NO_PROGRESS_DELAY_MS_MAX,
     );
   }
 
-  note({ steps, requeues }: Pick<PassOutcome, "steps" | "requeues">, nowMs: number): void {
-    const written = steps.filter(({ kind }) => kind === "written");
-    this.#futilePasses = requeues && written.length === 0 ? this.#futilePasses + 1 : 0;
+  recordPass(
+    { steps, needsRequeue }: Pick<PassOutcome, "steps" | "needsRequeue">,
+    nowMs: number,
+  ): void {
+    const writtenSteps = steps.filter(({ kind }) => kind === "written");
+    this.#noProgressPasses =
+      needsRequeue && writtenSteps.length === 0 ? this.#noProgressPasses + 1 : 0;
     for (const [id, atMs] of this.#revertedAtMs) {
       if (nowMs - atMs < WINDOW_MS) break;
       this.#revertedAtMs.delete(id);
     }
-    const reverts = written.filter(({ why }) => why === "revert");
+    const reverts = writtenSteps.filter(({ why }) => why === "revert");
     const isRepeat =
-      written.length > 0 &&
+      writtenSteps.length > 0 &&
       steps.every(({ why }) => why === "revert" || why === "answer") &&
       reverts.every(({ id }) => this.#revertedAtMs.has(id));
     for (const { id } of reverts) {

@@ -16,7 +16,7 @@ interface MembershipOptions {
   readonly clock: ClockPort;
   readonly log: LogPort;
   readonly group: string;
-  readonly countReadable: () => number;
+  readonly countReadableSources: () => number;
   readonly onPeerWebhook: () => void;
 }
 
@@ -28,7 +28,7 @@ interface Peer extends Heartbeat {
    * Whether the heartbeat was seen to advance. One that was seen only once may be from a dead
    * replica.
    */
-  readonly hasChanged: boolean;
+  readonly hasAdvanced: boolean;
 }
 
 /**
@@ -40,7 +40,7 @@ export class Membership {
   #peers: readonly Peer[] = [];
   #readAtMs = 0;
   #sequence = 0;
-  #webhooks = 0;
+  #webhookCount = 0;
   #isFailing = false;
 
   constructor(options: MembershipOptions) {
@@ -59,11 +59,11 @@ export class Membership {
 
   /** Whether all other replicas are running, and can read as many sources as this one. */
   get arePeersReady(): boolean {
-    const { clock, countReadable } = this.#options;
-    const own = countReadable();
+    const { clock, countReadableSources } = this.#options;
+    const localSourceCount = countReadableSources();
     return this.#livePeers().every(
-      ({ hasChanged, seenAtMs, readable }) =>
-        hasChanged && clock.now() - seenAtMs < 2 * HEARTBEAT_MS && readable >= own,
+      ({ hasAdvanced, seenAtMs, readable }) =>
+        hasAdvanced && clock.now() - seenAtMs < 2 * HEARTBEAT_MS && readable >= localSourceCount,
     );
   }
 
@@ -72,7 +72,7 @@ export class Membership {
    * the stack.
    */
   relayWebhook(): void {
-    this.#webhooks += 1;
+    this.#webhookCount += 1;
   }
 
   /** Sends heartbeats until the signal aborts, then leaves the group. */
@@ -80,36 +80,42 @@ export class Membership {
     const { clock, lease } = this.#options;
     while (!signal.aborted) {
       await pause(clock, HEARTBEAT_MS, signal);
-      if (!signal.aborted) await this.beat();
+      if (!signal.aborted) await this.sendHeartbeat();
     }
     await this.#write(new Map([[lease.replicaId, undefined]]));
   }
 
-  async beat(): Promise<void> {
-    const { clock, countReadable, group, lease, onPeerWebhook } = this.#options;
+  async sendHeartbeat(): Promise<void> {
+    const { clock, countReadableSources, group, lease, onPeerWebhook } = this.#options;
     this.#sequence += 1;
-    const expired = this.#peers.filter(({ seenAtMs }) => this.#readAtMs - seenAtMs >= EXPIRY_MS);
+    const expiredPeers = this.#peers.filter(
+      ({ seenAtMs }) => this.#readAtMs - seenAtMs >= EXPIRY_MS,
+    );
     const changes = new Map<string, Heartbeat | undefined>(
-      expired.map(({ id }) => [id, undefined]),
+      expiredPeers.map(({ id }) => [id, undefined]),
     );
     changes.set(lease.replicaId, {
       group,
       sequence: this.#sequence,
-      readable: countReadable(),
-      webhooks: this.#webhooks,
+      readable: countReadableSources(),
+      webhooks: this.#webhookCount,
     });
     const heartbeats = await this.#write(changes);
     if (heartbeats === undefined) return;
     this.#readAtMs = clock.now();
-    const known = new Map(this.#peers.map((peer) => [peer.id, peer]));
+    const previousPeers = new Map(this.#peers.map((peer) => [peer.id, peer]));
     this.#peers = [...heartbeats]
       .filter(([id]) => id !== lease.replicaId)
       .map(([id, heartbeat]) => {
-        const before = known.get(id);
-        if (before?.sequence === heartbeat.sequence) return before;
-        return { ...heartbeat, id, seenAtMs: this.#readAtMs, hasChanged: before !== undefined };
+        const previous = previousPeers.get(id);
+        if (previous?.sequence === heartbeat.sequence) return previous;
+        return { ...heartbeat, id, seenAtMs: this.#readAtMs, hasAdvanced: previous !== undefined };
       });
-    if (this.#livePeers().some(({ id, webhooks }) => webhooks !== (known.get(id)?.webhooks ?? 0))) {
+    if (
+      this.#livePeers().some(
+        ({ id, webhooks }) => webhooks !== (previousPeers.get(id)?.webhooks ?? 0),
+      )
+    ) {
       onPeerWebhook();
     }
   }

@@ -14,42 +14,42 @@ interface ReplicaOptions {
  * balancing, only its Lease.
  */
 export async function runAsReplica<
-  Opened extends { readonly stack: Reconciler; readonly lease: LeasePort },
+  OpenStack extends { readonly stack: Reconciler; readonly lease: LeasePort },
 >(
-  opened: readonly Opened[],
+  openStacks: readonly OpenStack[],
   { signal, webhooks }: ReplicaOptions,
-  run: (each: Opened, balancer?: StackBalancer) => Promise<void>,
+  run: (each: OpenStack, balancer?: StackBalancer) => Promise<void>,
 ): Promise<void> {
-  const [first] = opened;
+  const [first] = openStacks;
   if (first === undefined) return;
-  if (opened.length === 1) return run(first);
-  const stacks = opened.map(({ stack }) => stack);
+  if (openStacks.length === 1) return run(first);
+  const stacks = openStacks.map(({ stack }) => stack);
   const names = stacks.map(({ setup }) => setup.config.name).toSorted();
   const { clock, digest, log } = first.stack.setup.ports;
-  const members = new Membership({
+  const membership = new Membership({
     lease: first.lease,
     clock,
     log,
     group: digest(names.join(" ")).slice(0, 16),
-    countReadable: () =>
+    countReadableSources: () =>
       stacks.filter(({ errors, source }) => source.desired !== undefined && !errors.has("source"))
         .length,
     onPeerWebhook() {
-      for (const { source } of stacks) source.fetches.fire();
+      for (const { source } of stacks) source.fetchTrigger.fire();
       webhooks.refreshPreviews();
     },
   });
-  webhooks.onAccepted = () => members.relayWebhook();
-  const balancer = new StackBalancer(members, stacks.length, clock);
-  const ended = new AbortController();
-  await members.beat();
-  if (signal.aborted) return members.run(signal);
+  webhooks.onAccepted = () => membership.relayWebhook();
+  const balancer = new StackBalancer(membership, stacks.length, clock);
+  const abortController = new AbortController();
+  await membership.sendHeartbeat();
+  if (signal.aborted) return membership.run(signal);
   try {
     await Promise.all([
-      members.run(AbortSignal.any([signal, ended.signal])),
-      ...opened.map(async (each) => run(each, balancer)),
+      membership.run(AbortSignal.any([signal, abortController.signal])),
+      ...openStacks.map(async (each) => run(each, balancer)),
     ]);
   } finally {
-    ended.abort();
+    abortController.abort();
   }
 }

@@ -32,7 +32,7 @@ export class WebhookRouter {
       refreshPreviews,
       triggers: [
         refreshPreviews,
-        throttle(timers[0], SOURCE_INTERVAL_MS, () => source.fetches.fire()),
+        throttle(timers[0], SOURCE_INTERVAL_MS, () => source.fetchTrigger.fire()),
         throttle(timers[1], FORGE_INTERVAL_MS, () => pullRequests.refresh()),
       ],
     };

@@ -43,15 +43,15 @@ export interface UnknownResult {
 /**
  * Reads one object and describes who owns each of its fields. Writes nothing.
  *
- * @param requested Without a namespace, the only matching object in Git is used, or else the
+ * @param requestedId Without a namespace, the only matching object in Git is used, or else the
  * stack's namespace.
  * @throws {ClusterError}
  */
-export async function blameObject(stack: Reconciler, requested: ObjectId): Promise<BlameResult> {
+export async function blameObject(stack: Reconciler, requestedId: ObjectId): Promise<BlameResult> {
   await stack.source.fetch();
   await stack.source.activate();
-  const manifest = findManifest(stack.source.desired?.manifests ?? [], requested);
-  const ref = await findRef(stack, requested, manifest);
+  const manifest = findManifest(stack.source.desired?.manifests ?? [], requestedId);
+  const ref = await findRef(stack, requestedId, manifest);
   if (ref === undefined) return unknownResult(stack);
   const id = objectKey(ref.id);
   const observation = await stack.setup.ports.cluster.read(ref);
@@ -71,10 +71,10 @@ async function blameLive(
   manifest: Manifest | undefined,
 ): Promise<BlameResult> {
   const { rules } = stack.setup;
-  const isOurs = manifest !== undefined || isMember(live, rules);
-  if (!isOurs) return { kind: "unmanaged", id: objectKey(id) };
-  const git = manifest === undefined ? undefined : await readDesired(stack, live, manifest);
-  const input = { id, live, manifest, git, rules, secrets: stack.source.inputs.secrets };
+  const isManaged = manifest !== undefined || isMember(live, rules);
+  if (!isManaged) return { kind: "unmanaged", id: objectKey(id) };
+  const gitState = manifest === undefined ? undefined : await readDesired(stack, live, manifest);
+  const input = { id, live, manifest, git: gitState, rules, secrets: stack.source.inputs.secrets };
   const { fields } = describeBlame(input);
   if (fields.some((each) => !each.setByGit || each.desired !== undefined)) await readSecrets(stack);
   return { kind: "found", blame: describeBlame(input) };
@@ -88,7 +88,7 @@ async function readSecrets({ cache, otherStacks, source: { active } }: Reconcile
   try {
     if (active !== undefined) {
       const { desired, unknownKinds } = active;
-      await cache.observe(desired, { unknownKinds, unmanaged: [], mayWrite: false });
+      await cache.observe(desired, { unknownKinds, watchByName: [], mayWrite: false });
     }
   } catch (error) {
     // Ignore API errors, so that a user who may read only this object still gets a result.
@@ -113,9 +113,9 @@ async function readDesired(
   const inputs = findUnmanagedPathInputs({ autoscalers, desired, nowMs: ports.clock.now(), rules });
   const fields = applied.rendering?.generated ?? [];
   const { body } = keepLiveValues({ body: applied.body, fields, live: [live] }, new Map());
-  const stamp = { rules, revision, digest: ports.digest, memos: new Memos() };
+  const buildOptions = { rules, revision, digest: ports.digest, memos: new Memos() };
   return {
-    desired: buildDesiredObject({ ...applied, body }, stamp).body,
+    desired: buildDesiredObject({ ...applied, body }, buildOptions).body,
     revision,
     unmanaged: findUnmanagedPaths({ id: manifest.id, body: manifest.body, live }, inputs).paths,
   };
@@ -135,39 +135,39 @@ async function readApplied(
   const digest = appliedDigestOf(live);
   const isNewest = revision === "" || (revision === newest.revision && digest === manifest.digest);
   if (isNewest || !isMember(live, stack.setup.rules)) return newest;
-  const earlier = await stack.source.readEarlier(
+  const earlierManifests = await stack.source.readEarlierManifests(
     revision,
     new Map([[objectKey(manifest.id), digest]]),
   );
-  if (typeof earlier === "string") return newest;
-  const applied = earlier.get(objectKey(manifest.id));
+  if (typeof earlierManifests === "string") return newest;
+  const applied = earlierManifests.get(objectKey(manifest.id));
   return applied?.apiVersion === manifest.apiVersion ? { applied, revision } : newest;
 }
 
-function findManifest(manifests: readonly Manifest[], requested: ObjectId): Manifest | undefined {
-  const exact = manifests.find(({ id }) => objectKey(id) === objectKey(requested));
-  if (exact !== undefined || requested.namespace !== "") return exact;
-  const sameName = manifests.filter(
-    ({ id }) => objectKey({ ...id, namespace: "" }) === objectKey(requested),
+function findManifest(manifests: readonly Manifest[], requestedId: ObjectId): Manifest | undefined {
+  const exactMatch = manifests.find(({ id }) => objectKey(id) === objectKey(requestedId));
+  if (exactMatch !== undefined || requestedId.namespace !== "") return exactMatch;
+  const nameMatches = manifests.filter(
+    ({ id }) => objectKey({ ...id, namespace: "" }) === objectKey(requestedId),
   );
-  return sameName.length === 1 ? sameName[0] : undefined;
+  return nameMatches.length === 1 ? nameMatches[0] : undefined;
 }
 
 /** Returns `undefined` if the object is not in Git and the cluster does not serve its kind. */
 async function findRef(
   stack: Reconciler,
-  requested: ObjectId,
+  requestedId: ObjectId,
   manifest: Manifest | undefined,
 ): Promise<ObjectRef | undefined> {
   if (manifest !== undefined) return { id: manifest.id, apiVersion: manifest.apiVersion };
-  const { group, kind } = requested;
-  const served = await stack.setup.ports.cluster.findKind({ group, kind });
-  if (served === undefined) return undefined;
+  const { group, kind } = requestedId;
+  const servedKind = await stack.setup.ports.cluster.findKind({ group, kind });
+  if (servedKind === undefined) return undefined;
   const requestedNamespace =
-    requested.namespace === "" ? stack.setup.config.namespace : requested.namespace;
-  const namespace = served.isNamespaced ? requestedNamespace : "";
-  const apiVersion = apiVersionOf({ group, version: served.version });
-  return { id: { ...requested, namespace }, apiVersion };
+    requestedId.namespace === "" ? stack.setup.config.namespace : requestedId.namespace;
+  const namespace = servedKind.isNamespaced ? requestedNamespace : "";
+  const apiVersion = apiVersionOf({ group, version: servedKind.version });
+  return { id: { ...requestedId, namespace }, apiVersion };
 }
 
 export function unknownResult(stack: Reconciler): UnknownResult {

@@ -14,12 +14,12 @@ export type ConsumersResult =
  * Finds the stack's workloads that use a Secret or ConfigMap, and whether a change to it restarts
  * them. Fetches the source once.
  *
- * @param requested Without a namespace, the stack's namespace is used.
+ * @param requestedId Without a namespace, the stack's namespace is used.
  * @throws {ClusterError}
  */
 export async function findConsumers(
   stack: Reconciler,
-  requested: ObjectId,
+  requestedId: ObjectId,
 ): Promise<ConsumersResult> {
   await stack.source.fetch();
   await stack.source.activate();
@@ -27,8 +27,8 @@ export async function findConsumers(
   if (desired === undefined) return unknownResult(stack);
   const { config, ports, rules } = stack.setup;
   const id = {
-    ...requested,
-    namespace: requested.namespace === "" ? config.namespace : requested.namespace,
+    ...requestedId,
+    namespace: requestedId.namespace === "" ? config.namespace : requestedId.namespace,
   };
   const observation = await ports.cluster.read({ id, apiVersion: "v1" });
   return {

@@ -16,16 +16,17 @@ import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
  * Removes the ownerReferences that Wave added to a Secret or ConfigMap for this stack's workloads.
  * Other owners and fields stay as they are.
  *
- * @param requested Without a namespace, the stack's namespace is used.
+ * @param requestedId Without a namespace, the stack's namespace is used.
  * @throws {ClusterError}
  */
 export async function removeWaveOwners(
   stack: Pick<Reconciler, "setup">,
-  requested: ObjectId,
+  requestedId: ObjectId,
   options: { readonly isDryRun: boolean },
 ): Promise<StackDisown> {
-  const namespace = requested.namespace === "" ? stack.setup.config.namespace : requested.namespace;
-  const id = { ...requested, namespace };
+  const namespace =
+    requestedId.namespace === "" ? stack.setup.config.namespace : requestedId.namespace;
+  const id = { ...requestedId, namespace };
   return retryConflicts(async () => removeWaveOwnersOnce(stack, id, options));
 }
 
@@ -36,24 +37,26 @@ async function removeWaveOwnersOnce(
 ): Promise<StackDisown> {
   const { cluster } = setup.ports;
   const ref = { id, apiVersion: "v1" };
-  const common = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
-  const source = liveOrThrow(await cluster.read(ref));
-  if (source === undefined) return { ...common, source: "absent", ...NO_OWNERS };
-  const owners = findWaveOwners(source);
-  const ours: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] = [];
+  const baseResult = { name: setup.config.name, id: objectKey(id), dryRun: isDryRun };
+  const configSource = liveOrThrow(await cluster.read(ref));
+  if (configSource === undefined) return { ...baseResult, source: "absent", ...NO_OWNERS };
+  const owners = findWaveOwners(configSource);
+  const stackOwners: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] =
+    [];
   for (const owner of owners) {
     const live = await readOwner(setup, owner, id.namespace);
-    if (live !== undefined) ours.push({ key: keyOf(owner, id.namespace), uid: owner.uid, live });
+    if (live !== undefined)
+      stackOwners.push({ key: keyOf(owner, id.namespace), uid: owner.uid, live });
   }
-  const uids = new Set(ours.map(({ uid }) => uid));
+  const uids = new Set(stackOwners.map(({ uid }) => uid));
   if (uids.size > 0 && !isDryRun) {
-    await cluster.patchOwnership({ ref, patch: planDisown(source, uids) });
+    await cluster.patchOwnership({ ref, patch: planDisown(configSource, uids) });
   }
   return {
-    ...common,
+    ...baseResult,
     source: "present",
-    disowned: ours.map(({ key }) => key),
-    finalizers: ours.filter(({ live }) => hasFinalizer(live)).map(({ key }) => key),
+    disowned: stackOwners.map(({ key }) => key),
+    finalizers: stackOwners.filter(({ live }) => hasFinalizer(live)).map(({ key }) => key),
     kept: owners.filter(({ uid }) => !uids.has(uid)).map((each) => keyOf(each, id.namespace)),
   };
 }
@@ -70,10 +73,10 @@ async function readOwner(
   namespace: string,
 ): Promise<JsonObject | undefined> {
   const id = { group: "apps", kind, namespace, name };
-  const observed = await ports.cluster.read({ id, apiVersion: "apps/v1" });
-  if (observed.kind !== "present") return undefined;
-  return uidOf(observed.object) === uid && isMember(observed.object, rules)
-    ? observed.object
+  const observation = await ports.cluster.read({ id, apiVersion: "apps/v1" });
+  if (observation.kind !== "present") return undefined;
+  return uidOf(observation.object) === uid && isMember(observation.object, rules)
+    ? observation.object
     : undefined;
 }
 

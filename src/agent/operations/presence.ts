@@ -1,6 +1,6 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
-import { memberLabel } from "../runtime/selections.ts";
+import { memberLabelSelector } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "../state/store.ts";
 
@@ -11,21 +11,21 @@ import { readStateObject } from "../state/store.ts";
 export interface StackIdentity {
   readonly name: string;
   readonly stateIds: readonly ObjectId[];
-  readonly applySets: readonly string[];
-  readonly ports: Pick<StackPorts, "cluster" | "ownCluster">;
+  readonly applySetIds: readonly string[];
+  readonly ports: Pick<StackPorts, "cluster" | "agentCluster">;
 }
 
 export function identityOfStack({
   config,
   stateId,
-  earlierStateIds: earlierParents,
+  earlierStateIds,
   rules,
   ports,
 }: StackSetup): StackIdentity {
   return {
     name: config.name,
-    stateIds: [stateId, ...earlierParents],
-    applySets: [rules.applySetId, ...rules.earlierSets],
+    stateIds: [stateId, ...earlierStateIds],
+    applySetIds: [rules.applySetId, ...rules.earlierApplySetIds],
     ports,
   };
 }
@@ -38,11 +38,12 @@ export function identityOfStack({
 export async function requireStackInCluster(stacks: readonly StackIdentity[]): Promise<void> {
   for (const { stateIds, ports } of stacks) {
     for (const id of stateIds) {
-      if ((await readStateObject(ports.ownCluster, id)) !== undefined) return;
+      if ((await readStateObject(ports.agentCluster, id)) !== undefined) return;
     }
   }
-  for (const { applySets, ports } of stacks) {
-    if ((await ports.cluster.findKindsOf(memberLabel(...applySets))).kinds.length > 0) return;
+  for (const { applySetIds, ports } of stacks) {
+    if ((await ports.cluster.findKindsOf(memberLabelSelector(...applySetIds))).kinds.length > 0)
+      return;
   }
   const names = stacks.map(({ name }) => name).join(" or ");
   throw new ClusterError(

@@ -19,15 +19,15 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 export async function previewStack(
   stack: Reconciler,
   {
-    isOfRef = false,
+    isOfRef: isRefRequested = false,
     hasDiffs = false,
   }: { readonly isOfRef?: boolean; readonly hasDiffs?: boolean } = {},
 ): Promise<StackStatus> {
   await stack.source.fetch();
-  const { status: previewed, planned } = await stack.pass({ isPreview: true });
-  const { notEnforcing: _, ...status } = previewed;
-  const isKnown = !isOfRef || !stack.errors.has("source");
-  const isPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isKnown;
+  const { status: previewStatus, planned } = await stack.pass({ isPreview: true });
+  const { notEnforcing: _, ...status } = previewStatus;
+  const isReadable = !isRefRequested || !stack.errors.has("source");
+  const isPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isReadable;
   if (isPlan && hasDiffs && planned !== undefined) {
     return addDiffs(status, planned, stack.setup, stack.source.inputs.secrets);
   }
@@ -42,12 +42,12 @@ export async function previewStack(
  * @throws {ClusterError} if the state ConfigMap cannot be read.
  */
 export async function findDifferences(stack: Reconciler): Promise<StackDifferences> {
-  const earlier = await stack.state.readStatus();
+  const storedStatus = await stack.state.readStatus();
   const preview = await previewStack(stack);
-  const drift = (earlier?.drift ?? []).filter(
+  const drift = (storedStatus?.drift ?? []).filter(
     ({ id, path, live }) => !isAdopted(stack, id, { path, live: live ?? undefined }),
   );
-  return describeDifferences(preview, earlier && { ...earlier, drift });
+  return describeDifferences(preview, storedStatus && { ...storedStatus, drift });
 }
 
 function isAdopted(
@@ -81,12 +81,12 @@ export async function findAdoptableDrifts(stack: Reconciler): Promise<AdoptableD
   await stack.source.fetch();
   const { status, drifts } = await stack.pass({ isPreview: true });
   const manifests = stack.source.desired?.manifests ?? [];
-  const open = drifts.filter(
+  const adoptableDrifts = drifts.filter(
     ({ drift, action }) =>
       action !== "ignored" &&
       !CLASSES_WITHOUT_DIFFERENCE.has(drift.class) &&
       !isAdopted(stack, objectKey(drift.id), drift),
   );
-  const isKnown = !stack.errors.has("cluster");
-  return { status, manifests, drifts: isKnown ? open.map(({ drift }) => drift) : [] };
+  const isReadable = !stack.errors.has("cluster");
+  return { status, manifests, drifts: isReadable ? adoptableDrifts.map(({ drift }) => drift) : [] };
 }

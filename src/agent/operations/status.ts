@@ -13,7 +13,7 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
   const { ports, rules } = stack.setup;
-  const lease = await ports.ownCluster.read(leaseRef(stack.setup.stateId));
+  const lease = await ports.agentCluster.read(leaseRef(stack.setup.stateId));
   const stateConfigMap = stack.state.current?.live;
   const { manager } = rules;
   const watch = assessWatch({ lease, parent: stateConfigMap, manager, nowMs: ports.clock.now() });

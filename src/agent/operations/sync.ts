@@ -25,7 +25,7 @@ interface SyncOptions {
   readonly isOnePass: boolean;
   readonly timeoutMs: number;
   /** Whether the user confirmed the deletes that the prune limit holds at this tip. */
-  readonly hasConfirmed: boolean;
+  readonly hasConfirmedPrune: boolean;
   readonly onStatus: (status: StackStatus, outcome?: PassOutcome) => void;
 }
 
@@ -42,7 +42,7 @@ export async function syncStack(stack: Reconciler, options: SyncOptions): Promis
   return await stack.elector.whileLeading(options.lease, async () => {
     const status = finalStatus ?? (await syncOnce(stack, options));
     await stack.flush();
-    return withOwnErrors(stack, status);
+    return withLocalErrors(stack, status);
   });
 }
 
@@ -61,23 +61,24 @@ async function syncOnce(stack: Reconciler, options: SyncOptions): Promise<StackS
 
 async function syncUntilSettled(stack: Reconciler, options: SyncOptions): Promise<StackStatus> {
   const { clock } = stack.setup.ports;
-  const ended = new AbortController();
-  function end(): void {
-    ended.abort();
+  const abortController = new AbortController();
+  function abort(): void {
+    abortController.abort();
   }
-  const stopTimer = clock.after(options.timeoutMs, () => ended.abort(TIMED_OUT));
-  options.signal.addEventListener("abort", end, { once: true });
+  const stopTimer = clock.after(options.timeoutMs, () => abortController.abort(TIMED_OUT));
+  options.signal.addEventListener("abort", abort, { once: true });
   await runStack(stack, {
-    signal: ended.signal,
+    signal: abortController.signal,
     schedule: options.schedule,
     lease: options.lease,
     keepsLease: true,
     onStatus: options.onStatus,
-    isDone: ({ requeues }) => !requeues && stack.hasFinished && !stack.isWaitingForOtherStack,
+    isDone: ({ needsRequeue }) =>
+      !needsRequeue && stack.hasFinished && !stack.isWaitingForOtherStack,
   });
   stopTimer();
-  options.signal.removeEventListener("abort", end);
-  const hasTimedOut = ended.signal.reason === TIMED_OUT && !stack.status.inSync;
+  options.signal.removeEventListener("abort", abort);
+  const hasTimedOut = abortController.signal.reason === TIMED_OUT && !stack.status.inSync;
   return hasTimedOut ? { ...stack.status, timedOut: true } : stack.status;
 }
 
@@ -110,9 +111,9 @@ async function waitForHolder(
     await pause(clock, HOLDER_POLL_MS);
   }
   const status = await stack.state.readStatus();
-  const isUnderWay =
+  const isInProgress =
     status?.tip === stack.source.tip && !status.inSync && status.notEnforcing === undefined;
-  if (isUnderWay && !options.signal.aborted) return { ...status, timedOut: true };
+  if (isInProgress && !options.signal.aborted) return { ...status, timedOut: true };
   const advice = explainDelay(status) ?? "check its log, or stop it";
   throw new ClusterError(
     "conflict",
@@ -156,15 +157,15 @@ export async function withTimeout<Result>(
  */
 async function readHolderStatus(
   stack: Reconciler,
-  { onStatus, hasConfirmed }: SyncOptions,
+  { onStatus, hasConfirmedPrune }: SyncOptions,
   isAlive: boolean,
 ): Promise<StackStatus | undefined> {
   stack.state.invalidate();
   const status = (await stack.state.readStatus()) ?? stack.status;
   onStatus(status);
-  if (stack.errors.has("source")) return withOwnErrors(stack, status);
+  if (stack.errors.has("source")) return withLocalErrors(stack, status);
   const isConfirmationPending =
-    hasConfirmed && status.orphans.some(({ confirm }) => confirm === stack.source.tip);
+    hasConfirmedPrune && status.orphans.some(({ confirm }) => confirm === stack.source.tip);
   // After `--confirm-reset`, the status is outdated until the holder has seen the confirmation.
   const isOutdated =
     stack.state.current?.content.revision === stack.source.tip &&
@@ -191,10 +192,10 @@ async function startWaiting(stack: Reconciler, holder: string): Promise<void> {
  * Adds this process's own errors, such as a failed fetch, to a status that another agent may have
  * written.
  */
-function withOwnErrors(stack: Reconciler, status: StackStatus): StackStatus {
-  const own = stack.errors
+function withLocalErrors(stack: Reconciler, status: StackStatus): StackStatus {
+  const localErrors = stack.errors
     .list()
     .filter(({ message }) => !status.refusals.some((each) => each.message === message));
-  if (own.length === 0) return status;
-  return { ...status, inSync: false, refusals: [...status.refusals, ...own] };
+  if (localErrors.length === 0) return status;
+  return { ...status, inSync: false, refusals: [...status.refusals, ...localErrors] };
 }

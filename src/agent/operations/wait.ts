@@ -1,7 +1,7 @@
 import { AgentError } from "../../core/model/base/errors.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isOff } from "../../core/report/documents/status-predicates.ts";
+import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
@@ -36,34 +36,34 @@ export async function waitForCommit(
 ): Promise<void> {
   const { clock, log, source } = setup.ports;
   const stack = setup.config.name;
-  const containing = new Map([
+  const hasCommitByRevision = new Map([
     ["", false],
     [commit, true],
   ]);
-  let warning = "";
+  let lastWarning = "";
   while (!signal.aborted) {
     try {
       const { status } = await readStoredStatus(setup, stack);
-      if (!containing.has(status.revision)) {
+      if (!hasCommitByRevision.has(status.revision)) {
         onProgress({ status, hasCommit: undefined, isRolledOut: false });
         await source.findTip();
-        containing.set(
+        hasCommitByRevision.set(
           status.revision,
           (await source.relate(commit, status.revision)) === "ancestor",
         );
       }
-      const hasCommit = containing.get(status.revision) === true;
-      const isRolledOut = hasCommit && rolloutOf(status) === "complete" && !isOff(status);
+      const hasCommit = hasCommitByRevision.get(status.revision) === true;
+      const isRolledOut = hasCommit && rolloutOf(status) === "complete" && !isStackOff(status);
       onProgress({ status, hasCommit, isRolledOut });
       if (isRolledOut) return;
     } catch (error) {
       if (!(error instanceof AgentError) || !["unreachable", "throttled"].includes(error.code)) {
         throw error;
       }
-      if (error.message !== warning && !signal.aborted) {
+      if (error.message !== lastWarning && !signal.aborted) {
         log.warn(error.message, { stack, code: error.code });
       }
-      warning = error.message;
+      lastWarning = error.message;
     }
     await pause(clock, POLL_MS, signal);
   }

@@ -17,7 +17,7 @@ const MERGED_LINES_MAX = 2_000;
  * The prefix of the blob id of a file that both sides changed. The ids of its three versions
  * follow.
  */
-const MERGED = "merged:";
+const MERGED_ID_PREFIX = "merged:";
 
 export interface MergeCommits {
   readonly tip: string;
@@ -40,11 +40,11 @@ export async function mergeSource(
   async function readRepositoryTree(commit: string): Promise<readonly TreeEntry[]> {
     return commit === head ? entries : source.readRepositoryTree(commit);
   }
-  const merged = new Map<string, string>();
+  const mergedTexts = new Map<string, string>();
   async function readText(blob: string): Promise<string> {
-    if (!blob.startsWith(MERGED)) return source.readText(blob);
-    const text = merged.get(blob) ?? (await mergeBlobs(source, blob.split(":").slice(1)));
-    merged.set(blob, text);
+    if (!blob.startsWith(MERGED_ID_PREFIX)) return source.readText(blob);
+    const text = mergedTexts.get(blob) ?? (await mergeBlobs(source, blob.split(":").slice(1)));
+    mergedTexts.set(blob, text);
     return text;
   }
   return (path) => ({
@@ -52,8 +52,10 @@ export async function mergeSource(
     readRepositoryTree,
     async readTree(commit) {
       const folder = normalizeFolder(path);
-      const own = (await readRepositoryTree(commit)).filter((each) => isWithin(each.path, folder));
-      if (own.length > 0) return own;
+      const stackEntries = (await readRepositoryTree(commit)).filter((each) =>
+        isWithin(each.path, folder),
+      );
+      if (stackEntries.length > 0) return stackEntries;
       throw new SourceError("not-found", `the stack's path ${path} would not exist`);
     },
     findFile: async (commit, file) =>
@@ -62,7 +64,9 @@ export async function mergeSource(
         : source.findFile(commit, file),
     readText,
     readBytes: async (blob) =>
-      blob.startsWith(MERGED) ? Buffer.from(await readText(blob)) : source.readBytes(blob),
+      blob.startsWith(MERGED_ID_PREFIX)
+        ? Buffer.from(await readText(blob))
+        : source.readBytes(blob),
     readCommit: async (commit) => source.readCommit(commit),
     relate: async (commit, other) => source.relate(commit, other),
     watch: () => () => undefined,
@@ -83,17 +87,19 @@ async function mergeTrees(
   return [...paths].toSorted().flatMap((path): TreeEntry | TreeEntry[] => {
     const versions = trees.map((tree) => tree.get(path));
     const [ours, base, theirs] = versions;
-    if (isSame(theirs, base) || isSame(theirs, ours)) return ours ?? [];
-    if (isSame(ours, base)) return theirs ?? [];
+    if (isSameEntry(theirs, base) || isSameEntry(theirs, ours)) return ours ?? [];
+    if (isSameEntry(ours, base)) return theirs ?? [];
     return {
       path,
       kind: "file",
-      oid: MERGED + versions.map((each) => (each?.kind === "file" ? each.oid : "")).join(":"),
+      oid:
+        MERGED_ID_PREFIX +
+        versions.map((each) => (each?.kind === "file" ? each.oid : "")).join(":"),
     };
   });
 }
 
-function isSame(a: TreeEntry | undefined, b: TreeEntry | undefined): boolean {
+function isSameEntry(a: TreeEntry | undefined, b: TreeEntry | undefined): boolean {
   return a?.oid === b?.oid && a?.kind === b?.kind;
 }
 

@@ -21,11 +21,11 @@ import { addDiffs } from "../reconcile/planning/diffs.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import {
-  type CheckedOut,
-  type CheckOut,
+  type Checkout,
+  type CheckOutResult,
   type CheckOutOptions,
   checkOut,
-  describeCheckOut,
+  buildCheckOutOptions,
   readManifests,
 } from "../source/checkout.ts";
 import { selectSource } from "../source/render/files.ts";
@@ -42,7 +42,7 @@ const CONCURRENCY = 4;
 export interface PreviewPorts {
   readonly forge: ForgePort & { readonly previews: PreviewForge };
   /** A stub that discards reports. */
-  readonly ledger: ReportBranchPort;
+  readonly reportBranch: ReportBranchPort;
   readonly openSource: (stack: StackConfig) => SourcePort;
   /** Opens renderers that decrypt nothing. */
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
@@ -61,7 +61,7 @@ export interface Preview {
   readonly isTransient?: boolean;
 }
 
-type Rendered = CheckOut & { readonly placeholders: readonly string[] };
+type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] };
 
 /** What the preview planner reads of the running stack. */
 export type PreviewedStack = Pick<Reconciler, "setup" | "source" | "status">;
@@ -72,9 +72,9 @@ export class PreviewPlanner {
   readonly #ports: PreviewPorts;
   readonly #options: CheckOutOptions;
   readonly #tip: string;
-  readonly #active: DesiredState | undefined;
-  #before: Rendered | undefined;
-  #tipInputs: string | undefined;
+  readonly #activeState: DesiredState | undefined;
+  #activeRender: RenderResult | undefined;
+  #tipInputKey: string | undefined;
 
   constructor(stack: PreviewedStack, ports: PreviewPorts, source: SourcePort) {
     const { setup } = stack;
@@ -84,9 +84,9 @@ export class PreviewPlanner {
     this.#stack = stack;
     this.#ports = ports;
     this.#tip = stack.source.tip;
-    this.#active = stack.source.desired;
+    this.#activeState = stack.source.desired;
     this.#options = {
-      ...describeCheckOut(
+      ...buildCheckOutOptions(
         { ...setup, renderers: ports.openRenderers(setup.config) },
         { ...setup.ports, source, cache: openSourceCache() },
       ),
@@ -100,13 +100,13 @@ export class PreviewPlanner {
    * A key for the render inputs before and after a merge, computed without rendering. `undefined`
    * if the merge changes none of them.
    */
-  async identify({ head, sourceAt }: Merge): Promise<string | undefined> {
+  async computeInputKey({ head, sourceAt }: Merge): Promise<string | undefined> {
     const { source, path, variables } = this.#options;
-    this.#tipInputs ??= await this.#inputsOf(this.#tip, source);
-    const inputs = await this.#inputsOf(head, sourceAt(path));
-    return inputs === this.#tipInputs
+    this.#tipInputKey ??= await this.#inputKeyOf(this.#tip, source);
+    const inputs = await this.#inputKeyOf(head, sourceAt(path));
+    return inputs === this.#tipInputKey
       ? undefined
-      : JSON.stringify([this.#tipInputs, inputs, variables]);
+      : JSON.stringify([this.#tipInputKey, inputs, variables]);
   }
 
   /** @throws {SourceError} @throws {ClusterError} */
@@ -114,34 +114,41 @@ export class PreviewPlanner {
     const { config, ports } = this.#stack.setup;
     ports.log.info("rendering a pull request preview", { stack: config.name, commit: merge.head });
     const { source, path } = this.#options;
-    this.#before ??= this.#active && (await this.#render(this.#active.revision, source));
-    const before = this.#before;
-    if (before?.ok === false) {
+    this.#activeRender ??=
+      this.#activeState && (await this.#render(this.#activeState.revision, source));
+    const activeRender = this.#activeRender;
+    if (activeRender?.ok === false) {
       const notes = [
         "**No preview:** this stack cannot be rendered without its secrets. Run `lockstep plan --ref <branch>`.",
       ];
       return {
         review: { ...reviewOf([]), notes, summary: "not previewed" },
-        isTransient: before.retryAtMs !== undefined,
+        isTransient: activeRender.retryAtMs !== undefined,
       };
     }
-    const after = await this.#render(merge.head, merge.sourceAt(path));
-    if (!after.ok) {
-      return { review: reviewOf(after.problems), isTransient: after.retryAtMs !== undefined };
+    const mergedRender = await this.#render(merge.head, merge.sourceAt(path));
+    if (!mergedRender.ok) {
+      return {
+        review: reviewOf(mergedRender.problems),
+        isTransient: mergedRender.retryAtMs !== undefined,
+      };
     }
     const comparison = new Comparison(
-      this.#active?.manifests ?? [],
-      before?.value.desired.manifests ?? [],
-      after.value.desired.manifests,
+      this.#activeState?.manifests ?? [],
+      activeRender?.value.desired.manifests ?? [],
+      mergedRender.value.desired.manifests,
     );
-    const old = before?.placeholders ?? [];
+    const activePlaceholders = activeRender?.placeholders ?? [];
     if (comparison.changed.size > 0) {
-      return this.#plan(merge, after.value, {
+      return this.#plan(merge, mergedRender.value, {
         comparison,
-        placeholders: new SecretValues([...old, ...after.placeholders]),
+        placeholders: new SecretValues([...activePlaceholders, ...mergedRender.placeholders]),
       });
     }
-    const isSame = isDeepStrictEqual(new Set(old), new Set(after.placeholders));
+    const isSame = isDeepStrictEqual(
+      new Set(activePlaceholders),
+      new Set(mergedRender.placeholders),
+    );
     return {
       review: isSame
         ? undefined
@@ -149,7 +156,7 @@ export class PreviewPlanner {
     };
   }
 
-  async #inputsOf(commit: string, source: SourcePort): Promise<string> {
+  async #inputKeyOf(commit: string, source: SourcePort): Promise<string> {
     const options = { ...this.#options, source };
     try {
       const markers = options.renderers.flatMap((each) => each.markers);
@@ -161,7 +168,7 @@ export class PreviewPlanner {
     }
   }
 
-  async #render(commit: string, source: SourcePort): Promise<Rendered> {
+  async #render(commit: string, source: SourcePort): Promise<RenderResult> {
     let placeholders: readonly string[] = [];
     try {
       const result = await checkOut(commit, {
@@ -176,7 +183,7 @@ export class PreviewPlanner {
       return {
         ok: false,
         problems: [asValidationError(error, this.#options.path)],
-        leftOut: [],
+        skippedInputs: [],
         placeholders,
       };
     }
@@ -184,30 +191,30 @@ export class PreviewPlanner {
 
   async #plan(
     merge: Merge,
-    after: CheckedOut,
-    found: { readonly comparison: Comparison; readonly placeholders: SecretValues },
+    mergedRender: Checkout,
+    changes: { readonly comparison: Comparison; readonly placeholders: SecretValues },
   ): Promise<Preview> {
-    const current = this.#stack.status;
-    const desired = found.comparison.toPlan(after.desired);
+    const currentStatus = this.#stack.status;
+    const desired = changes.comparison.toPlan(mergedRender.desired);
     const previewStack = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
       checkOut: async (_, { digests }) => {
         // Load the digest key. It authenticates the stored receipts, which save a dry run for each
         // unchanged object.
-        await digests?.(this.#stack.source.inputs.keySecret !== undefined);
-        return { ok: true, value: { ...after, desired } };
+        await digests?.(this.#stack.source.inputs.receiptSecret !== undefined);
+        return { ok: true, value: { ...mergedRender, desired } };
       },
-      readManifests: async (commit) => this.#readApplied(commit, current),
+      readManifests: async (commit) => this.#readApplied(commit, currentStatus),
     });
     try {
       await previewStack.source.fetch();
       const { status, planned } = await previewStack.pass({ isPreview: true });
-      const outage = status.refusals.find(({ id }) => id === "");
+      const stackError = status.refusals.find(({ id }) => id === "");
       if (planned === undefined) {
-        throw new ClusterError("unreachable", outage?.message ?? "the plan is incomplete");
+        throw new ClusterError("unreachable", stackError?.message ?? "the plan is incomplete");
       }
       const review = reviewPullRequest({
-        ...found,
-        current,
+        ...changes,
+        current: currentStatus,
         snapshot: planned.snapshot,
         orphanPlans: planned.plan.orphans,
         planned: await addDiffs(
@@ -218,7 +225,7 @@ export class PreviewPlanner {
         ),
       });
       const isTransient =
-        outage !== undefined ||
+        stackError !== undefined ||
         planned.plan.active.some(
           ({ error, blockers }) =>
             error?.retry === "after-wait" || blockers.some(({ reason }) => reason === "Unreadable"),
@@ -237,20 +244,22 @@ export class PreviewPlanner {
     commit: string,
     { objects, revision }: StackStatus,
   ): Promise<readonly Manifest[]> {
-    const applied = objects.filter(({ appliedRevision }) => appliedRevision === commit);
+    const appliedObjects = objects.filter(({ appliedRevision }) => appliedRevision === commit);
     const isCurrent =
-      applied.length > 0 &&
-      applied.every(({ action, mode }) => action === "keep" && (mode ?? "enforce") === "enforce");
-    return isCurrent && revision === this.#active?.revision
-      ? this.#active.manifests
+      appliedObjects.length > 0 &&
+      appliedObjects.every(
+        ({ action, mode }) => action === "keep" && (mode ?? "enforce") === "enforce",
+      );
+    return isCurrent && revision === this.#activeState?.revision
+      ? this.#activeState.manifests
       : readManifests(commit, this.#options);
   }
 
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
   #setupFor({ sourceAt }: Merge): StackSetup {
     const { setup } = this.#stack;
-    const { cluster, ownCluster, clock, log, digest, contentKeys } = setup.ports;
-    const own = setup.config.source;
+    const { cluster, agentCluster, clock, log, digest, contentKeys } = setup.ports;
+    const stackSource = setup.config.source;
     const debug = log.debug.bind(log);
     return {
       ...setup,
@@ -260,18 +269,19 @@ export class PreviewPlanner {
       config: { ...setup.config, substitute: undefined, dependsOn: undefined, promote: undefined },
       renderers: this.#options.renderers,
       openRenderers: this.#ports.openRenderers,
-      openOtherSource: (sibling) =>
-        sibling.source.url === own.url && describeRef(sibling.source) === describeRef(own)
-          ? sourceAt(sibling.source.path)
-          : this.#ports.openSource(sibling),
+      openOtherSource: (otherStack) =>
+        otherStack.source.url === stackSource.url &&
+        describeRef(otherStack.source) === describeRef(stackSource)
+          ? sourceAt(otherStack.source.path)
+          : this.#ports.openSource(otherStack),
       ports: {
         cluster,
-        ownCluster,
+        agentCluster,
         clock,
         digest,
         contentKeys,
-        source: sourceAt(own.path),
-        ledger: this.#ports.ledger,
+        source: sourceAt(stackSource.path),
+        reportBranch: this.#ports.reportBranch,
         metrics: {
           ...setup.ports.metrics,
           passStarted: () => undefined,

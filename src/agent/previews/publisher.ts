@@ -31,7 +31,7 @@ type Stack = PreviewedStack & Pick<Reconciler, "elector" | "errors" | "hasFinish
 interface PreviewRecord {
   readonly head: string;
   /** The stack's tip and state, and the merge base, when the preview was made. */
-  readonly against: string;
+  readonly baseKey: string;
   readonly fingerprint?: string | undefined;
   readonly retry?: { readonly atMs: number; readonly failures: number };
 }
@@ -49,7 +49,7 @@ export class PreviewPublisher {
   /** The context of the commit status. It also identifies the comment. */
   readonly #statusContext: string;
   #lastStackState = "";
-  #isRequested = false;
+  #isRefreshRequested = false;
 
   constructor(stack: Stack, ports: PreviewPorts) {
     const { clusterName, config } = stack.setup;
@@ -61,14 +61,14 @@ export class PreviewPublisher {
 
   /** Requests another round over the pull requests. */
   refresh(): void {
-    this.#isRequested = true;
+    this.#isRefreshRequested = true;
     this.#trigger.fire();
   }
 
   /**
    * Refreshes the previews if the pass changed the leader, tip or revision, or finished a rollout.
    */
-  notePass(): void {
+  onPassEnded(): void {
     const { elector, source, hasFinished } = this.#stack;
     const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision}`;
     // Pods are replaced all the time, so refresh only the first time that the stack settles after a
@@ -85,11 +85,11 @@ export class PreviewPublisher {
 
   /** Starts publishing. @returns a function that stops it and closes its connections. */
   start(schedule: SchedulePort): () => Promise<void> {
-    const ending = new AbortController();
-    const running = this.#run(schedule, ending.signal);
+    const abortController = new AbortController();
+    const loop = this.#run(schedule, abortController.signal);
     return async () => {
-      ending.abort();
-      await Promise.all([this.#source.close(), this.#ports.forge.close(), running]);
+      abortController.abort();
+      await Promise.all([this.#source.close(), this.#ports.forge.close(), loop]);
     };
   }
 
@@ -119,12 +119,13 @@ export class PreviewPublisher {
   /** Updates the previews of the open pull requests, starting with those that have a new commit. */
   async publish(signal: AbortSignal): Promise<void> {
     const { elector, errors, setup } = this.#stack;
-    this.#isRequested = false;
+    this.#isRefreshRequested = false;
     if (!elector.isLeader) this.#records.clear();
     if (signal.aborted || !elector.isLeader || errors.has("cluster")) return;
     const pulls = await this.#ports.forge.previews.listOpen(setup.config.source.branch);
-    const open = new Set(pulls.map(({ number }) => number));
-    for (const number of this.#records.keys()) if (!open.has(number)) this.#records.delete(number);
+    const openNumbers = new Set(pulls.map(({ number }) => number));
+    for (const number of this.#records.keys())
+      if (!openNumbers.has(number)) this.#records.delete(number);
     if (this.#hasSeenTip) await this.#updateAll(pulls, signal);
   }
 
@@ -142,22 +143,22 @@ export class PreviewPublisher {
     const { elector, errors, source, status, hasFinished } = this.#stack;
     const { tip } = source;
     const isHolding = status.objects.some(({ action }) => action === "hold");
-    const state = `${isHolding} ${status.suspended !== undefined}`;
-    const due = this.#findDue(pulls, `${tip} ${state}`, hasFinished);
-    if (due.length === 0) return;
+    const stackState = `${isHolding} ${status.suspended !== undefined}`;
+    const duePulls = this.#findDuePulls(pulls, `${tip} ${stackState}`, hasFinished);
+    if (duePulls.length === 0) return;
     // A pull request may be based on a commit that the stack has not fetched yet.
     if ((await this.#source.findTip()) !== tip && !errors.has("source")) {
-      return source.fetches.fire();
+      return source.fetchTrigger.fire();
     }
     const planner = new PreviewPlanner(this.#stack, this.#ports, this.#source);
-    for (const pull of due) {
+    for (const pull of duePulls) {
       await this.#yieldToSync(signal);
       if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
       const isRefresh = this.#records.get(pull.number)?.head === pull.headCommit;
-      await this.#handle(pull, { planner, tip, state });
+      await this.#updateAndRecord(pull, { planner, tip, stackState });
       // Start a new round, so that a new push does not wait behind the refreshes that a merge
       // causes.
-      if (isRefresh && this.#isRequested) return;
+      if (isRefresh && this.#isRefreshRequested) return;
     }
   }
 
@@ -165,25 +166,25 @@ export class PreviewPublisher {
    * Returns the pull requests that need a preview. Existing previews are not refreshed during a
    * rollout.
    */
-  #findDue(
+  #findDuePulls(
     pulls: readonly OpenPullRequest[],
-    against: string,
+    baseKey: string,
     hasFinished: boolean,
   ): readonly OpenPullRequest[] {
     const nowMs = this.#stack.setup.ports.clock.now();
-    const pushed: OpenPullRequest[] = [];
-    const outdated: OpenPullRequest[] = [];
+    const pushedPulls: OpenPullRequest[] = [];
+    const outdatedPulls: OpenPullRequest[] = [];
     for (const pull of pulls) {
-      const known = this.#records.get(pull.number);
-      if (known?.head !== pull.headCommit) pushed.push(pull);
+      const record = this.#records.get(pull.number);
+      if (record?.head !== pull.headCommit) pushedPulls.push(pull);
       else if (
-        (known.retry?.atMs ?? Infinity) <= nowMs ||
-        (hasFinished && known.against !== `${against} ${pull.mergeBase}`)
+        (record.retry?.atMs ?? Infinity) <= nowMs ||
+        (hasFinished && record.baseKey !== `${baseKey} ${pull.mergeBase}`)
       ) {
-        outdated.push(pull);
+        outdatedPulls.push(pull);
       }
     }
-    return [...pushed, ...outdated];
+    return [...pushedPulls, ...outdatedPulls];
   }
 
   async #yieldToSync(signal: AbortSignal): Promise<void> {
@@ -198,7 +199,7 @@ export class PreviewPublisher {
    * Updates one preview and records the result. Any error except a rate limit is only logged, so
    * that it stops neither the other previews nor the sync.
    */
-  async #handle(pull: OpenPullRequest, round: Round): Promise<void> {
+  async #updateAndRecord(pull: OpenPullRequest, round: Round): Promise<void> {
     const fingerprint = await this.#update(pull, round).catch((error: unknown) => {
       if (error instanceof ForgeError && error.code === "rate-limited") throw error;
       this.#warn(`cannot preview pull request ${pull.number}`, error);
@@ -208,7 +209,7 @@ export class PreviewPublisher {
     const nowMs = this.#stack.setup.ports.clock.now();
     this.#records.set(pull.number, {
       head: pull.headCommit,
-      against: `${round.tip} ${round.state} ${pull.mergeBase}`,
+      baseKey: `${round.tip} ${round.stackState} ${pull.mergeBase}`,
       ...(fingerprint === undefined
         ? { retry: { atMs: nextAttemptAtMs(BACKOFF, { atMs: nowMs, count: failures }), failures } }
         : { fingerprint }),
@@ -221,7 +222,7 @@ export class PreviewPublisher {
    */
   async #update(
     pull: OpenPullRequest,
-    { planner, tip, state }: Round,
+    { planner, tip, stackState }: Round,
   ): Promise<string | undefined> {
     const { config, ports, version } = this.#stack.setup;
     const { previews } = this.#ports.forge;
@@ -230,10 +231,10 @@ export class PreviewPublisher {
     // The pull request is already merged, and the forge is about to close it.
     if (mergeBase === head) return "";
     const merge = { head, sourceAt: await mergeSource(this.#source, { tip, mergeBase, head }) };
-    const inputs = await planner.identify(merge);
+    const inputs = await planner.computeInputKey(merge);
     const settings = [config.mode, config.modes, config.prune, config.gates, config.ignore];
     const fingerprint = ports
-      .digest(JSON.stringify([head, inputs && [inputs, state, version, settings]]))
+      .digest(JSON.stringify([head, inputs && [inputs, stackState, version, settings]]))
       .slice(0, 32);
     if (this.#records.get(number)?.fingerprint === fingerprint) return fingerprint;
     // The comment carries the fingerprint across restarts and to the next leader.
@@ -265,8 +266,8 @@ export class PreviewPublisher {
     const { forge } = this.#ports;
     const state = review.failures.length > 0 ? "failure" : "success";
     const description = summarizeReview(review).slice(0, forge.limits.description);
-    const posted = await forge.findCommitStatus(headCommit, this.#statusContext);
-    if (posted?.state !== state || posted.description !== description) {
+    const postedStatus = await forge.findCommitStatus(headCommit, this.#statusContext);
+    if (postedStatus?.state !== state || postedStatus.description !== description) {
       await forge.setCommitStatus(headCommit, {
         context: this.#statusContext,
         state,
@@ -290,16 +291,16 @@ export class PreviewPublisher {
     }
   }
 
-  #warn(what: string, error: unknown): void {
+  #warn(summary: string, error: unknown): void {
     const { config, ports } = this.#stack.setup;
     if (error instanceof AgentError) {
-      ports.log.warn(`${what}: ${error.message}`, {
+      ports.log.warn(`${summary}: ${error.message}`, {
         stack: config.name,
         code: error.code,
       });
     } else {
       ports.log.error(
-        `${what}: internal error; please report it: ${error instanceof Error ? error.stack : String(error)}`,
+        `${summary}: internal error; please report it: ${error instanceof Error ? error.stack : String(error)}`,
         { stack: config.name },
       );
     }
@@ -310,5 +311,5 @@ interface Round {
   readonly planner: PreviewPlanner;
   readonly tip: string;
   /** The parts of the stack's state, besides the tip, that affect a preview. */
-  readonly state: string;
+  readonly stackState: string;
 }

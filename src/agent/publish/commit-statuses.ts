@@ -28,17 +28,17 @@ type Context = Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "e
 interface TrackedCommit {
   readonly commit: string;
   /** What the forge shows. */
-  posted: PostedStatus | "unknown" | "none";
-  posts: number;
+  postedStatus: PostedStatus | "unknown" | "none";
+  postCount: number;
   /** States that the forge will not accept for this commit. */
-  readonly rejected: Set<PostedStatus["state"]>;
+  readonly rejectedStates: Set<PostedStatus["state"]>;
   updateAtMs: number;
   retryAtMs: number;
 }
 
 interface Update {
-  readonly tracked: TrackedCommit;
-  readonly wanted: PostedStatus;
+  readonly trackedCommit: TrackedCommit;
+  readonly desiredStatus: PostedStatus;
   readonly dueAtMs: number;
 }
 
@@ -86,9 +86,9 @@ export class CommitStatusPublisher {
    * Forgets what was posted, because another leader may have changed it. Also tracks the recorded
    * revision, which that leader may have left pending.
    */
-  restore(recorded: string): void {
-    for (const tracked of this.#commits.values()) tracked.posted = "unknown";
-    if (recorded !== "") this.#track(recorded);
+  restore(recordedRevision: string): void {
+    for (const trackedCommit of this.#commits.values()) trackedCommit.postedStatus = "unknown";
+    if (recordedRevision !== "") this.#track(recordedRevision);
   }
 
   /** Waits until everything is sent, has failed or is due later. */
@@ -104,9 +104,9 @@ export class CommitStatusPublisher {
     if (this.#commits.get(commit) !== undefined) return;
     this.#commits.set(commit, {
       commit,
-      posted: "unknown",
-      posts: 0,
-      rejected: new Set(),
+      postedStatus: "unknown",
+      postCount: 0,
+      rejectedStates: new Set(),
       updateAtMs: 0,
       retryAtMs: 0,
     });
@@ -114,42 +114,43 @@ export class CommitStatusPublisher {
 
   #findUpdates(forge: ForgePort): readonly Update[] {
     const status = this.#context.currentStatus();
-    const current = describeCommits(status, forge.limits.description);
-    for (const { commit } of current) this.#track(commit);
-    const superseded: PostedStatus | undefined =
+    const currentStatuses = describeCommits(status, forge.limits.description);
+    for (const { commit } of currentStatuses) this.#track(commit);
+    const supersededStatus: PostedStatus | undefined =
       status.revision === ""
         ? undefined
         : { state: "superseded", description: `superseded by ${shortCommit(status.revision)}` };
-    return [...this.#commits.values()].toReversed().flatMap((tracked) => {
-      const wanted = current.find(({ commit }) => commit === tracked.commit) ?? superseded;
-      if (wanted === undefined) return [];
-      const dueAtMs = findDueTime(tracked, wanted);
-      return dueAtMs === undefined ? [] : [{ tracked, wanted, dueAtMs }];
+    return [...this.#commits.values()].toReversed().flatMap((trackedCommit) => {
+      const desiredStatus =
+        currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ?? supersededStatus;
+      if (desiredStatus === undefined) return [];
+      const dueAtMs = findDueTime(trackedCommit, desiredStatus);
+      return dueAtMs === undefined ? [] : [{ trackedCommit, desiredStatus, dueAtMs }];
     });
   }
 
   /** Sends one request: a read if the forge's status is unknown, and otherwise the update. */
-  async #deliver(forge: ForgePort, { tracked, wanted }: Update): Promise<void> {
+  async #deliver(forge: ForgePort, { trackedCommit, desiredStatus }: Update): Promise<void> {
     const { clusterName, config, ports } = this.#context.setup;
     const context = `lockstep/${clusterName}/${config.name}`;
-    const { commit, posted } = tracked;
-    const { state, description } = wanted;
+    const { commit, postedStatus } = trackedCommit;
+    const { state, description } = desiredStatus;
     try {
-      if (posted === "unknown") {
-        tracked.posted = (await forge.findCommitStatus(commit, context)) ?? "none";
+      if (postedStatus === "unknown") {
+        trackedCommit.postedStatus = (await forge.findCommitStatus(commit, context)) ?? "none";
         return;
       }
       // A failed request may still have taken effect.
-      tracked.posted = "unknown";
+      trackedCommit.postedStatus = "unknown";
       await forge.setCommitStatus(commit, {
         context,
         state,
         description,
         branch: config.source.branch,
       });
-      tracked.posted = wanted;
-      tracked.posts += 1;
-      tracked.updateAtMs = ports.clock.now() + UPDATE_MS;
+      trackedCommit.postedStatus = desiredStatus;
+      trackedCommit.postCount += 1;
+      trackedCommit.updateAtMs = ports.clock.now() + UPDATE_MS;
     } catch (error) {
       if (!(error instanceof ForgeError)) throw error;
       ports.log.warn(`cannot update the commit status: ${error.message}`, {
@@ -157,27 +158,33 @@ export class CommitStatusPublisher {
         code: error.code,
       });
       const isGone = state === "superseded" && error.code === "not-found";
-      if (error.httpStatus === 422 || isGone) tracked.rejected.add(state);
-      else tracked.retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: ports.clock.now(), error });
+      if (error.httpStatus === 422 || isGone) trackedCommit.rejectedStates.add(state);
+      else trackedCommit.retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: ports.clock.now(), error });
       this.#rateLimitedUntilMs = error.retryAtMs ?? 0;
     }
   }
 }
 
 /** When the next update is due, or `undefined` if the forge needs none. */
-function findDueTime(tracked: TrackedCommit, wanted: PostedStatus): number | undefined {
-  const { posted, retryAtMs } = tracked;
-  if (tracked.rejected.has(wanted.state)) return undefined;
-  if (posted === "unknown") return retryAtMs;
-  if (wanted.state === "superseded") {
-    return posted !== "none" && posted.state === "pending" ? retryAtMs : undefined;
+function findDueTime(
+  trackedCommit: TrackedCommit,
+  desiredStatus: PostedStatus,
+): number | undefined {
+  const { postedStatus, retryAtMs } = trackedCommit;
+  if (trackedCommit.rejectedStates.has(desiredStatus.state)) return undefined;
+  if (postedStatus === "unknown") return retryAtMs;
+  if (desiredStatus.state === "superseded") {
+    return postedStatus !== "none" && postedStatus.state === "pending" ? retryAtMs : undefined;
   }
-  if (posted === "none") return retryAtMs;
+  if (postedStatus === "none") return retryAtMs;
   // Later trouble, such as a replaced pod, is not caused by the commit, so success is final.
-  if (posted.state === "success") return undefined;
-  if (posted.state !== wanted.state && wanted.state !== "pending") return retryAtMs;
-  const isSame = posted.state === wanted.state && posted.description === wanted.description;
-  return isSame || tracked.posts >= UPDATES_MAX
+  if (postedStatus.state === "success") return undefined;
+  if (postedStatus.state !== desiredStatus.state && desiredStatus.state !== "pending")
+    return retryAtMs;
+  const isSame =
+    postedStatus.state === desiredStatus.state &&
+    postedStatus.description === desiredStatus.description;
+  return isSame || trackedCommit.postCount >= UPDATES_MAX
     ? undefined
-    : Math.max(retryAtMs, tracked.updateAtMs);
+    : Math.max(retryAtMs, trackedCommit.updateAtMs);
 }

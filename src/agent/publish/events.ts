@@ -43,37 +43,39 @@ export async function recordEvents(
   const fights = groupBy(findNewFightReverts(status, previous), (each) => each.id);
   const restarts = findNewRestarts(status, previous);
   logRestarts(setup, restarts);
-  const affected = new Set([
+  const affectedIds = new Set([
     ...drifts.keys(),
     ...fights.keys(),
     ...restarts.flatMap(({ consumers }) => consumers),
   ]);
-  const changed = [
+  const changedPositions = [
     ...new Set([
       ...findReplaced(previous.objects, status.objects),
-      ...[...affected].flatMap((id) => positions.get(id) ?? []),
+      ...[...affectedIds].flatMap((id) => positions.get(id) ?? []),
     ]),
   ].toSorted((a, b) => a - b);
   const before = new Map(
-    changed.flatMap((at) => previous.objects[at] ?? []).map((each) => [each.id, each]),
+    changedPositions
+      .flatMap((position) => previous.objects[position] ?? [])
+      .map((each) => [each.id, each]),
   );
-  const name = nameObjects(status);
-  const events = changed
-    .flatMap((at) => status.objects[at] ?? [])
+  const nameObject = nameObjects(status);
+  const events = changedPositions
+    .flatMap((position) => status.objects[position] ?? [])
     .flatMap((object) => {
       const { id } = object;
-      const found = {
+      const objectChanges = {
         drift: drifts.get(id) ?? [],
         fights: fights.get(id) ?? [],
         restarts: restarts.filter(({ consumers }) => consumers.includes(id)),
       };
-      return eventsOf({ object, before: before.get(id), ...found }, name);
+      return eventsOf({ object, before: before.get(id), ...objectChanges }, nameObject);
     });
   await Promise.all(
     events.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
-      const planned = plan.objects[positions.get(id) ?? -1];
-      if (planned !== undefined) {
-        await recordEvent(setup, { regarding: regardingOf(planned), ...event });
+      const objectPlan = plan.objects[positions.get(id) ?? -1];
+      if (objectPlan !== undefined) {
+        await recordEvent(setup, { regarding: regardingOf(objectPlan), ...event });
       }
     }),
   );
@@ -107,15 +109,15 @@ function findNewFightReverts(
 
 function findNewRestarts(
   { restarts = [] }: StackStatus,
-  { restarts: earlier = [] }: StackStatus,
+  { restarts: previousRestarts = [] }: StackStatus,
 ): readonly RestartStatus[] {
-  return restarts.filter((each) => !earlier.includes(each));
+  return restarts.filter((each) => !previousRestarts.includes(each));
 }
 
-function eventsOf(change: ObjectChange, name: ObjectNamer): readonly ObjectEvent[] {
+function eventsOf(change: ObjectChange, nameObject: ObjectNamer): readonly ObjectEvent[] {
   const { id } = change.object;
   return [
-    heldEvents(change, name),
+    heldEvents(change, nameObject),
     stallEvents(change),
     skipEvents(change),
     driftEvents(change),
@@ -133,11 +135,14 @@ type EventContent = Omit<ObjectEvent, "id">;
  * An Event for new blockers. It uses the wording of `lockstep status` without the age, because an
  * Event has its own timestamp.
  */
-function heldEvents({ object, before }: ObjectChange, name: ObjectNamer): readonly EventContent[] {
-  const known = new Set(before?.blockers.map(({ to, reason }) => `${to} ${reason}`));
-  const fresh = object.blockers.filter(({ to, reason }) => !known.has(`${to} ${reason}`));
-  if (fresh.length === 0) return [];
-  const notes = object.blockers.map((each) => `${explainHeld(each, name)} (${each.reason})`);
+function heldEvents(
+  { object, before }: ObjectChange,
+  nameObject: ObjectNamer,
+): readonly EventContent[] {
+  const previous = new Set(before?.blockers.map(({ to, reason }) => `${to} ${reason}`));
+  const newBlockers = object.blockers.filter(({ to, reason }) => !previous.has(`${to} ${reason}`));
+  if (newBlockers.length === 0) return [];
+  const notes = object.blockers.map((each) => `${explainHeld(each, nameObject)} (${each.reason})`);
   return [{ type: "Normal", reason: "Held", note: notes.join("; ") }];
 }
 
@@ -150,8 +155,8 @@ function stallEvents({ object, before }: ObjectChange): readonly EventContent[] 
 
 /** An Event for an object that starts or stops being skipped. */
 function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
-  const [current, known] = [object.skip, before?.skip].map((skip) => skip && explainSkip(skip));
-  if (current === known) return [];
+  const [current, previous] = [object.skip, before?.skip].map((skip) => skip && explainSkip(skip));
+  if (current === previous) return [];
   if (current !== undefined) return [{ type: "Warning", reason: "Skipped", note: current }];
   const note = "it is no longer skipped";
   return object.phase === "Skipped" ? [] : [{ type: "Normal", reason: "Resumed", note }];
@@ -162,11 +167,12 @@ function skipEvents({ object, before }: ObjectChange): readonly EventContent[] {
  * report.
  */
 function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
-  const own = drift.filter((each) => each.action === "reverted");
-  if (own.length === 0) return [];
-  const parts = own.slice(0, PATHS_MAX).map(explainEdit);
-  const more = own.length > PATHS_MAX ? `; and ${own.length - PATHS_MAX} more` : "";
-  const note = `${parts.join("; ")}${more}: reverted`;
+  const revertedDrift = drift.filter((each) => each.action === "reverted");
+  if (revertedDrift.length === 0) return [];
+  const parts = revertedDrift.slice(0, PATHS_MAX).map(explainEdit);
+  const suffix =
+    revertedDrift.length > PATHS_MAX ? `; and ${revertedDrift.length - PATHS_MAX} more` : "";
+  const note = `${parts.join("; ")}${suffix}: reverted`;
   return [{ type: "Warning", reason: "DriftReverted", note }];
 }
 
@@ -174,8 +180,8 @@ function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
 function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
   if (fights.length === 0) return [];
   const parts = fights.slice(0, PATHS_MAX).map(explainFight);
-  const more = fights.length > PATHS_MAX ? `; and ${fights.length - PATHS_MAX} more` : "";
-  const note = `${parts.join("; ")}${more}`;
+  const suffix = fights.length > PATHS_MAX ? `; and ${fights.length - PATHS_MAX} more` : "";
+  const note = `${parts.join("; ")}${suffix}`;
   return [{ type: "Warning", reason: "Contested", note, isSeries: true }];
 }
 
@@ -183,16 +189,16 @@ function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
 function restartEvents({ restarts }: ObjectChange): readonly EventContent[] {
   if (restarts.length === 0) return [];
   const sources = restarts.slice(0, PATHS_MAX).map(({ source }) => source);
-  const more = restarts.length > PATHS_MAX ? ` and ${restarts.length - PATHS_MAX} more` : "";
-  return [{ type: "Normal", reason: "Restarted", note: `${sources.join(", ")}${more} changed` }];
+  const suffix = restarts.length > PATHS_MAX ? ` and ${restarts.length - PATHS_MAX} more` : "";
+  return [{ type: "Normal", reason: "Restarted", note: `${sources.join(", ")}${suffix} changed` }];
 }
 
 /** An Event for when restarts are first slowed because a Secret or ConfigMap keeps changing. */
 function slowedRestartEvents({ object, before }: ObjectChange): readonly EventContent[] {
-  const [current, known] = [object, before].map((each) =>
+  const [current, previous] = [object, before].map((each) =>
     each?.conditions.find(({ type }) => type === "RestartsSlowed"),
   );
-  if (current === undefined || known !== undefined) return [];
+  if (current === undefined || previous !== undefined) return [];
   return [{ type: "Warning", reason: "RestartsSlowed", note: current.message }];
 }
 
@@ -217,6 +223,6 @@ async function recordEvent(setup: StackSetup, event: ClusterEvent): Promise<void
   }
 }
 
-function regardingOf({ ref, step, nextHistory: learned }: ObjectPlan): ClusterEvent["regarding"] {
-  return { ...ref, uid: step?.live === undefined ? learned.uid : uidOf(step.live) };
+function regardingOf({ ref, step, nextHistory }: ObjectPlan): ClusterEvent["regarding"] {
+  return { ...ref, uid: step?.live === undefined ? nextHistory.uid : uidOf(step.live) };
 }

@@ -10,7 +10,7 @@ import {
 } from "../../core/plan/stacks/related.ts";
 import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { PromotionStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { isOff, withoutReady } from "../../core/report/documents/status-predicates.ts";
+import { isStackOff, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import {
   describePromotionRequest,
   explainPromotion,
@@ -30,7 +30,7 @@ const CHECK_MS = 1_000;
 const CHECK_OTHERS_MS = 5_000;
 const BACKOFF: Backoff = { firstMs: 60_000 };
 /** If the health is unknown for this long, the healthy period starts again. */
-const UNKNOWN_MS_MAX = 30_000;
+const UNKNOWN_HEALTH_MS_MAX = 30_000;
 
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly otherStacks: Pick<OtherStacks, "readStatus">;
@@ -50,18 +50,20 @@ export class Promoter {
   readonly #parts: Parts;
   readonly #target: Target | undefined;
   /** The other stacks that must be healthy. */
-  readonly #others: readonly StackConfig[];
+  readonly #requiredStacks: readonly StackConfig[];
   #status: PromotionStatus | undefined;
-  #healthy: { readonly commit: string; readonly sinceMs: number; seenAtMs: number } | undefined;
+  #healthyPeriod:
+    | { readonly commit: string; readonly sinceMs: number; seenAtMs: number }
+    | undefined;
   #retryAtMs = 0;
 
   constructor(parts: Parts) {
     const { config, ports, stacks } = parts.setup;
-    const together = findPromotedTogether(config, stacks);
-    const git = together[0]?.name === config.name ? ports.promotion : undefined;
+    const promotedStacks = findPromotedTogether(config, stacks);
+    const git = promotedStacks[0]?.name === config.name ? ports.promotion : undefined;
     this.#parts = parts;
     this.#target = git && config.promote && { ...config.promote, git };
-    this.#others = withDependencies(together, stacks).slice(1);
+    this.#requiredStacks = withDependencies(promotedStacks, stacks).slice(1);
   }
 
   get status(): PromotionStatus | undefined {
@@ -72,19 +74,22 @@ export class Promoter {
    * Restores a finished promotion, so that a restart does not promote the commit again and undo a
    * rollback of the branch.
    */
-  restore(stored: PromotionStatus | undefined): void {
-    this.#healthy = undefined;
-    this.#status = isDone(stored) && stored?.branch === this.#target?.branch ? stored : undefined;
+  restore(storedStatus: PromotionStatus | undefined): void {
+    this.#healthyPeriod = undefined;
+    this.#status =
+      isDone(storedStatus) && storedStatus?.branch === this.#target?.branch
+        ? storedStatus
+        : undefined;
   }
 
   /**
    * Restarts the healthy period if the pass found an obstacle, so that a short failure between two
    * checks is not missed.
    */
-  notePass(): void {
-    if (this.#healthy === undefined) return;
-    if (findObstacle(this.#parts.currentStatus(), this.#healthy.commit) !== undefined) {
-      this.#healthy = undefined;
+  onPassEnded(): void {
+    if (this.#healthyPeriod === undefined) return;
+    if (findObstacle(this.#parts.currentStatus(), this.#healthyPeriod.commit) !== undefined) {
+      this.#healthyPeriod = undefined;
     }
   }
 
@@ -95,14 +100,14 @@ export class Promoter {
     while (!signal.aborted) {
       const commit = this.#parts.currentStatus().revision;
       const isPending = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
-      if (!elector.isLeader) this.#healthy = undefined;
+      if (!elector.isLeader) this.#healthyPeriod = undefined;
       else if (isPending) {
         const outcome = await this.#check(target, commit);
         if (outcome !== undefined) this.#report({ branch: target.branch, commit, ...outcome });
       }
       await pause(
         setup.ports.clock,
-        this.#others.length === 0 ? CHECK_MS : CHECK_OTHERS_MS,
+        this.#requiredStacks.length === 0 ? CHECK_MS : CHECK_OTHERS_MS,
         signal,
       );
     }
@@ -115,24 +120,27 @@ export class Promoter {
   async #check(target: Target, commit: string): Promise<Outcome | undefined> {
     const { clock } = this.#parts.setup.ports;
     try {
-      const { reason, isKnown } = await this.#assess(commit);
+      const { reason, isKnown } = await this.#assessHealth(commit);
       if (reason !== undefined) {
-        this.#healthy = undefined;
+        this.#healthyPeriod = undefined;
         return { state: "held", reason };
       }
       if (!isKnown) return undefined;
       const nowMs = clock.now();
-      if (this.#healthy?.commit !== commit || nowMs - this.#healthy.seenAtMs > UNKNOWN_MS_MAX) {
-        this.#healthy = { commit, sinceMs: nowMs, seenAtMs: nowMs };
+      if (
+        this.#healthyPeriod?.commit !== commit ||
+        nowMs - this.#healthyPeriod.seenAtMs > UNKNOWN_HEALTH_MS_MAX
+      ) {
+        this.#healthyPeriod = { commit, sinceMs: nowMs, seenAtMs: nowMs };
       }
-      this.#healthy.seenAtMs = nowMs;
-      const dueAtMs = this.#healthy.sinceMs + target.afterMs;
+      this.#healthyPeriod.seenAtMs = nowMs;
+      const dueAtMs = this.#healthyPeriod.sinceMs + target.afterMs;
       if (nowMs < dueAtMs) return { state: "waiting", dueAt: formatTime(dueAtMs) };
       if (nowMs < this.#retryAtMs && this.#status?.commit === commit) return undefined;
       return await this.#promote(target, commit).finally(() => {
         // Passes kept checking the health during the push, so a slow push does not restart the
         // healthy period.
-        if (this.#healthy !== undefined) this.#healthy.seenAtMs = clock.now();
+        if (this.#healthyPeriod !== undefined) this.#healthyPeriod.seenAtMs = clock.now();
       });
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
@@ -141,20 +149,22 @@ export class Promoter {
     }
   }
 
-  async #assess(
+  async #assessHealth(
     commit: string,
   ): Promise<{ readonly reason: string | undefined; readonly isKnown: boolean }> {
     const { otherStacks, setup } = this.#parts;
-    const others = await Promise.all(
-      this.#others.map(async (stack) => {
+    const otherStatuses = await Promise.all(
+      this.#requiredStacks.map(async (stack) => {
         const { status } = await otherStacks.readStatus(stack);
         return { status, wanted: haveSameCommits(stack, setup.config) ? commit : status.revision };
       }),
     );
-    const all = [{ status: this.#parts.currentStatus(), wanted: commit }, ...others];
+    const statuses = [{ status: this.#parts.currentStatus(), wanted: commit }, ...otherStatuses];
     return {
-      reason: all.flatMap(({ status, wanted }) => findObstacle(status, wanted) ?? [])[0],
-      isKnown: all.every(({ status }) => rolloutOf(status) !== undefined),
+      reason: statuses.flatMap(
+        ({ status, wanted: expectedCommit }) => findObstacle(status, expectedCommit) ?? [],
+      )[0],
+      isKnown: statuses.every(({ status }) => rolloutOf(status) !== undefined),
     };
   }
 
@@ -163,7 +173,7 @@ export class Promoter {
     const { elector, setup } = this.#parts;
     const mayPush = (): boolean =>
       elector.isLeader &&
-      this.#healthy?.commit === commit &&
+      this.#healthyPeriod?.commit === commit &&
       this.#parts.currentStatus().rollout === "complete";
     if (head === undefined) {
       return (await git.fastForward(branch, commit, mayPush)) ? { state: "promoted" } : undefined;
@@ -187,15 +197,15 @@ export class Promoter {
     commit: string,
   ): Promise<string> {
     const { clusterName: cluster, config } = this.#parts.setup;
-    const stacks = [config, ...this.#others].map(({ name }) => name);
+    const stacks = [config, ...this.#requiredStacks].map(({ name }) => name);
     const content = describePromotionRequest({ commit, cluster, stacks, afterMs });
-    const found = await forge.findPullRequest({ head, base });
-    if (found?.body.includes(commit) === true) return found.url;
-    if (found?.state !== "open") {
+    const existing = await forge.findPullRequest({ head, base });
+    if (existing?.body.includes(commit) === true) return existing.url;
+    if (existing?.state !== "open") {
       return (await forge.createPullRequest({ head, base, ...content })).url;
     }
-    await forge.updatePullRequest(found.number, content);
-    return found.url;
+    await forge.updatePullRequest(existing.number, content);
+    return existing.url;
   }
 
   #report(status: PromotionStatus): void {
@@ -228,6 +238,6 @@ function findObstacle(status: StackStatus, commit: string): string | undefined {
   if (status.rollout === "incomplete") return `${stack} is not rolled out and healthy`;
   if (status.rollout === "pruning") return `${stack} has not finished pruning`;
   const isSkipped =
-    isOff(status) || withoutReady(status.objects).some(({ skip }) => skip !== undefined);
+    isStackOff(status) || withoutReady(status.objects).some(({ skip }) => skip !== undefined);
   return isSkipped ? `${stack} has skipped objects` : undefined;
 }

@@ -11,7 +11,7 @@ import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import {
   EMPTY_QUEUE,
-  forgetCommitted,
+  removeCommitted,
   readQueue,
   serializeQueue,
 } from "../../core/report/queue.ts";
@@ -23,7 +23,7 @@ import type { PublisherContext } from "./context.ts";
 const BACKOFF: Backoff = { firstMs: 30_000 };
 
 /** The fields of a report whose entries contain values. */
-const LISTS = ["entries", "ignored"] as const;
+const FIELDS_WITH_VALUES = ["entries", "ignored"] as const;
 
 const EMPTY_GRAPH: Graph = {
   edges: [],
@@ -49,7 +49,7 @@ export class ReportPublisher {
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
   /** Whether the queue has entries that the branch lacks, so that it must be stored. */
-  #hasUnsent = false;
+  #hasUnsentEntries = false;
   #isFlushing = false;
   /** Whether the queue is from an earlier run, which may have masked fewer values. */
   #isRestored = false;
@@ -74,21 +74,24 @@ export class ReportPublisher {
 
   /** The queue as stored in the state ConfigMap. */
   get storedText(): string {
-    return this.#hasUnsent ? serializeQueue(this.#queue) : "";
+    return this.#hasUnsentEntries ? serializeQueue(this.#queue) : "";
   }
 
   /** Continues with the queue of the previous leader. */
   restore(text: string): void {
     this.#queue = readQueue(text);
     this.#isRestored = true;
-    this.#hasUnsent = this.#queue !== EMPTY_QUEUE;
+    this.#hasUnsentEntries = this.#queue !== EMPTY_QUEUE;
     this.#branch = undefined;
     this.#retryAtMs = 0;
   }
 
   publish(drifts: readonly DriftStatus[]): void {
     if (this.#isRestored) {
-      this.#queue = { ...this.#queue, passed: this.#queue.passed.map((each) => this.#hide(each)) };
+      this.#queue = {
+        ...this.#queue,
+        ended: this.#queue.ended.map((each) => this.#maskDrift(each)),
+      };
       this.#isRestored = false;
     }
     const decision = this.#decide(drifts);
@@ -159,26 +162,26 @@ export class ReportPublisher {
   async #readBranch(): Promise<void> {
     if (this.#branch !== undefined) return;
     const { json, markdown } = reportPaths(this.#location);
-    this.#files = await this.#context.setup.ports.ledger.readFiles([json, markdown]);
-    const written = parseJson(this.#files.get(json) ?? "");
-    const stored = parseReport(written);
+    this.#files = await this.#context.setup.ports.reportBranch.readFiles([json, markdown]);
+    const rawReport = parseJson(this.#files.get(json) ?? "");
+    const storedReport = parseReport(rawReport);
     // Mask the stored entries again: the next report repeats them, and a pull request copies the
     // files.
-    const report = stored && {
-      ...stored,
-      entries: stored.entries.map((each) => this.#hide(redactEntry(each))),
-      ignored: stored.ignored.map((each) => this.#hide(redactEntry(each))),
+    const report = storedReport && {
+      ...storedReport,
+      entries: storedReport.entries.map((each) => this.#maskDrift(redactEntry(each))),
+      ignored: storedReport.ignored.map((each) => this.#maskDrift(redactEntry(each))),
     };
     this.#branch = { report };
     if (report === undefined) return;
-    if (LISTS.every((list) => dequal(report[list], valueAt(written, list)))) return;
+    if (FIELDS_WITH_VALUES.every((list) => dequal(report[list], valueAt(rawReport, list)))) return;
     this.#files = new Map([
       [markdown, renderReportMarkdown(report, "")],
       [json, renderReportJson(report)],
     ]);
   }
 
-  #hide<Entry extends DriftStatus>(drift: Entry): Entry {
+  #maskDrift<Entry extends DriftStatus>(drift: Entry): Entry {
     const { setup, source } = this.#context;
     return setup.config.reports.values
       ? source.privateValues.hideInDrift(drift)
@@ -192,12 +195,12 @@ export class ReportPublisher {
     queue,
   }: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
     const { config, ports } = this.#context.setup;
-    const commit = await ports.ledger.commit({ files, message });
+    const commit = await ports.reportBranch.commit({ files, message });
     this.#branch = { report };
     this.#files = files;
     this.#lastCommitAtMs = ports.clock.now();
     // Entries that arrived during the commit stay in the queue.
-    this.#queue = forgetCommitted(this.#queue, queue);
+    this.#queue = removeCommitted(this.#queue, queue);
     this.#updateQueue(this.#decide());
     if (commit !== undefined) {
       ports.log.info("drift report committed", { stack: config.name, commit });
@@ -205,15 +208,18 @@ export class ReportPublisher {
   }
 
   #updateQueue(decision: ReportDecision): void {
-    const hadUnsent = this.#hasUnsent;
+    const hadUnsentEntries = this.#hasUnsentEntries;
     this.#queue = decision.queue;
-    const isNew = decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
+    const hasNewEntries =
+      decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
     // Until the branch is read, keep a stored queue, and past drift that no later pass could detect
     // again.
-    const isKnown = this.#branch !== undefined || this.#context.errors.has("reports");
-    this.#hasUnsent = isKnown ? isNew : hadUnsent || hasPastDrift(decision.queue);
+    const wasBranchRead = this.#branch !== undefined || this.#context.errors.has("reports");
+    this.#hasUnsentEntries = wasBranchRead
+      ? hasNewEntries
+      : hadUnsentEntries || hasPastDrift(decision.queue);
     // The next pass removes the queue from the state ConfigMap.
-    if (hadUnsent && !this.#hasUnsent) this.#context.queue.requestPass();
+    if (hadUnsentEntries && !this.#hasUnsentEntries) this.#context.queue.requestPass();
   }
 
   #decide(drifts?: readonly DriftStatus[]): ReportDecision {
@@ -222,7 +228,7 @@ export class ReportPublisher {
     return planReport({
       location: this.#location,
       previous: this.#branch?.report,
-      drifts: drifts?.map((drift) => this.#hide(drift)),
+      drifts: drifts?.map((drift) => this.#maskDrift(drift)),
       queue: this.#queue,
       nowMs: setup.ports.clock.now(),
       lastCommitAtMs: this.#lastCommitAtMs,
@@ -254,6 +260,6 @@ export class ReportPublisher {
 }
 
 /** Whether the queue has drift that was reverted or went away. */
-function hasPastDrift({ passed, present = [] }: ReportDecision["queue"]): boolean {
-  return passed.length > 0 || present.some(({ action }) => action === "reverted");
+function hasPastDrift({ ended, present = [] }: ReportDecision["queue"]): boolean {
+  return ended.length > 0 || present.some(({ action }) => action === "reverted");
 }

@@ -48,7 +48,7 @@ export interface PassOutcome {
   /**
    * Whether another pass is due at once, for example because a write succeeded or hit a conflict.
    */
-  readonly requeues: boolean;
+  readonly needsRequeue: boolean;
   /** When to run the next pass if no event arrives first. */
   readonly requeueAtMs: number | undefined;
 }
@@ -115,12 +115,12 @@ export class Reconciler {
       state: this.state,
       errors: this.errors,
       queue,
-      secrets: { known: registry.secrets.known, stack: setup.config.name },
+      secrets: { known: registry.secrets.knownSecrets, stack: setup.config.name },
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
     });
     this.cache = new ClusterCache(setup, this.state, queue);
-    this.otherStacks = new OtherStacks(setup, registry, planAlone);
+    this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
     const { cache, otherStacks, requests, source, state } = this;
     this.elector = new LeaderElector({
       stack: setup.config.name,
@@ -245,7 +245,7 @@ export class Reconciler {
         // A busy server or a lost race only delays the pass.
         if (["throttled", "conflict"].includes(error.code)) this.#status.markUnknown(details);
         else this.#status.markNotEnforcing(details);
-        return this.#idle();
+        return this.#idleResult();
       });
     this.#isInPass = false;
     const { status } = this;
@@ -256,13 +256,13 @@ export class Reconciler {
       outcome: this.errors.has("cluster") ? "refusal" : outcomeOf(status),
       durationMs,
     });
-    this.promoter.notePass();
-    this.#registry.notePass(stack, waits);
+    this.promoter.onPassEnded();
+    this.#registry.onPassEnded(stack, waits);
     return { ...result, status, startedAtMs, durationMs };
   }
 
   /** During a long pass, stops reporting "in sync" if a change is known. @returns whether the status changed. */
-  withdrawInSync(): boolean {
+  clearInSyncIfChanged(): boolean {
     const { tip } = this.source;
     const hasChange =
       this.queue.size > 0 ||
@@ -279,7 +279,7 @@ export class Reconciler {
    * Marks the stored status as outdated before the first pass. @returns whether a status was
    * stored. @throws {ClusterError}
    */
-  async withdrawStoredStatus(): Promise<boolean> {
+  async markStoredStatusOutdated(): Promise<boolean> {
     await this.restore();
     this.planning.history.mergeFights((await this.state.read()).content);
     this.#status.markNotEnforcing();
@@ -305,7 +305,7 @@ export class Reconciler {
     this.commitStatuses.restore(content.revision);
     this.promoter.restore(status?.promotion);
     this.#hasRestoredDrift =
-      (status?.drift.length ?? 0) + this.pullRequests.proposal.book.length > 0 ||
+      (status?.drift.length ?? 0) + this.pullRequests.pullRequestState.proposals.length > 0 ||
       content.queue !== "";
     this.#restoredTerm = term;
   }
@@ -326,22 +326,19 @@ export class Reconciler {
     for (const part of [this.recorder, this.reports, this.pullRequests, this.commitStatuses]) {
       part.stop();
     }
-    const open = [
+    const resources = [
       ports.source,
-      ports.ledger,
+      ports.reportBranch,
       ...(ports.receivers ?? []),
       ports.proposals?.forge,
       ports.proposals?.branch,
       this.otherStacks,
       ports.promotion,
     ];
-    await Promise.all(open.map(async (each) => each?.close()));
+    await Promise.all(resources.map(async (each) => each?.close()));
   }
 
-  async #pass({
-    isPreview = false,
-    isSinglePass: isOnly = false,
-  }: PassOptions): Promise<PassResult> {
+  async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {
     const { elector, errors, executor, planning, source, state } = this;
     const { term } = elector;
     function isLeader(): boolean {
@@ -356,48 +353,48 @@ export class Reconciler {
 
     const planned = await planning.plan(active, {
       mayWrite: isLeader() && state.allowsWrites,
-      isSinglePass: isOnly || isPreview,
-      writing: executor.slowKeys,
+      isSinglePass: isSinglePass || isPreview,
+      slowWriteKeys: executor.slowKeys,
     });
     if (planned.plan.queries.length > 0) {
       errors.clear("cluster");
       this.#status.markUnknown({ reconciling: true });
       return {
-        ...this.#idle(),
-        requeues: true,
+        ...this.#idleResult(),
+        needsRequeue: true,
         waits: { stacks: findAwaitedStacks(planned.plan, planned.snapshot), orphans: new Map() },
       };
     }
 
-    const recorded = (await state.read()).content.revision;
+    const recordedRevision = (await state.read()).content.revision;
     const mayWrite = isLeader();
-    if (mayWrite && !(await source.checkHistory(recorded))) {
+    if (mayWrite && !(await source.checkHistory(recordedRevision))) {
       return this.#passWithoutRevision(isLeader);
     }
-    const executed = await executor.execute(
+    const rawExecution = await executor.execute(
       planned.plan,
       planned.index.scope,
       () => mayWrite && isLeader(),
     );
-    const execution = isPreview ? { ...executed, results: new Map() } : executed;
+    const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
     const { plan } = execution;
 
     errors.clear("cluster");
-    planning.learn({ ...planned, plan }, execution.results);
+    planning.updateHistory({ ...planned, plan }, execution.results);
     await this.#readSecrets(execution, planned);
     const previous = this.status;
-    const found = this.#status.summarize(planned.snapshot, execution, isPreview);
+    const summary = this.#status.summarize(planned.snapshot, execution, isPreview);
     if (mayWrite) {
-      await this.recorder.record({ ...found, plan, index: planned.index, previous }, isLeader);
+      await this.recorder.record({ ...summary, plan, index: planned.index, previous }, isLeader);
     }
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
       drifts: plan.active.flatMap(({ drifts }) => drifts),
-      requeues:
-        execution.isMoving || plan.active.some(({ isDriftUnknown: isUnsettled }) => isUnsettled),
+      needsRequeue:
+        execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown),
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
-      waits: findWaits(plan, planned.snapshot, this.#dependencies.awaited),
+      waits: findWaits(plan, planned.snapshot, this.#dependencies.awaitedStacks),
     };
   }
 
@@ -411,7 +408,7 @@ export class Reconciler {
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {
       await this.otherStacks.readSecrets();
       for (const secret of await this.#unwatchedSecrets.read(plan, snapshot, index)) {
-        this.#registry.secrets.known.addSecret(snapshot.rules.name, secret);
+        this.#registry.secrets.knownSecrets.addSecret(snapshot.rules.name, secret);
       }
     } else if (
       steps.some(({ kind }) => kind === "refused") ||
@@ -433,14 +430,14 @@ export class Reconciler {
     this.errors.clear("cluster");
     this.#status.markNotEnforcing({ tip, problems, lints: [], refusals: this.errors.list() });
     if (isLeader()) await this.recorder.record(undefined, isLeader);
-    return this.#idle();
+    return this.#idleResult();
   }
 
-  #idle(): PassResult {
+  #idleResult(): PassResult {
     return {
       steps: [],
       drifts: [],
-      requeues: false,
+      needsRequeue: false,
       requeueAtMs: this.#nextRequeueAtMs(undefined),
     };
   }
@@ -449,20 +446,22 @@ export class Reconciler {
   #nextRequeueAtMs(plannedMs: number | undefined, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : this.source.retryAtMs;
-    const future = [
+    const futureTimesMs = [
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been attempted yet.
       ...[...this.planning.history.retryTimesMs].filter((atMs) => atMs > (passStartMs ?? nowMs)),
     ];
-    const first = [plannedMs, retryAtMs, this.#dependencies.retryAtMs, ...future].reduce<number>(
-      (earliest, atMs) => Math.min(earliest, atMs ?? Infinity),
-      Infinity,
-    );
-    return first === Infinity ? undefined : first;
+    const earliestMs = [
+      plannedMs,
+      retryAtMs,
+      this.#dependencies.retryAtMs,
+      ...futureTimesMs,
+    ].reduce<number>((earliest, atMs) => Math.min(earliest, atMs ?? Infinity), Infinity);
+    return earliestMs === Infinity ? undefined : earliestMs;
   }
 }
 
-async function planAlone(setup: StackSetup): Promise<StackStatus> {
+async function planReadOnly(setup: StackSetup): Promise<StackStatus> {
   const stack = new Reconciler(setup, new StackRegistry());
   try {
     await stack.source.fetch();

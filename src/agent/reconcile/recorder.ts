@@ -35,7 +35,7 @@ const CONTESTED_MAX = 20;
 
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
-  readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasEarlierMembers">;
+  readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasMembersWithEarlierName">;
   readonly planning: Pick<PlannerState, "history" | "receipts">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
@@ -55,8 +55,8 @@ export class Recorder {
   readonly #changes = new StateChanges();
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
-  #counted: StackStatus | undefined;
-  #rendered: { readonly status: StackStatus; readonly text: string } | undefined;
+  #lastMeasuredStatus: StackStatus | undefined;
+  #serializedStatus: { readonly status: StackStatus; readonly text: string } | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -67,9 +67,9 @@ export class Recorder {
   async record(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
     const { cache, commitStatuses, pullRequests, reports, requests, setup, state } = this.#parts;
     const status = this.#parts.currentStatus();
-    this.#count(pass?.drift ?? []);
+    this.#recordMetrics(pass?.drift ?? []);
     // Report what this pass reverted, even after losing the Lease.
-    if (pass !== undefined) reports.publish([...pass.drift, ...pass.standing]);
+    if (pass !== undefined) reports.publish([...pass.drift, ...pass.stillContested]);
     if (!isLeader()) return;
     this.#notify(pass);
     commitStatuses.publish();
@@ -78,9 +78,9 @@ export class Recorder {
       await requests.run({ keys: [], send: async () => recordEvents(setup, status, pass) });
     }
     if (isLeader()) await this.#store(pass, isLeader);
-    const isRenamed = state.memberSets.length > 1;
-    if (isRenamed && status.inSync && state.allowsWrites && !cache.hasEarlierMembers()) {
-      await state.deleteEarlier(isLeader);
+    const isRenamed = state.applySetIds.length > 1;
+    if (isRenamed && status.inSync && state.allowsWrites && !cache.hasMembersWithEarlierName()) {
+      await state.deleteEarlierStates(isLeader);
     }
   }
 
@@ -88,9 +88,9 @@ export class Recorder {
   async flush(): Promise<void> {
     const { elector, planning, state } = this.#parts;
     if (state.current === undefined) return;
-    const texts = planning.history.storedFights;
-    await state.write(() => (elector.isLeader ? { ...texts, ...this.#storedFields() } : {}));
-    planning.history.noteStored(texts);
+    const storedFights = planning.history.storedFights;
+    await state.write(() => (elector.isLeader ? { ...storedFights, ...this.#storedFields() } : {}));
+    planning.history.markStored(storedFights);
   }
 
   restore(stored: StackStatus): void {
@@ -112,8 +112,8 @@ export class Recorder {
     const { clock } = setup.ports;
     const { content, live } = await state.read();
     const revision = pass?.plan.revision ?? content.revision;
-    const urgent = pass && {
-      scope: await this.#exactScope(pass, content.scope),
+    const urgentFields = pass && {
+      scope: await this.#computeScope(pass, content.scope),
       endedJobs: history.endedJobs,
     };
     const fights = pass && history.storedFights;
@@ -121,10 +121,10 @@ export class Recorder {
     if (
       dueInMs > 0 &&
       live !== undefined &&
-      isSameStoredState({ ...content, ...urgent, revision }, content)
+      isSameStoredState({ ...content, ...urgentFields, revision }, content)
     ) {
       const isStored =
-        this.#rendered?.status === status &&
+        this.#serializedStatus?.status === status &&
         isSameStoredState({ ...content, ...fights, ...this.#storedFields() }, content);
       if (!isStored) this.#timer.set(dueInMs, () => queue.requestPass());
       return;
@@ -132,25 +132,25 @@ export class Recorder {
     const isWritten = await state.write((newest) =>
       isLeader()
         ? {
-            ...urgent,
+            ...urgentFields,
             ...fights,
             ...this.#storedFields(),
             ...(pass && withRevision(newest, revision)),
           }
         : {},
     );
-    if (fights !== undefined) history.noteStored(fights);
+    if (fights !== undefined) history.markStored(fights);
     if (isWritten) this.#writtenAtMs = clock.now();
   }
 
   #storedFields(): Pick<StoredState, "status" | "receipts" | "offers" | "queue"> {
     const { pullRequests, reports } = this.#parts;
     const status = this.#parts.currentStatus();
-    if (this.#rendered?.status !== status) {
-      this.#rendered = { status, text: renderStatusText(status) };
+    if (this.#serializedStatus?.status !== status) {
+      this.#serializedStatus = { status, text: renderStatusText(status) };
     }
     return {
-      status: this.#rendered.text,
+      status: this.#serializedStatus.text,
       receipts: this.#parts.planning.receipts.text,
       offers: pullRequests.storedText,
       queue: reports.storedText,
@@ -161,30 +161,39 @@ export class Recorder {
    * Computes the inventory: the kinds and namespaces of Git and of the orphans, plus recorded kinds
    * that may still have members.
    */
-  async #exactScope({ plan, index }: RecordedPass, before: ApplySetScope): Promise<ApplySetScope> {
+  async #computeScope(
+    { plan, index }: RecordedPass,
+    recordedScope: ApplySetScope,
+  ): Promise<ApplySetScope> {
     const { executor, setup } = this.#parts;
-    const seen = unionScopes(
+    const currentScope = unionScopes(
       index.scope,
       scopeOf(
         plan.orphans.map(({ ref }) => ref.id),
         setup.stateId.namespace,
       ),
     );
-    if (executor.slowKeys.length > 0) return unionScopes(seen, before);
+    if (executor.slowKeys.length > 0) return unionScopes(currentScope, recordedScope);
     const kinds: string[] = [];
-    for (const kind of before.kinds) {
-      if (!seen.kinds.includes(kind) && (await this.#mayHaveMembers(kind))) kinds.push(kind);
+    for (const kind of recordedScope.kinds) {
+      if (!currentScope.kinds.includes(kind) && (await this.#mayHaveMembers(kind)))
+        kinds.push(kind);
     }
-    return kinds.length === 0 ? seen : unionScopes(seen, { kinds, namespaces: before.namespaces });
+    return kinds.length === 0
+      ? currentScope
+      : unionScopes(currentScope, { kinds, namespaces: recordedScope.namespaces });
   }
 
   async #mayHaveMembers(kind: string): Promise<boolean> {
     const { cache, requests, setup } = this.#parts;
     const nowMs = setup.ports.clock.now();
     if (nowMs < (this.#slowKindsUntilMs.get(kind) ?? 0)) return true;
-    const found = await requests.run({ keys: [], send: async () => cache.mayHaveMembers(kind) });
-    if (found === undefined) this.#slowKindsUntilMs.set(kind, nowMs + SLOW_KIND_RETRY_MS);
-    return found ?? true;
+    const hasMembers = await requests.run({
+      keys: [],
+      send: async () => cache.mayHaveMembers(kind),
+    });
+    if (hasMembers === undefined) this.#slowKindsUntilMs.set(kind, nowMs + SLOW_KIND_RETRY_MS);
+    return hasMembers ?? true;
   }
 
   #notify(pass: RecordedPass | undefined): void {
@@ -195,19 +204,20 @@ export class Recorder {
     }
   }
 
-  #count(drift: readonly DriftStatus[]): void {
+  #recordMetrics(drift: readonly DriftStatus[]): void {
     const { setup } = this.#parts;
     const status = this.#parts.currentStatus();
     const { metrics } = setup.ports;
     const stack = setup.config.name;
     for (const each of drift) metrics.driftFound({ stack, class: each.class, action: each.action });
-    if (status === this.#counted) return;
-    this.#counted = status;
+    if (status === this.#lastMeasuredStatus) return;
+    this.#lastMeasuredStatus = status;
     const phases = new Map<string, number>();
     const objects = status.notEnforcing === undefined ? status.objects : [];
-    const others = withoutReady(objects);
-    if (others.length < objects.length) phases.set("Ready", objects.length - others.length);
-    for (const { phase } of others) phases.set(phase, (phases.get(phase) ?? 0) + 1);
+    const notReadyObjects = withoutReady(objects);
+    if (notReadyObjects.length < objects.length)
+      phases.set("Ready", objects.length - notReadyObjects.length);
+    for (const { phase } of notReadyObjects) phases.set(phase, (phases.get(phase) ?? 0) + 1);
     metrics.phases(stack, phases);
     const contested = status.fights.filter((each) => each.contested).slice(0, CONTESTED_MAX);
     metrics.contested(

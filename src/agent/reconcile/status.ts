@@ -15,7 +15,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { Promoter } from "../publish/promoter.ts";
 import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import type { StackErrors } from "../runtime/errors.ts";
-import { reuse } from "../runtime/identity.ts";
+import { reuseIfEqual } from "../runtime/identity.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
@@ -29,7 +29,7 @@ interface Parts {
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
   readonly planning: Pick<PlannerState, "history" | "hasSlowObjects">;
   readonly promoter: Pick<Promoter, "status">;
-  readonly pullRequests: Pick<PullRequestPublisher, "proposal">;
+  readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
 }
 
 /**
@@ -58,26 +58,26 @@ export class StatusTracker {
 
   /** Restores a stored status, so that each condition keeps its start time. */
   restore(status: StackStatus): void {
-    const { rollout: _, ...stored } = status;
+    const { rollout: _, ...storedFields } = status;
     const { setup, state } = this.#parts;
     this.#lastSeenAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
-    this.#current = { ...stored, inSync: false, writes: 0, refusals: [], problems: [] };
+    this.#current = { ...storedFields, inSync: false, writes: 0, refusals: [], problems: [] };
   }
 
   /** Masks the known secrets in the drift that was restored. */
   maskDrift(): void {
     const { secrets } = this.#parts.source.inputs;
     const drift = this.#current.drift.map((each) => secrets.maskEntry(each));
-    this.#current = reuse(this.#current, { ...this.#current, drift });
+    this.#current = reuseIfEqual(this.#current, { ...this.#current, drift });
   }
 
   /** Records a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
-    const { rollout: _, reconciling: __, ...known } = this.#current;
+    const { rollout: _, reconciling: __, ...lastKnown } = this.#current;
     const { state } = this.#parts;
-    const next = { ...known, ...details, inSync: false };
-    this.#current = reuse(
+    const next = { ...lastKnown, ...details, inSync: false };
+    this.#current = reuseIfEqual(
       this.#current,
       state.current === undefined ? next : withSuspension(next, state.suspension),
     );
@@ -101,7 +101,7 @@ export class StatusTracker {
       cache,
       errors,
       planning,
-      pullRequests: { proposal },
+      pullRequests: { pullRequestState },
       setup,
       source,
       state,
@@ -110,8 +110,8 @@ export class StatusTracker {
     const nowMs = setup.ports.clock.now();
     this.#lastSeenAt = timeText(nowMs);
     const cacheErrors = cache.findErrors();
-    const stale = cache.kinds.findStale();
-    const { status, ...found } = this.#summarizer.summarize({
+    const staleWarnings = cache.kinds.findStaleWatchWarnings();
+    const { status, ...summary } = this.#summarizer.summarize({
       ...execution,
       isPreview,
       // A preview shows what would be done, not what was reverted earlier.
@@ -122,14 +122,14 @@ export class StatusTracker {
       warnings: [
         ...(source.active?.warnings ?? []),
         ...explainListForbidden(snapshot.listForbidden.keys()),
-        ...stale,
+        ...staleWarnings,
         ...cache.findWarnings(),
       ],
-      leftOut: source.active?.leftOut ?? [],
+      leftOut: source.active?.skippedInputs ?? [],
       suspension: state.suspension,
       refusals: [...errors.list(), ...cacheErrors],
-      pullRequest: proposal.pullRequest,
-      declined: describeDeclined(proposal.book, {
+      pullRequest: pullRequestState.pullRequest,
+      declined: describeDeclined(pullRequestState.proposals, {
         proposalMs: setup.proposalRules.proposalMs,
         timeText,
       }),
@@ -146,23 +146,23 @@ export class StatusTracker {
     const { objects, refusals, lints } = status;
     const promotion = isPreview ? undefined : this.#parts.promoter.status;
     const rollout = assessRollout(status);
-    const isKnown =
-      stale.length + cacheErrors.length === 0 &&
+    const isFullyObserved =
+      staleWarnings.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&
-      !plan.active.some(({ isDriftUnknown: isUnsettled }) => isUnsettled);
-    this.#current = reuse(this.#current, {
+      !plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
+    this.#current = reuseIfEqual(this.#current, {
       ...status,
       ...source.inputs.secrets.maskMessages({ refusals, lints }),
       objects: source.inputs.secrets.maskEach(objects),
-      ...((isKnown || rollout === "incomplete") && { rollout }),
+      ...((isFullyObserved || rollout === "incomplete") && { rollout }),
       ...(promotion && { promotion }),
       inSync:
         status.inSync &&
-        stale.length === 0 &&
+        staleWarnings.length === 0 &&
         !planning.hasSlowObjects &&
         source.isCurrent(plan.revision),
     });
-    return found;
+    return summary;
   }
 }
 

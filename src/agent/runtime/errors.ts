@@ -72,12 +72,12 @@ export const CONFLICTS_MAX = 5;
 
 /** Repeats a read and its guarded write after a conflict. @throws {ClusterError} */
 export async function retryConflicts<Result>(attempt: () => Promise<Result>): Promise<Result> {
-  for (let tries = 1; ; tries += 1) {
+  for (let attemptCount = 1; ; attemptCount += 1) {
     try {
       return await attempt();
     } catch (error) {
       const isRace = error instanceof ClusterError && error.code === "conflict";
-      if (!isRace || tries === CONFLICTS_MAX) throw error;
+      if (!isRace || attemptCount === CONFLICTS_MAX) throw error;
     }
   }
 }
@@ -86,7 +86,8 @@ export async function retryConflicts<Result>(attempt: () => Promise<Result>): Pr
  * Returns the object that a read found, or `undefined` if it is absent. @throws {ClusterError} if
  * it is unreadable.
  */
-export function liveOrThrow(observed: Observation, prefix = ""): JsonObject | undefined {
-  if (observed.kind === "unreadable") throw new ClusterError("forbidden", prefix + observed.reason);
-  return observed.kind === "present" ? observed.object : undefined;
+export function liveOrThrow(observation: Observation, prefix = ""): JsonObject | undefined {
+  if (observation.kind === "unreadable")
+    throw new ClusterError("forbidden", prefix + observation.reason);
+  return observation.kind === "present" ? observation.object : undefined;
 }

@@ -13,14 +13,23 @@ import type { Selection, WatchState } from "../../ports/cluster-port.ts";
 export type KindAtVersion = Pick<Selection, "apiVersion" | "kind">;
 
 /** The label selector for the members of any of these ApplySets. */
-export function memberLabel(...sets: readonly string[]): string {
-  return sets.length === 1
-    ? `${CONTROL_KEYS.partOf}=${sets[0]}`
-    : `${CONTROL_KEYS.partOf} in (${sets.join(",")})`;
+export function memberLabelSelector(...applySetIds: readonly string[]): string {
+  return applySetIds.length === 1
+    ? `${CONTROL_KEYS.partOf}=${applySetIds[0]}`
+    : `${CONTROL_KEYS.partOf} in (${applySetIds.join(",")})`;
 }
 
-export function memberSelection({ apiVersion, kind }: KindAtVersion, set: string): Selection {
-  return { apiVersion, kind, namespace: "", labelSelector: memberLabel(set), name: "" };
+export function memberSelection(
+  { apiVersion, kind }: KindAtVersion,
+  applySetId: string,
+): Selection {
+  return {
+    apiVersion,
+    kind,
+    namespace: "",
+    labelSelector: memberLabelSelector(applySetId),
+    name: "",
+  };
 }
 
 export function isMemberSelection({ labelSelector }: Selection): boolean {

@@ -37,9 +37,9 @@ export interface StackPorts {
    */
   readonly cluster: ScopedCluster;
   /** The cluster with the agent's identity. It is used only for the agent's own state. */
-  readonly ownCluster: ClusterPort;
+  readonly agentCluster: ClusterPort;
   readonly source: SourcePort;
-  readonly ledger: ReportBranchPort;
+  readonly reportBranch: ReportBranchPort;
   readonly external: ExternalPort;
   readonly clock: ClockPort;
   readonly log: LogPort;
@@ -93,7 +93,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
 }
 
 interface SetupOptions {
-  readonly ports: Omit<StackPorts, "cluster" | "ownCluster"> & { readonly cluster: ClusterPort };
+  readonly ports: Omit<StackPorts, "cluster" | "agentCluster"> & { readonly cluster: ClusterPort };
   readonly clusterAs: (account: NonNullable<StackConfig["serviceAccount"]>) => ClusterPort;
   readonly version: string;
   /** SHA-256 of a text in base64url without padding. */
@@ -104,7 +104,7 @@ interface SetupOptions {
    */
   readonly memos: Memos;
   /** Opens the repository of another stack of the configuration. @throws {SourceError} */
-  readonly openOtherSource: (sibling: StackConfig) => SourcePort;
+  readonly openOtherSource: (otherStack: StackConfig) => SourcePort;
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
 
@@ -116,12 +116,12 @@ function compileIgnoreRule({ manager, until, ...rule }: IgnoreRuleConfig): Ignor
   };
 }
 
-function compileRestarts({ templates, ...rest }: StackConfig["secrets"]): RestartRules {
-  return { ...rest, templates: compileTemplates({ templates }) };
+function compileRestarts({ templates, ...settings }: StackConfig["secrets"]): RestartRules {
+  return { ...settings, templates: compileTemplates({ templates }) };
 }
 
 /** Builds a stack's setup from the configuration. */
-export function makeSetup(
+export function createSetup(
   config: AgentConfig,
   stack: StackConfig,
   options: SetupOptions,
@@ -177,7 +177,7 @@ export function makeSetup(
       (each) => each.name !== stack.name && mayOverlap(stack, each),
     ),
     stacks: config.stacks,
-    readOnlySetupOf: (other) => makeReadOnlySetup(config, other, options),
+    readOnlySetupOf: (other) => createReadOnlySetup(config, other, options),
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
     stacksOnBranch: config.stacks.filter(
@@ -198,21 +198,21 @@ export function makeSetup(
     earlierStateIds,
     applySetIdOf: (name) =>
       applySetId(stateConfigMapId(name, config.agent.namespace), options.sha256),
-    ports: { ...options.ports, cluster: clusterFor(stack), ownCluster: options.ports.cluster },
+    ports: { ...options.ports, cluster: clusterFor(stack), agentCluster: options.ports.cluster },
     renderers: options.openRenderers(stack),
   };
 }
 
-function makeReadOnlySetup(
+function createReadOnlySetup(
   config: AgentConfig,
   stack: StackConfig,
   options: SetupOptions,
 ): StackSetup {
   const ports = readOnlyPorts(options.ports, options.openOtherSource(stack));
-  return makeSetup(config, { ...stack, dependsOn: undefined }, { ...options, ports });
+  return createSetup(config, { ...stack, dependsOn: undefined }, { ...options, ports });
 }
 
-function ignore(): undefined {
+function noop(): undefined {
   return undefined;
 }
 
@@ -228,19 +228,19 @@ function readOnlyPorts(
     digest,
     contentKeys,
     source,
-    ledger: {
+    reportBranch: {
       readFiles: async () => new Map(),
       commit: async () => undefined,
       close: async () => undefined,
     },
-    log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
     metrics: {
-      passStarted: ignore,
-      passEnded: ignore,
-      written: ignore,
-      driftFound: ignore,
-      phases: ignore,
-      contested: ignore,
+      passStarted: noop,
+      passEnded: noop,
+      written: noop,
+      driftFound: noop,
+      phases: noop,
+      contested: noop,
     },
   };
 }
@@ -256,6 +256,6 @@ function computeIds(
     stateId,
     earlierStateIds,
     applySetId: applySetId(stateId, sha256),
-    earlierSets: new Set(earlierStateIds.map((id) => applySetId(id, sha256))),
+    earlierApplySetIds: new Set(earlierStateIds.map((id) => applySetId(id, sha256))),
   };
 }

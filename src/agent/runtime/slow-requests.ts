@@ -19,7 +19,7 @@ interface Request<Result> {
   /** The objects to hold while the request runs in the background. */
   readonly keys: readonly ObjectKey[];
   readonly send: () => Promise<Result>;
-  readonly onLate?: (result: Result, durationMs: number) => void;
+  readonly onLateResult?: (result: Result, durationMs: number) => void;
   readonly waitMs?: number | undefined;
 }
 
@@ -31,7 +31,7 @@ export class SlowRequests {
   readonly #background = new Map<Promise<void>, readonly ObjectKey[]>();
   readonly #internalErrors: unknown[] = [];
   #isEnabled = false;
-  #hasEnded = false;
+  #hasStopped = false;
 
   constructor(setup: StackSetup, queue: WorkQueue, watchdog: Watchdog) {
     this.#setup = setup;
@@ -48,8 +48,8 @@ export class SlowRequests {
   }
 
   /** Whether the stack's loop has run and stopped. */
-  get hasEnded(): boolean {
-    return this.#hasEnded && !this.#isEnabled;
+  get hasLoopStopped(): boolean {
+    return this.#hasStopped && !this.#isEnabled;
   }
 
   get heldKeys(): readonly ObjectKey[] {
@@ -66,7 +66,7 @@ export class SlowRequests {
    */
   async disable(): Promise<void> {
     this.#isEnabled = false;
-    this.#hasEnded = true;
+    this.#hasStopped = true;
     await Promise.all(this.#background.keys());
     this.throwInternalError();
   }
@@ -87,20 +87,20 @@ export class SlowRequests {
         response.then(resolve, reject);
         timer.set(request.waitMs ?? SLOW_MS, () => {
           if (this.#background.size >= BACKGROUND_MAX) return;
-          this.#detach(
+          this.#moveToBackground(
             request.keys,
-            response.then((result) => request.onLate?.(result, clock.now() - startedAtMs)),
+            response.then((result) => request.onLateResult?.(result, clock.now() - startedAtMs)),
           );
           resolve(undefined);
         });
       });
     } finally {
       timer.stop();
-      this.#watchdog.noteProgress("reconcile");
+      this.#watchdog.recordProgress("reconcile");
     }
   }
 
-  #detach(keys: readonly ObjectKey[], response: Promise<void>): void {
+  #moveToBackground(keys: readonly ObjectKey[], response: Promise<void>): void {
     const { config, ports } = this.#setup;
     const [id] = keys;
     if (id !== undefined) {
@@ -109,15 +109,15 @@ export class SlowRequests {
         id,
       });
     }
-    const done = response
+    const completion = response
       .catch((error: unknown) => {
         // The next pass repeats a request that failed with an API error.
         if (!(error instanceof AgentError)) this.#internalErrors.push(error);
       })
       .finally(() => {
-        this.#background.delete(done);
+        this.#background.delete(completion);
         this.#queue.requestPass();
       });
-    this.#background.set(done, keys);
+    this.#background.set(completion, keys);
   }
 }

@@ -8,13 +8,13 @@ export async function pause(
 ): Promise<void> {
   if (signal?.aborted === true) return;
   await new Promise<void>((resolve) => {
-    function end(): void {
-      stop();
-      signal?.removeEventListener("abort", end);
+    function finish(): void {
+      cancelTimer();
+      signal?.removeEventListener("abort", finish);
       resolve();
     }
-    const stop = clock.after(delayMs, end);
-    signal?.addEventListener("abort", end, { once: true });
+    const cancelTimer = clock.after(delayMs, finish);
+    signal?.addEventListener("abort", finish, { once: true });
   });
 }
 

@@ -33,7 +33,7 @@ export class Watchdog {
     }
   }
 
-  noteProgress(loop: Loop): void {
+  recordProgress(loop: Loop): void {
     if (this.#progressAtMs.has(loop)) this.#progressAtMs.set(loop, this.#clock.now());
   }
 }

@@ -41,21 +41,21 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly onSecrets?: (secrets: readonly string[]) => void;
 }
 
-export interface CheckedOut {
+export interface Checkout {
   readonly desired: DesiredState;
   readonly warnings: readonly Warning[];
   /** Files that contain no Kubernetes object, sorted by path. */
-  readonly leftOut: readonly SkippedInput[];
+  readonly skippedInputs: readonly SkippedInput[];
   /** Kinds whose scope is unknown. They were assumed to be namespaced. */
   readonly unknownKinds: readonly GroupKind[];
 }
 
-export type CheckOut =
-  | { readonly ok: true; readonly value: CheckedOut }
+export type CheckOutResult =
+  | { readonly ok: true; readonly value: Checkout }
   | {
       readonly ok: false;
       readonly problems: readonly Problem[];
-      readonly leftOut: readonly SkippedInput[];
+      readonly skippedInputs: readonly SkippedInput[];
       /** When to try again, if a problem may go away without a new commit. */
       readonly retryAtMs?: number | undefined;
     };
@@ -69,29 +69,29 @@ type GroupKind = Pick<ObjectId, "group" | "kind">;
  * Dependency errors alone do not fail the checkout; they affect only their objects.
  * @throws {SourceError} if the commit cannot be read.
  */
-export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOut> {
-  if (options.variables?.ok === false) return { ...options.variables, leftOut: [] };
+export async function checkOut(commit: string, options: CheckOutOptions): Promise<CheckOutResult> {
+  if (options.variables?.ok === false) return { ...options.variables, skippedInputs: [] };
   const variables = options.variables?.value;
   const { builder } = options.cache;
   const content = await readContent(commit, options, variables);
-  const { leftOut, retryAtMs } = content;
+  const { skippedInputs, retryAtMs } = content;
   const assembled = await builder.assemble(content.objects, options);
   const { assembly, samples, scopeOf } = assembled;
   const isPartial = content.problems.length > 0;
-  const graph = builder.graph(assembled, options, isPartial);
+  const graph = builder.buildGraph(assembled, options, isPartial);
   const secrets = secretsOf(content, variables);
   options.onSecrets?.(secrets);
-  const mask = new SecretValues(secrets);
-  const denied = assembly.ok
+  const secretValues = new SecretValues(secrets);
+  const policyViolations = assembly.ok
     ? (options.policy?.checkManifests(assembly.value.manifests) ?? [])
     : [];
-  if (!assembly.ok || isPartial || denied.length > 0) {
+  if (!assembly.ok || isPartial || policyViolations.length > 0) {
     const problems = [
       ...content.problems,
-      ...(assembly.ok ? denied : assembly.problems),
+      ...(assembly.ok ? policyViolations : assembly.problems),
       ...[...graph.refused.values()].flat(),
     ].slice(0, ERRORS_MAX);
-    return mask.maskMessages({ ok: false, problems, leftOut, retryAtMs });
+    return secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs });
   }
   const { skipped } = assembly.value;
   const manifests = await withDigests(assembly.value.manifests, options);
@@ -102,10 +102,10 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ...graph.warnings,
   ]);
   const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
-  const desired = { revision: commit, manifests, graph: maskGraph(graph, mask), skipped };
+  const desired = { revision: commit, manifests, graph: maskGraph(graph, secretValues), skipped };
   return {
     ok: true,
-    value: { ...mask.maskMessages({ warnings, leftOut }), unknownKinds, desired },
+    value: { ...secretValues.maskMessages({ warnings, skippedInputs }), unknownKinds, desired },
   };
 }
 
@@ -126,9 +126,9 @@ export async function readManifests(
   return assembly.ok ? withDigests(assembly.value.manifests, options) : [];
 }
 
-function maskGraph(graph: Graph, mask: SecretValues): Graph {
+function maskGraph(graph: Graph, secretValues: SecretValues): Graph {
   const refused = [...graph.refused];
-  const masked = mask.maskMessages(refused);
+  const masked = secretValues.maskMessages(refused);
   return JSON.stringify(masked) === JSON.stringify(refused)
     ? graph
     : { ...graph, refused: new Map(masked) };
@@ -145,21 +145,21 @@ async function withDigests(
   manifests: readonly Manifest[],
   options: CheckOutOptions,
 ): Promise<readonly Manifest[]> {
-  const rendered = options.cache.builder.findRendered(manifests);
-  if (rendered.length === 0) return manifests;
+  const renderedManifests = options.cache.builder.findRendered(manifests);
+  if (renderedManifests.length === 0) return manifests;
   const digests = await options.digests?.(
-    rendered.some(({ rendering }) => rendering?.isSensitive === true),
+    renderedManifests.some(({ rendering }) => rendering?.isSensitive === true),
   );
   return digests === undefined ? manifests : options.cache.builder.withDigests(manifests, digests);
 }
 
 /** The distinct kinds of the manifests, so that each is looked up once. */
-function kindsOf(written: readonly ParsedManifest[]): readonly GroupKind[] {
-  return [...new Set(written.map(({ id }) => kindKey(id)))].map(parseKind);
+function kindsOf(parsedManifests: readonly ParsedManifest[]): readonly GroupKind[] {
+  return [...new Set(parsedManifests.map(({ id }) => kindKey(id)))].map(parseKind);
 }
 
 /** The options for checking out a stack's commit, whether or not the stack runs in this process. */
-export function describeCheckOut(
+export function buildCheckOutOptions(
   {
     config,
     stateId,
@@ -168,16 +168,16 @@ export function describeCheckOut(
   }: Pick<StackSetup, "config" | "stateId" | "renderers"> & Pick<CheckOutOptions, "policy">,
   {
     cluster,
-    ...read
+    ...dependencies
   }: Pick<CheckOutOptions, "source" | "cache"> & Pick<StackPorts, "cluster" | "clock">,
 ): CheckOutOptions {
   return {
-    source: read.source,
-    cache: read.cache,
+    source: dependencies.source,
+    cache: dependencies.cache,
     renderers,
     helm: config.helm,
     capabilities: async () => cluster.readCapabilities(false),
-    now: () => read.clock.now(),
+    now: () => dependencies.clock.now(),
     path: config.source.path,
     conventions: config.source.conventions,
     reportsPath: config.reports.path,
@@ -187,17 +187,17 @@ export function describeCheckOut(
     templates: compileTemplates(config.secrets),
     policy,
     ownObjects: new Set([objectKey(stateId)]),
-    findScopes: async (written, targetKinds) =>
-      findScopes(cluster, [...kindsOf(written), ...targetKinds.map(parseKind)]),
+    findScopes: async (parsedManifests, targetKinds) =>
+      findScopes(cluster, [...kindsOf(parsedManifests), ...targetKinds.map(parseKind)]),
   };
 }
 
 async function findScopes(cluster: ClusterPort, kinds: readonly GroupKind[]): Promise<ScopeOf> {
   const scopes = new Map<string, "namespaced" | "cluster">();
   for (const kind of kinds) {
-    const served = await cluster.findKind(kind);
-    if (served !== undefined) {
-      scopes.set(kindKey(kind), served.isNamespaced ? "namespaced" : "cluster");
+    const servedKind = await cluster.findKind(kind);
+    if (servedKind !== undefined) {
+      scopes.set(kindKey(kind), servedKind.isNamespaced ? "namespaced" : "cluster");
     }
   }
   return (kind) => scopes.get(kindKey(kind));

@@ -22,19 +22,19 @@ interface Reader {
  * @param wantedDigests By object; `undefined` accepts any digest.
  * @returns `lost` if Git no longer has the commit, and `unreachable` during an outage.
  */
-export async function readEarlier(
+export async function readEarlierManifests(
   commit: string,
-  wanted: ReadonlyMap<ObjectKey, string | undefined>,
+  wantedDigests: ReadonlyMap<ObjectKey, string | undefined>,
   { setup, ...reader }: Reader,
 ): Promise<EarlierManifests> {
   if (!/^[0-9a-f]{40}$/.test(commit)) return "lost";
-  const found = new Map<ObjectKey, Manifest>();
+  const foundManifests = new Map<ObjectKey, Manifest>();
   async function search(inputs: InputOptions): Promise<void> {
     const manifests = await reader.readManifests(inputs);
-    for (const [key, digest] of wanted) {
-      const manifest = found.has(key) ? undefined : manifests[indexOfKey(manifests, key)];
+    for (const [key, digest] of wantedDigests) {
+      const manifest = foundManifests.has(key) ? undefined : manifests[indexOfKey(manifests, key)];
       if (manifest !== undefined && (digest ?? manifest.digest) === manifest.digest) {
-        found.set(key, manifest);
+        foundManifests.set(key, manifest);
       }
     }
   }
@@ -45,13 +45,13 @@ export async function readEarlier(
     await search(reader.inputs.current);
     const hasHistory =
       setup.config.substitute !== undefined ||
-      [...wanted.values()].some((digest) => digest !== undefined);
-    if (!hasHistory || found.size === wanted.size) return found;
-    for (const inputs of await reader.inputs.earlier()) {
+      [...wantedDigests.values()].some((digest) => digest !== undefined);
+    if (!hasHistory || foundManifests.size === wantedDigests.size) return foundManifests;
+    for (const inputs of await reader.inputs.readHistory()) {
       await search(inputs);
-      if (found.size === wanted.size) break;
+      if (foundManifests.size === wantedDigests.size) break;
     }
-    return found;
+    return foundManifests;
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     // A failed render counts as `lost`. A registry that only the earlier commit uses may be gone

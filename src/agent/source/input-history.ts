@@ -27,7 +27,7 @@ const BYTES_MAX = 900_000;
 const LABEL = "lockstep.dev/inputs-of";
 const HISTORY_KEY = "inputs.json";
 
-const storedHistory = z.array(
+const historySchema = z.array(
   z.object({
     helm: z.object({
       releaseName: z.string(),
@@ -61,7 +61,7 @@ export class InputHistory {
   /** The digest key in base64. A new key is stored before the first object is written. */
   #key: string | undefined;
   #secret: JsonObject | undefined;
-  #unusable: ClusterError | undefined;
+  #accessError: ClusterError | undefined;
 
   constructor(setup: InputsSetup) {
     this.#setup = setup;
@@ -69,26 +69,26 @@ export class InputHistory {
 
   /** Reads the history. Without access to the Secret, it returns only what this process applied. */
   async read(): Promise<readonly Inputs[]> {
-    const { stateId, earlierStateIds: earlierParents, ports } = this.#setup;
+    const { stateId, earlierStateIds, ports } = this.#setup;
     const id = inputsSecretId(stateId);
-    const own = await ports.ownCluster.read({ id, apiVersion: "v1" });
-    this.#secret = own.kind === "present" ? own.object : undefined;
-    this.#unusable = undefined;
-    if (own.kind === "unreadable") {
-      this.#unusable = new ClusterError(
+    const observation = await ports.agentCluster.read({ id, apiVersion: "v1" });
+    this.#secret = observation.kind === "present" ? observation.object : undefined;
+    this.#accessError = undefined;
+    if (observation.kind === "unreadable") {
+      this.#accessError = new ClusterError(
         "forbidden",
-        `${own.reason}; a stack with charts, variables or SOPS needs get, create and patch on this Secret`,
+        `${observation.reason}; a stack with charts, variables or SOPS needs get, create and patch on this Secret`,
       );
     } else if (this.#secret === undefined) {
-      const refs = earlierParents.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
-      for (const earlier of (await ports.ownCluster.readMany(refs)).values()) {
-        if (earlier.kind === "present" && isInputsSecret(earlier.object)) {
-          this.#load(earlier.object);
+      const refs = earlierStateIds.map((each) => ({ id: inputsSecretId(each), apiVersion: "v1" }));
+      for (const earlierSecret of (await ports.agentCluster.readMany(refs)).values()) {
+        if (earlierSecret.kind === "present" && isInputsSecret(earlierSecret.object)) {
+          this.#load(earlierSecret.object);
         }
       }
     } else if (isInputsSecret(this.#secret)) this.#load(this.#secret);
     else {
-      this.#unusable = new ClusterError(
+      this.#accessError = new ClusterError(
         "not-ours",
         `${objectKey(id)} was not created by Lockstep; rename it or the stack`,
       );
@@ -99,7 +99,7 @@ export class InputHistory {
   /** Returns a digest function that uses the stack's key. */
   async keyedDigest(): Promise<Digest> {
     await this.read();
-    if (this.#unusable !== undefined) throw this.#unusable;
+    if (this.#accessError !== undefined) throw this.#accessError;
     const keys = this.#setup.ports.contentKeys.open({ data: { k1: this.#getOrCreateKey() } });
     if (keys === undefined) {
       const name = objectKey(inputsSecretId(this.#setup.stateId));
@@ -116,10 +116,10 @@ export class InputHistory {
    * resourceVersion that it saw guards the write.
    */
   async add(inputs: Inputs): Promise<void> {
-    const text = JSON.stringify(storedHistory.element.parse(inputs));
-    const older = this.#entries.filter((each) => JSON.stringify(each) !== text);
-    this.#entries = storedHistory.parse([inputs, ...older].slice(0, ENTRIES_MAX));
-    if (this.#unusable !== undefined) throw this.#unusable;
+    const text = JSON.stringify(historySchema.element.parse(inputs));
+    const olderEntries = this.#entries.filter((each) => JSON.stringify(each) !== text);
+    this.#entries = historySchema.parse([inputs, ...olderEntries].slice(0, ENTRIES_MAX));
+    if (this.#accessError !== undefined) throw this.#accessError;
     const history = Buffer.from(JSON.stringify(takeFitting(this.#entries, BYTES_MAX))).toString(
       "base64",
     );
@@ -131,7 +131,7 @@ export class InputHistory {
 
   async #write(data: JsonObject): Promise<void> {
     const { config, stateId, ports } = this.#setup;
-    const cluster = ports.ownCluster;
+    const cluster = ports.agentCluster;
     const ref = { id: inputsSecretId(stateId), apiVersion: "v1" };
     const metadata = {
       name: ref.id.name,
@@ -152,7 +152,7 @@ export class InputHistory {
   }
 
   #getOrCreateKey(): string {
-    this.#key ??= textAt(this.#setup.ports.contentKeys.make(), "k1") ?? "";
+    this.#key ??= textAt(this.#setup.ports.contentKeys.generate(), "k1") ?? "";
     return this.#key;
   }
 
@@ -160,7 +160,7 @@ export class InputHistory {
     this.#key = textAt(secret, "data", "k1") ?? this.#key;
     const text = Buffer.from(textAt(secret, "data", HISTORY_KEY) ?? "", "base64").toString();
     try {
-      this.#entries = storedHistory.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);
+      this.#entries = historySchema.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);
     } catch {
       // A damaged history counts as lost: affected objects become pending changes.
       this.#entries = [];

@@ -20,13 +20,13 @@ export type InputOptions = Pick<
   "helm" | "capabilities" | "variables" | "digests" | "onSecrets"
 >;
 
-interface Active {
+interface ActiveInputs {
   readonly options: InputOptions;
   /** Whether any manifest depends on the inputs. */
   readonly isUsed: boolean;
   /** The digest of a fixed text, which shows whether the key is still the same. */
-  readonly keyCheck: string | undefined;
-  recorded: "nothing" | "settings" | "all";
+  readonly keyFingerprint: string | undefined;
+  recordedLevel: "nothing" | "settings" | "all";
 }
 
 /** Tracks what the desired state of a stack depends on besides the commit. Async methods throw `ClusterError`. */
@@ -36,21 +36,21 @@ export class StackInputs {
   readonly #history: InputHistory;
   /** The current inputs. The object is replaced whenever an input changes. */
   #current: InputOptions;
-  #active: Active | undefined;
+  #active: ActiveInputs | undefined;
   /** The cluster's version and APIs. `undefined` until a renderer needs them. */
   #capabilities: Capabilities | undefined;
   #tip = "";
-  #keyCheck: string | undefined;
-  #secrets: ReadonlySet<string> = new Set();
+  #keyFingerprint: string | undefined;
+  #secretStrings: ReadonlySet<string> = new Set();
   #secretValues: SecretValues;
-  readonly #shared: StackSecrets | undefined;
+  readonly #sharedSecrets: StackSecrets | undefined;
   readonly #digestsOf = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(setup: InputsSetup, onChange: () => void, shared?: StackSecrets) {
-    this.#shared = shared;
-    this.#secretValues = new SecretValues([], shared);
+  constructor(setup: InputsSetup, onChange: () => void, sharedSecrets?: StackSecrets) {
+    this.#sharedSecrets = sharedSecrets;
+    this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;
     this.#sources = new VariableSources(setup.config, setup.ports.cluster, onChange);
     this.#history = new InputHistory(setup);
@@ -78,8 +78,8 @@ export class StackInputs {
   /**
    * The decrypted values and the variables from Secrets. The set is replaced when a value is added.
    */
-  get secretTexts(): ReadonlySet<string> {
-    return this.#secrets;
+  get secretStrings(): ReadonlySet<string> {
+    return this.#secretStrings;
   }
 
   /**
@@ -87,10 +87,13 @@ export class StackInputs {
    */
   async refresh(tip: string): Promise<boolean> {
     const variables = await this.#sources.read();
-    const before = this.#capabilities;
-    if (before !== undefined) await this.#readCapabilities(tip !== this.#tip);
+    const previousCapabilities = this.#capabilities;
+    if (previousCapabilities !== undefined) await this.#readCapabilities(tip !== this.#tip);
     this.#tip = tip;
-    if (isSame(variables, this.#current.variables) && isSame(before, this.#capabilities)) {
+    if (
+      isSame(variables, this.#current.variables) &&
+      isSame(previousCapabilities, this.#capabilities)
+    ) {
       return false;
     }
     this.#current = {
@@ -101,25 +104,32 @@ export class StackInputs {
   }
 
   /** The inputs that the stack was applied with before, newest first. */
-  async earlier(): Promise<readonly InputOptions[]> {
+  async readHistory(): Promise<readonly InputOptions[]> {
     return (await this.#history.read()).map((inputs) => this.#optionsOf(inputs));
   }
 
   /** The inputs of the last good revision, for use while the tip cannot be rendered. */
-  async lastGood(): Promise<InputOptions> {
+  async readLastGood(): Promise<InputOptions> {
     if (this.#active !== undefined) return this.#active.options;
     const { substitute, helm } = this.#setup.config;
     const hasInputs =
       substitute !== undefined ||
       this.#capabilities !== undefined ||
       helm.valuesFiles.length + Object.keys(helm.values).length > 0;
-    return (hasInputs ? (await this.earlier())[0] : undefined) ?? this.#current;
+    return (hasInputs ? (await this.readHistory())[0] : undefined) ?? this.#current;
   }
 
   activate({ manifests }: DesiredState, options: InputOptions): void {
     const digests = this.#digestsOf(manifests);
-    const keyCheck = digests.some((digest) => isSensitive(digest)) ? this.#keyCheck : undefined;
-    this.#active = { options, isUsed: digests.length > 0, keyCheck, recorded: "nothing" };
+    const keyFingerprint = digests.some((digest) => isSensitive(digest))
+      ? this.#keyFingerprint
+      : undefined;
+    this.#active = {
+      options,
+      isUsed: digests.length > 0,
+      keyFingerprint,
+      recordedLevel: "nothing",
+    };
   }
 
   /** Forgets the active inputs, because another process may have applied different ones. */
@@ -130,32 +140,33 @@ export class StackInputs {
   /** Stores the active inputs before a pass writes. A change of the cluster's APIs that changes no object is not stored. */
   async record(hasWrites: boolean): Promise<void> {
     const active = this.#active;
-    const wanted = hasWrites ? "all" : "settings";
-    if (active?.isUsed !== true || [wanted, "all"].includes(active.recorded)) {
+    const requiredLevel = hasWrites ? "all" : "settings";
+    if (active?.isUsed !== true || [requiredLevel, "all"].includes(active.recordedLevel)) {
       return;
     }
     await this.#checkKey(active);
     const { helm, variables, capabilities } = active.options;
     const [newest] = await this.#history.read();
-    const used = this.#capabilities === undefined ? newest?.capabilities : await capabilities();
+    const usedCapabilities =
+      this.#capabilities === undefined ? newest?.capabilities : await capabilities();
     try {
       await this.#history.add({
         helm,
         variables: valueOf(variables),
-        capabilities: hasWrites ? used : (newest?.capabilities ?? used),
+        capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
       });
     } catch (error) {
       const isOptional =
         error instanceof ClusterError &&
         error.code === "forbidden" &&
-        active.keyCheck === undefined;
+        active.keyFingerprint === undefined;
       if (!isOptional) throw error;
       this.#setup.ports.log.warn(`cannot store the stack's inputs: ${error.message}`, {
         stack: this.#setup.config.name,
         code: error.code,
       });
     }
-    active.recorded = wanted;
+    active.recordedLevel = requiredLevel;
   }
 
   close(): void {
@@ -163,12 +174,13 @@ export class StackInputs {
   }
 
   /** A secret derived from the stack's digest key, if the active revision uses that key. */
-  get keySecret(): string | undefined {
-    return this.#active?.keyCheck;
+  get receiptSecret(): string | undefined {
+    return this.#active?.keyFingerprint;
   }
 
-  async #checkKey({ keyCheck }: Active): Promise<void> {
-    if (keyCheck === undefined || (await this.#history.keyedDigest())("") === keyCheck) return;
+  async #checkKey({ keyFingerprint }: ActiveInputs): Promise<void> {
+    if (keyFingerprint === undefined || (await this.#history.keyedDigest())("") === keyFingerprint)
+      return;
     this.deactivate();
     throw new ClusterError(
       "conflict",
@@ -177,25 +189,28 @@ export class StackInputs {
   }
 
   #optionsOf({ helm, variables, capabilities }: Inputs): InputOptions {
-    let known = capabilities;
+    let cachedCapabilities = capabilities;
     return {
       helm,
       variables: { ok: true, value: variables },
       capabilities: async () => {
-        known ??= this.#capabilities ?? (await this.#readCapabilities(false));
-        return known;
+        cachedCapabilities ??= this.#capabilities ?? (await this.#readCapabilities(false));
+        return cachedCapabilities;
       },
       digests: async (needsKey) => {
         const plain = this.#setup.ports.digest;
         if (!needsKey) return { plain, keyed: plain };
         const keyed = await this.#history.keyedDigest();
-        this.#keyCheck = keyed("");
+        this.#keyFingerprint = keyed("");
         return { plain, keyed };
       },
       onSecrets: (secrets) => {
-        if (secrets.every((secret) => this.#secrets.has(secret))) return;
-        this.#secrets = new Set([...[...this.#secrets].slice(-SECRETS_MAX), ...secrets]);
-        this.#secretValues = new SecretValues(this.#secrets, this.#shared);
+        if (secrets.every((secret) => this.#secretStrings.has(secret))) return;
+        this.#secretStrings = new Set([
+          ...[...this.#secretStrings].slice(-SECRETS_MAX),
+          ...secrets,
+        ]);
+        this.#secretValues = new SecretValues(this.#secretStrings, this.#sharedSecrets);
       },
     };
   }
@@ -205,23 +220,22 @@ export class StackInputs {
    * kinds; otherwise a chart would drop objects, and they would be pruned.
    */
   async #readCapabilities(isFresh: boolean): Promise<Capabilities> {
-    const {
-      kubeVersion,
-      apiVersions,
-      unavailableGroups: silentGroups,
-    } = await this.#setup.ports.cluster.readCapabilities(isFresh);
-    const before =
-      silentGroups.length === 0
+    const { kubeVersion, apiVersions, unavailableGroups } =
+      await this.#setup.ports.cluster.readCapabilities(isFresh);
+    const previousCapabilities =
+      unavailableGroups.length === 0
         ? undefined
         : (this.#capabilities ?? (await this.#history.read())[0]?.capabilities);
-    const kept =
-      before?.apiVersions.filter((name) =>
-        silentGroups.some((group) => name.startsWith(`${group}/`)),
+    const retainedApiVersions =
+      previousCapabilities?.apiVersions.filter((name) =>
+        unavailableGroups.some((group) => name.startsWith(`${group}/`)),
       ) ?? [];
     this.#capabilities = {
       kubeVersion,
       apiVersions:
-        kept.length === 0 ? apiVersions : [...new Set([...apiVersions, ...kept])].toSorted(),
+        retainedApiVersions.length === 0
+          ? apiVersions
+          : [...new Set([...apiVersions, ...retainedApiVersions])].toSorted(),
     };
     return this.#capabilities;
   }
@@ -231,6 +245,6 @@ function valueOf(variables: Parsed<Variables | undefined> | undefined): Variable
   return variables?.ok === true ? variables.value : undefined;
 }
 
-function isSame(one: unknown, other: unknown): boolean {
-  return one === other || JSON.stringify(one) === JSON.stringify(other);
+function isSame(a: unknown, b: unknown): boolean {
+  return a === b || JSON.stringify(a) === JSON.stringify(b);
 }

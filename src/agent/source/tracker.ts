@@ -16,13 +16,13 @@ import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
 import {
-  type CheckedOut,
+  type Checkout,
   type CheckOutOptions,
   type checkOut,
-  describeCheckOut,
+  buildCheckOutOptions,
   type readManifests,
 } from "./checkout.ts";
-import { type EarlierManifests, readEarlier } from "./earlier-manifests.ts";
+import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 
@@ -35,7 +35,7 @@ interface Parts {
   readonly readManifests: typeof readManifests;
 }
 
-export interface ActiveRevision extends CheckedOut {
+export interface ActiveRevision extends Checkout {
   /** Whether the commit message confirms deletes above the prune limit. */
   readonly confirmsPrune: boolean;
 }
@@ -51,7 +51,7 @@ interface RejectedTip {
 export class SourceTracker {
   readonly inputs: StackInputs;
   /** Fired when the repository may have a new commit. */
-  readonly fetches = new Trigger();
+  readonly fetchTrigger = new Trigger();
   readonly #setup: StackSetup;
   readonly #parts: Parts;
   readonly #cache = openSourceCache();
@@ -64,7 +64,7 @@ export class SourceTracker {
   #tip = "";
   #fetchedAtMs: number | undefined;
   #active: ActiveRevision | undefined;
-  #rejected: RejectedTip | undefined;
+  #rejectedTip: RejectedTip | undefined;
   /** The tip whose checkout caused the current source error, such as a registry outage. */
   #unreadableTip: string | undefined;
   /** The last revision that `checkHistory` accepted. */
@@ -75,10 +75,10 @@ export class SourceTracker {
    */
   #hasCaughtUp = false;
   /** The last failure of `checkHistory`. */
-  #historyHold:
+  #historyError:
     | { readonly before: string; readonly commit: string; readonly error: SourceError }
     | undefined;
-  #activating = Promise.resolve();
+  #activation = Promise.resolve();
   /** Counts resets, so that a result from before a reset can be dropped. */
   #epoch = 0;
 
@@ -108,22 +108,23 @@ export class SourceTracker {
   }
 
   get problems(): readonly Problem[] {
-    return this.#rejected?.problems ?? [];
+    return this.#rejectedTip?.problems ?? [];
   }
 
   get isTipRejected(): boolean {
-    return (this.#rejected?.commit ?? "") === this.#tip;
+    return (this.#rejectedTip?.commit ?? "") === this.#tip;
   }
 
   get retryAtMs(): number | undefined {
-    return this.#rejected?.retryAtMs;
+    return this.#rejectedTip?.retryAtMs;
   }
 
   /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
   isCurrent(revision: string): boolean {
     if (this.desired?.revision !== revision) return false;
     return (
-      ["", revision, this.#rejected?.commit].includes(this.#tip) || this.#parts.errors.has("source")
+      ["", revision, this.#rejectedTip?.commit].includes(this.#tip) ||
+      this.#parts.errors.has("source")
     );
   }
 
@@ -137,9 +138,9 @@ export class SourceTracker {
     this.#lastComparedRevision = "";
     this.#hasCaughtUp = false;
     this.#active = undefined;
-    this.#rejected = undefined;
+    this.#rejectedTip = undefined;
     this.inputs.deactivate();
-    this.fetches.fire();
+    this.fetchTrigger.fire();
   }
 
   /**
@@ -163,7 +164,7 @@ export class SourceTracker {
 
   observeTip(commit: string): boolean {
     if (commit !== this.#unreadableTip) {
-      if (commit !== this.#historyHold?.commit) this.#clearError();
+      if (commit !== this.#historyError?.commit) this.#clearError();
       this.#fetchedAtMs = this.#setup.ports.clock.now();
     }
     if (commit === this.#tip) return false;
@@ -179,8 +180,8 @@ export class SourceTracker {
    * cluster records. Calls are serialized, because other stacks call it too.
    */
   async activate(): Promise<void> {
-    this.#activating = this.#activating.catch(() => undefined).then(async () => this.#activate());
-    await this.#activating;
+    this.#activation = this.#activation.catch(() => undefined).then(async () => this.#activate());
+    await this.#activation;
   }
 
   /**
@@ -188,20 +189,20 @@ export class SourceTracker {
    *
    * @returns false while a new leader has a commit that may be older than the recorded one.
    */
-  async checkHistory(before: string): Promise<boolean> {
+  async checkHistory(recordedRevision: string): Promise<boolean> {
     const commit = this.desired?.revision ?? "";
     if (commit !== this.#lastComparedRevision) {
       const epoch = this.#epoch;
-      const error = await this.#compare(before, commit);
+      const error = await this.#compareWithRecorded(recordedRevision, commit);
       if (epoch !== this.#epoch) return false;
       if (error !== undefined) {
-        this.#historyHold = { before, commit, error };
+        this.#historyError = { before: recordedRevision, commit, error };
         this.#parts.errors.set("source", error);
         return false;
       }
       this.#lastComparedRevision = commit;
     }
-    if (this.#historyHold !== undefined && this.#unreadableTip === undefined) this.#clearError();
+    if (this.#historyError !== undefined && this.#unreadableTip === undefined) this.#clearError();
     if (commit === this.#tip) this.#hasCaughtUp = true;
     return true;
   }
@@ -210,11 +211,11 @@ export class SourceTracker {
    * The manifests that were applied at a commit. `wantedDigests` maps each object to its digest, if
    * it has one.
    */
-  async readEarlier(
+  async readEarlierManifests(
     commit: string,
-    wanted: ReadonlyMap<ObjectKey, string | undefined>,
+    wantedDigests: ReadonlyMap<ObjectKey, string | undefined>,
   ): Promise<EarlierManifests> {
-    return readEarlier(commit, wanted, {
+    return readEarlierManifests(commit, wantedDigests, {
       setup: this.#setup,
       inputs: this.inputs,
       readManifests: async (inputs) => this.#parts.readManifests(commit, this.#optionsOf(inputs)),
@@ -225,15 +226,22 @@ export class SourceTracker {
    * Compares a commit with the recorded revision. @returns an error if the commit must not be
    * applied.
    */
-  async #compare(before: string, commit: string): Promise<SourceError | undefined> {
-    if (before === "" || before === commit) return undefined;
-    const hold = this.#historyHold;
+  async #compareWithRecorded(
+    recordedRevision: string,
+    commit: string,
+  ): Promise<SourceError | undefined> {
+    if (recordedRevision === "" || recordedRevision === commit) return undefined;
+    const lastError = this.#historyError;
     // Searching for a missing commit is too costly to repeat in each pass.
-    if (hold?.error.code === "behind-cluster" && hold.before === before && hold.commit === commit) {
-      return hold.error;
+    if (
+      lastError?.error.code === "behind-cluster" &&
+      lastError.before === recordedRevision &&
+      lastError.commit === commit
+    ) {
+      return lastError.error;
     }
     try {
-      return await this.#checkRewrite(before, commit);
+      return await this.#checkRewrite(recordedRevision, commit);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       // The recorded commit may have been signed with a key that has since been removed.
@@ -242,7 +250,7 @@ export class SourceTracker {
       if (this.#hasCaughtUp || (error.retry !== "after-wait" && !mayLag)) return undefined;
       return new SourceError(
         error.code,
-        `nothing is applied until commit ${shortCommit(before)}, which the cluster records, can be read: ${error.message}`,
+        `nothing is applied until commit ${shortCommit(recordedRevision)}, which the cluster records, can be read: ${error.message}`,
       );
     }
   }
@@ -251,23 +259,23 @@ export class SourceTracker {
    * Warns if history was rewritten, or returns an error if a mirror may be lagging. @throws
    * {SourceError} if the recorded revision cannot be read.
    */
-  async #checkRewrite(before: string, commit: string): Promise<SourceError | undefined> {
+  async #checkRewrite(recordedRevision: string, commit: string): Promise<SourceError | undefined> {
     const { config, ports } = this.#setup;
     // Tags and pinned commits need not descend from one another.
     const isBranch = followsBranch(config.source);
     if (!isBranch && this.#hasCaughtUp) return undefined;
-    const rewrite = await findRewrite(ports.source, before, commit);
+    const rewrite = await findRewrite(ports.source, recordedRevision, commit);
     if (rewrite === undefined) return undefined;
     if (!this.#hasCaughtUp && mayBeLag(rewrite, config.source)) {
       return new SourceError(
         "behind-cluster",
-        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(before)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
+        `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
       );
     }
     if (!isBranch) return undefined;
     ports.log.warn(
-      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(before)}: ${REWRITES[rewrite]}`,
-      { stack: config.name, commit, before },
+      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITES[rewrite]}`,
+      { stack: config.name, commit, before: recordedRevision },
     );
     return undefined;
   }
@@ -275,29 +283,29 @@ export class SourceTracker {
   async #activate(): Promise<void> {
     const { inputs } = this;
     const hasNewInputs = await inputs.refresh(this.#tip);
-    if (hasNewInputs && this.#rejected !== undefined) {
-      this.#rejected = { ...this.#rejected, commit: "", retryAtMs: undefined };
+    if (hasNewInputs && this.#rejectedTip !== undefined) {
+      this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
     }
     if (await this.#isUnknownKindServed()) {
-      const lastGood = await inputs.lastGood();
+      const lastGood = await inputs.readLastGood();
       if (this.desired !== undefined) await this.#tryActivate(this.desired.revision, lastGood);
     }
     if (this.#tip === this.desired?.revision && inputs.areActive) {
       // The branch may have been reset from a rejected commit.
-      this.#rejected = undefined;
+      this.#rejectedTip = undefined;
       return;
     }
     if (this.#tip !== "") await this.#tryActivate(this.#tip, inputs.current);
-    if (this.#active === undefined) await this.#tryRecorded();
+    if (this.#active === undefined) await this.#tryActivateRecorded();
   }
 
-  async #tryRecorded(): Promise<void> {
+  async #tryActivateRecorded(): Promise<void> {
     const epoch = this.#epoch;
     const { revision } = (await this.#parts.state.read()).content;
     if (revision === "") return;
-    const lastGood = await this.inputs.lastGood();
-    const isTried = revision === this.#tip && lastGood === this.inputs.current;
-    if (!isTried && epoch === this.#epoch) await this.#tryActivate(revision, lastGood);
+    const lastGood = await this.inputs.readLastGood();
+    const wasTried = revision === this.#tip && lastGood === this.inputs.current;
+    if (!wasTried && epoch === this.#epoch) await this.#tryActivate(revision, lastGood);
   }
 
   /**
@@ -318,7 +326,7 @@ export class SourceTracker {
         this.inputs.activate(result.value.desired, inputs);
       }
       if (isTip) {
-        this.#rejected = result.ok
+        this.#rejectedTip = result.ok
           ? undefined
           : { commit, problems: result.problems, retryAtMs: result.retryAtMs };
       }
@@ -331,7 +339,7 @@ export class SourceTracker {
   }
 
   #optionsOf(inputs: InputOptions): CheckOutOptions {
-    const options = describeCheckOut(this.#setup, { ...this.#setup.ports, cache: this.#cache });
+    const options = buildCheckOutOptions(this.#setup, { ...this.#setup.ports, cache: this.#cache });
     return { ...options, ...inputs };
   }
 
@@ -341,14 +349,14 @@ export class SourceTracker {
    */
   async #isUnknownKindServed(): Promise<boolean> {
     const kinds = this.#active?.unknownKinds ?? [];
-    const served = await Promise.all(
+    const servedKinds = await Promise.all(
       kinds.map(async (kind) => this.#setup.ports.cluster.findKind(kind)),
     );
-    return served.some((each) => each !== undefined);
+    return servedKinds.some((each) => each !== undefined);
   }
 
   #clearError(): void {
-    this.#historyHold = undefined;
+    this.#historyError = undefined;
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
   }
@@ -370,10 +378,10 @@ type Rewrite = keyof typeof REWRITES;
  */
 async function findRewrite(
   source: SourcePort,
-  before: string,
+  recordedRevision: string,
   tip: string,
 ): Promise<Rewrite | undefined> {
-  const relation = await source.relate(before, tip).catch((error: unknown) => {
+  const relation = await source.relate(recordedRevision, tip).catch((error: unknown) => {
     if (!(error instanceof SourceError)) throw error;
     return "unknown";
   });
@@ -381,9 +389,9 @@ async function findRewrite(
   if (relation === "descendant") return "reset";
   try {
     // Fall back to commit dates, because the history has diverged or the clone is too shallow.
-    const { committedAtMs: beforeMs = -Infinity } = await source.readCommit(before);
+    const { committedAtMs: recordedMs = -Infinity } = await source.readCommit(recordedRevision);
     const { committedAtMs: tipMs = Infinity } = await source.readCommit(tip);
-    if (tipMs <= beforeMs) return "older";
+    if (tipMs <= recordedMs) return "older";
     return relation === "diverged" ? "replaced" : undefined;
   } catch (error) {
     if (!(error instanceof SourceError) || error.code !== "lost-commit") throw error;

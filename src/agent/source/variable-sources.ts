@@ -26,7 +26,7 @@ export class VariableSources {
   readonly #onChange: (() => void) | undefined;
   readonly #sources: readonly (ObjectRef & { readonly isOptional: boolean })[];
   #watches: readonly ResourceWatch[] | undefined;
-  #known: { readonly versions: string; readonly variables: Parsed<Variables> } | undefined;
+  #cached: { readonly versions: string; readonly variables: Parsed<Variables> } | undefined;
 
   /** @param onChange If omitted, nothing is watched, and every `read` sends requests. */
   constructor(config: Settings, cluster: ClusterPort, onChange?: () => void) {
@@ -51,10 +51,10 @@ export class VariableSources {
     const states = this.#watches.map((watch) => watch.state());
     const versions = states.map(({ version }) => version).join();
     const isWatched = states.every(({ kind }) => kind === "synced");
-    if (!isWatched || this.#known?.versions !== versions || !this.#known.variables.ok) {
-      this.#known = { versions, variables: await this.#readNow() };
+    if (!isWatched || this.#cached?.versions !== versions || !this.#cached.variables.ok) {
+      this.#cached = { versions, variables: await this.#readNow() };
     }
-    return this.#known.variables;
+    return this.#cached.variables;
   }
 
   close(): void {
@@ -62,7 +62,10 @@ export class VariableSources {
   }
 
   async #readNow(): Promise<Parsed<Variables>> {
-    const found = new Map<string, { readonly value: string; readonly isSecret: boolean }>();
+    const variablesByName = new Map<
+      string,
+      { readonly value: string; readonly isSecret: boolean }
+    >();
     const problems: Problem[] = [];
     for (const source of this.#sources) {
       const observation = await this.#cluster.read(source);
@@ -70,7 +73,7 @@ export class VariableSources {
       if (observation.kind === "present") {
         const isSecret = source.id.kind === "Secret";
         for (const [name, value] of dataOf(observation.object, isSecret)) {
-          found.set(name, { value, isSecret });
+          variablesByName.set(name, { value, isSecret });
         }
       } else if (observation.kind === "unreadable") {
         const what = `this source of variables cannot be read: ${observation.reason}`;
@@ -82,10 +85,14 @@ export class VariableSources {
     }
     if (problems.length > 0) return { ok: false, problems };
     for (const [name, value] of Object.entries(this.#config.substitute?.vars ?? {})) {
-      found.set(name, { value, isSecret: false });
+      variablesByName.set(name, { value, isSecret: false });
     }
-    const values = Object.fromEntries([...found].map(([name, { value }]) => [name, value]));
-    const secretNames = [...found].flatMap(([name, { isSecret }]) => (isSecret ? [name] : []));
+    const values = Object.fromEntries(
+      [...variablesByName].map(([name, { value }]) => [name, value]),
+    );
+    const secretNames = [...variablesByName].flatMap(([name, { isSecret }]) =>
+      isSecret ? [name] : [],
+    );
     return { ok: true, value: { ...withoutLineBreaks(values), secretNames } };
   }
 }

@@ -1,4 +1,4 @@
-import { maySee } from "../../core/config/access/policy.ts";
+import { mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
@@ -18,12 +18,12 @@ const RESULT_TTL_MS = 2_000;
  * How long a sync waits for a missing kind after the dependencies have rolled out. The server's discovery, our cache of
  * it and the retry of a watch all lag behind a new CRD, and some operators install their CRDs after they start.
  */
-const NEW_KIND_MS = 15_000;
+const NEW_KIND_WAIT_MS = 15_000;
 
 interface Parts {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
-  readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "localProgress">;
+  readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "progressKey">;
   readonly currentStatus: () => StackStatus;
 }
 
@@ -31,7 +31,7 @@ interface CheckResult {
   readonly revision: string;
   readonly waits: readonly StackWait[];
   readonly untilMs: number;
-  readonly localProgress: string;
+  readonly progressKey: string;
 }
 
 /** Decides whether the stacks of `dependsOn` have rolled out. */
@@ -42,7 +42,7 @@ export class StackDependencies {
   #isReading = false;
   /** The dependencies that hold the current pass. Empty if the pass did not need to check. */
   #waits: readonly StackWait[] = [];
-  #unblocked: { readonly revision: string; readonly atMs: number } | undefined;
+  #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
 
   constructor(parts: Parts) {
@@ -52,7 +52,7 @@ export class StackDependencies {
     this.#stacks = withDependencies([parts.setup.config], parts.setup.stacks).slice(1);
   }
 
-  get awaited(): readonly string[] {
+  get awaitedStacks(): readonly string[] {
     return this.#waits.map(({ blocker }) => blocker.to.name);
   }
 
@@ -63,26 +63,26 @@ export class StackDependencies {
   }
 
   get retryAtMs(): number | undefined {
-    const atMs = (this.#unblocked?.atMs ?? -Infinity) + NEW_KIND_MS;
-    const missesKind =
+    const atMs = (this.#lastUnblocked?.atMs ?? -Infinity) + NEW_KIND_WAIT_MS;
+    const isKindMissing =
       this.#passAtMs < atMs &&
       withoutReady(this.#parts.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
-    return missesKind || this.#waits.length > 0
+    return isKindMissing || this.#waits.length > 0
       ? this.#parts.setup.ports.clock.now() + RESULT_TTL_MS
       : undefined;
   }
 
   /** Starts a pass. Returns the last result if it is still valid, and otherwise `unread`. */
-  begin({ revision }: DesiredState): readonly StackWait[] | "unread" {
+  beginPass({ revision }: DesiredState): readonly StackWait[] | "unread" {
     if (this.#stacks.length === 0) return this.#waits;
     this.#passAtMs = this.#parts.setup.ports.clock.now();
     const result = this.#result;
     const isValid =
       result?.revision === revision &&
       this.#passAtMs < result.untilMs &&
-      result.localProgress === this.#parts.otherStacks.localProgress(this.#stacks);
+      result.progressKey === this.#parts.otherStacks.progressKey(this.#stacks);
     this.#waits = isValid ? result.waits : [];
     return isValid ? result.waits : "unread";
   }
@@ -108,18 +108,18 @@ export class StackDependencies {
 
   async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
-    const localProgress = this.#parts.otherStacks.localProgress(this.#stacks);
+    const progressKey = this.#parts.otherStacks.progressKey(this.#stacks);
     this.#isReading = true;
-    const found = await Promise.all(
+    const results = await Promise.all(
       this.#stacks.map(async (each) => this.#check(each, desired, isSinglePass)),
     ).finally(() => {
       this.#isReading = false;
     });
-    const waits = found.filter((each) => each !== undefined);
+    const waits = results.filter((each) => each !== undefined);
     const atMs = this.#parts.setup.ports.clock.now();
-    if (waits.length > 0) this.#unblocked = undefined;
-    else if (this.#unblocked?.revision !== revision) this.#unblocked = { revision, atMs };
-    this.#result = { revision, waits, localProgress, untilMs: atMs + RESULT_TTL_MS };
+    if (waits.length > 0) this.#lastUnblocked = undefined;
+    else if (this.#lastUnblocked?.revision !== revision) this.#lastUnblocked = { revision, atMs };
+    this.#result = { revision, waits, progressKey, untilMs: atMs + RESULT_TTL_MS };
     return waits;
   }
 
@@ -130,12 +130,15 @@ export class StackDependencies {
   ): Promise<StackWait | undefined> {
     const { otherStacks, setup } = this.#parts;
     try {
-      const observed = isSinglePass
+      const dependencyState = isSinglePass
         ? { status: await otherStacks.plan(stack), hasAgent: true }
         : await otherStacks.readStatus(stack);
-      const tip = await otherStacks.findTip(stack, `${desired.revision} ${observed.status.tip}`);
+      const tip = await otherStacks.findTip(
+        stack,
+        `${desired.revision} ${dependencyState.status.tip}`,
+      );
       return checkDependency(
-        { ...observed, tip, isVisible: maySee(setup.config, stack) },
+        { ...dependencyState, tip, isVisible: mayReadStack(setup.config, stack) },
         desired.graph,
       );
     } catch (error) {

@@ -1,4 +1,4 @@
-import { maySee } from "../../core/config/access/policy.ts";
+import { mayReadStack } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { kindKey, type ObjectKey } from "../../core/model/object/object-id.ts";
@@ -9,28 +9,28 @@ import { isAtRest } from "../../core/report/status/rest.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { CheckedOut } from "../source/checkout.ts";
+import type { Checkout } from "../source/checkout.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import { StackCheckout } from "./stack-checkout.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
-const NONE: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
+const EMPTY_MAP: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
 
 type LiveState = Pick<OtherStack, "rollouts" | "referring" | "waiting">;
 
-const NOT_OBSERVED: LiveState = { rollouts: NONE, referring: undefined, waiting: NONE };
+const NOT_OBSERVED: LiveState = { rollouts: EMPTY_MAP, referring: undefined, waiting: EMPTY_MAP };
 
 /** How long another stack's tip is reused while neither stack moves to another commit. */
-const TIP_MS = 60_000;
+const TIP_TTL_MS = 60_000;
 
-interface KnownTip {
+interface CachedTip {
   readonly tip: string;
   readonly key: string;
   readonly untilMs: number;
 }
 
-type PlanAlone = (setup: StackSetup) => Promise<StackStatus>;
+type PlanReadOnly = (setup: StackSetup) => Promise<StackStatus>;
 
 /**
  * One stack's view of the other stacks in the configuration: their manifests, live objects, secrets, status and tip. A stack
@@ -39,19 +39,19 @@ type PlanAlone = (setup: StackSetup) => Promise<StackStatus>;
 export class OtherStacks {
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
-  readonly #planAlone: PlanAlone;
+  readonly #planReadOnly: PlanReadOnly;
   readonly #sources = new Map<string, SourcePort>();
   /** For prunes, which need the current tip: each `refresh` fetches it again. */
   readonly #checkouts = new Map<string, StackCheckout>();
   /** For `dependsOn`, which is checked every few seconds and so reuses a recent tip. */
-  readonly #tips = new Map<string, KnownTip>();
+  readonly #tips = new Map<string, CachedTip>();
   /** Whether the other stacks' secrets have been read since this stack's last commit. */
   #hasReadSecrets = false;
 
-  constructor(setup: StackSetup, registry: StackRegistry, planAlone: PlanAlone) {
+  constructor(setup: StackSetup, registry: StackRegistry, planReadOnly: PlanReadOnly) {
     this.#setup = setup;
     this.#registry = registry;
-    this.#planAlone = planAlone;
+    this.#planReadOnly = planReadOnly;
   }
 
   /** Describes the other stacks from cached data. It sends no request. */
@@ -74,10 +74,10 @@ export class OtherStacks {
   async readSecrets(): Promise<void> {
     if (!this.#hasReadSecrets && this.#setup.isUnmerged !== true) {
       this.#hasReadSecrets = true;
-      const unread = this.#setup.otherStacks.filter(
+      const unreadStacks = this.#setup.otherStacks.filter(
         ({ name }) => this.#registry.get(name)?.cache.rollouts === undefined,
       );
-      await Promise.all(unread.map(async (each) => this.#refresh(each)));
+      await Promise.all(unreadStacks.map(async (each) => this.#refresh(each)));
     }
     this.#registry.collectSecrets();
   }
@@ -96,23 +96,23 @@ export class OtherStacks {
    * stale, so the stack is planned instead. @throws {AgentError}
    */
   async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
-    const local = this.#registry.get(stack.name);
-    if (local !== undefined && local.elector.otherHolder === undefined) {
-      return { status: local.status, hasAgent: !local.requests.hasEnded };
+    const localStack = this.#registry.get(stack.name);
+    if (localStack !== undefined && localStack.elector.otherHolder === undefined) {
+      return { status: localStack.status, hasAgent: !localStack.requests.hasLoopStopped };
     }
-    const { status: stored, isInherited } = await readStoredStatus(this.#setup, stack.name);
-    if (stored.watch?.state === "watched") {
-      return { status: isInherited ? await this.plan(stack) : stored, hasAgent: true };
+    const { status: storedStatus, isInherited } = await readStoredStatus(this.#setup, stack.name);
+    if (storedStatus.watch?.state === "watched") {
+      return { status: isInherited ? await this.plan(stack) : storedStatus, hasAgent: true };
     }
     const status = await this.plan(stack);
     const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
-    return { status, hasAgent: local !== undefined || !(needsWrites || isAtRest(status)) };
+    return { status, hasAgent: localStack !== undefined || !(needsWrites || isAtRest(status)) };
   }
 
   /** Compares the stack's tip with the cluster, and writes nothing. */
   async plan(stack: StackConfig): Promise<StackStatus> {
     return this.#registry.sharePlan(stack.name, async () =>
-      this.#planAlone(this.#setup.readOnlySetupOf(stack)),
+      this.#planReadOnly(this.#setup.readOnlySetupOf(stack)),
     );
   }
 
@@ -123,17 +123,17 @@ export class OtherStacks {
    */
   async findTip(stack: StackConfig, key: string): Promise<string> {
     const nowMs = this.#setup.ports.clock.now();
-    const known = this.#tips.get(stack.name);
-    if (known?.key === key && nowMs < known.untilMs) return known.tip;
+    const cached = this.#tips.get(stack.name);
+    if (cached?.key === key && nowMs < cached.untilMs) return cached.tip;
     const tip = await this.#sourceOf(stack).findTip();
-    this.#tips.set(stack.name, { tip, key, untilMs: nowMs + TIP_MS });
-    const local = this.#registry.get(stack.name)?.source;
-    if (local?.tip !== tip) local?.fetches.fire();
+    this.#tips.set(stack.name, { tip, key, untilMs: nowMs + TIP_TTL_MS });
+    const localStack = this.#registry.get(stack.name)?.source;
+    if (localStack?.tip !== tip) localStack?.fetchTrigger.fire();
     return tip;
   }
 
   /** A key that changes when one of these stacks starts or finishes a rollout in this process. */
-  localProgress(stacks: readonly StackConfig[]): string {
+  progressKey(stacks: readonly StackConfig[]): string {
     return stacks
       .map(({ name }) => this.#registry.get(name)?.status)
       .map((status) => `${status?.tip} ${status?.revision} ${status?.rollout}`)
@@ -152,26 +152,28 @@ export class OtherStacks {
 
   #describe(stack: StackConfig, orphans: ReadonlySet<ObjectKey>): OtherStack {
     const { name, associations } = stack;
-    const { applySetId, earlierSets } = this.#setup.idsOf(stack);
-    const local = this.#registry.get(name);
+    const { applySetId, earlierApplySetIds } = this.#setup.idsOf(stack);
+    const localStack = this.#registry.get(name);
     const checkout =
-      local === undefined ? this.#checkouts.get(name)?.checkout : local.source.active;
-    const isKnown =
+      localStack === undefined ? this.#checkouts.get(name)?.checkout : localStack.source.active;
+    const areKeysKnown =
       checkout !== undefined &&
-      (local === undefined || isAtTip(local)) &&
+      (localStack === undefined || isAtTip(localStack)) &&
       !hasGuessedKeys(checkout, orphans);
     // For a stack that this one may not see, use only the object keys, so that an object which
     // moves there is not pruned.
-    const isVisible = maySee(this.#setup.config, stack);
+    const isVisible = mayReadStack(this.#setup.config, stack);
     const { rollouts, referring, waiting } =
-      local === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, local);
+      localStack === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, localStack);
     return {
       name,
       applySetId,
-      earlierSets,
+      earlierApplySetIds,
       associations,
       manifests: isVisible && checkout !== undefined ? checkout.desired.manifests : NO_MANIFESTS,
-      keys: isKnown ? this.#registry.memos.call(keysOf, checkout.desired.manifests) : undefined,
+      keys: areKeysKnown
+        ? this.#registry.memos.call(keysOf, checkout.desired.manifests)
+        : undefined,
       rollouts,
       referring,
       waiting,
@@ -181,27 +183,29 @@ export class OtherStacks {
   #describeLive(name: string, { cache, elector, state }: RegisteredStack): LiveState {
     return {
       // `undefined` makes the planner wait, so it is used only if this process leads the stack.
-      rollouts: cache.rollouts ?? (elector.isLeader ? undefined : NONE),
-      referring: cache.referring,
+      rollouts: cache.rollouts ?? (elector.isLeader ? undefined : EMPTY_MAP),
+      referring: cache.referringKeys,
       // A suspended stack prunes nothing. Otherwise our plan of it matches its leader's, even in
       // another process.
-      waiting: state.allowsWrites ? (this.#registry.waitsOf(name)?.orphans ?? NONE) : NONE,
+      waiting: state.allowsWrites
+        ? (this.#registry.waitsOf(name)?.orphans ?? EMPTY_MAP)
+        : EMPTY_MAP,
     };
   }
 
   async #refresh(stack: StackConfig): Promise<void> {
     const { name } = stack;
-    const local = this.#registry.get(name);
-    if (local === undefined) {
+    const localStack = this.#registry.get(name);
+    if (localStack === undefined) {
       const checkout =
         this.#checkouts.get(name) ?? new StackCheckout(this.#setup, stack, this.#registry.secrets);
       this.#checkouts.set(name, checkout);
       await checkout.refresh(() => this.#sourceOf(stack));
       return;
     }
-    await local.source.fetch();
+    await localStack.source.fetch();
     try {
-      await local.source.activate();
+      await localStack.source.activate();
     } catch (error) {
       // That stack's own pass reports the error.
       if (!(error instanceof ClusterError)) throw error;
@@ -218,7 +222,7 @@ function isAtTip({ source, errors }: RegisteredStack): boolean {
  * Whether an orphan has a kind that was not served at checkout. The checkout's keys for that kind
  * may have the wrong namespace.
  */
-function hasGuessedKeys({ unknownKinds }: CheckedOut, orphans: ReadonlySet<ObjectKey>): boolean {
+function hasGuessedKeys({ unknownKinds }: Checkout, orphans: ReadonlySet<ObjectKey>): boolean {
   return unknownKinds.some((kind) =>
     [...orphans].some((key) => scopeOfKey(key).kind === kindKey(kind)),
   );

@@ -18,11 +18,11 @@ import { SecretCollector } from "./secrets.ts";
 export interface RegisteredStack {
   readonly source: Pick<
     SourceTracker,
-    "tip" | "active" | "fetch" | "fetches" | "activate" | "inputs"
+    "tip" | "active" | "fetch" | "fetchTrigger" | "activate" | "inputs"
   >;
-  readonly cache: Pick<ClusterCache, "rollouts" | "referring" | "version" | "watches">;
+  readonly cache: Pick<ClusterCache, "rollouts" | "referringKeys" | "version" | "watches">;
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder">;
-  readonly requests: Pick<SlowRequests, "hasEnded">;
+  readonly requests: Pick<SlowRequests, "hasLoopStopped">;
   readonly state: Pick<StateStore, "allowsWrites">;
   readonly errors: Pick<StackErrors, "has">;
   readonly queue: Pick<WorkQueue, "requestPass">;
@@ -51,8 +51,8 @@ export class StackRegistry {
   readonly #stacks = new Map<string, RegisteredStack>();
   readonly #waits = new Map<string, StackWaits>();
   /** By stack: the progress of each awaited stack at the last requeue. */
-  readonly #notified = new Map<string, Map<string, string>>();
-  readonly #plans = new Map<string, Promise<StackStatus>>();
+  readonly #notifiedProgress = new Map<string, Map<string, string>>();
+  readonly #runningPlans = new Map<string, Promise<StackStatus>>();
 
   get(name: string): RegisteredStack | undefined {
     return this.#stacks.get(name);
@@ -61,18 +61,18 @@ export class StackRegistry {
   add(name: string, stack: RegisteredStack): void {
     this.delete(name);
     this.#stacks.set(name, stack);
-    this.#notified.set(name, new Map());
+    this.#notifiedProgress.set(name, new Map());
   }
 
   delete(name: string): void {
-    for (const map of [this.#stacks, this.#waits, this.#notified]) map.delete(name);
+    for (const map of [this.#stacks, this.#waits, this.#notifiedProgress]) map.delete(name);
   }
 
   /** Collects the secret values that the stacks hold in memory. It sends no request. */
   collectSecrets(): void {
     for (const [name, { source, cache }] of this.#stacks) {
       this.secrets.collect(name, {
-        values: source.inputs.secretTexts,
+        values: source.inputs.secretStrings,
         manifests: source.active?.desired.manifests,
         watches: cache.watches.all,
       });
@@ -84,9 +84,10 @@ export class StackRegistry {
    * shared.
    */
   async sharePlan(name: string, plan: () => Promise<StackStatus>): Promise<StackStatus> {
-    const running = this.#plans.get(name) ?? plan().finally(() => this.#plans.delete(name));
-    this.#plans.set(name, running);
-    return running;
+    const runningPlan =
+      this.#runningPlans.get(name) ?? plan().finally(() => this.#runningPlans.delete(name));
+    this.#runningPlans.set(name, runningPlan);
+    return runningPlan;
   }
 
   /** What the stack's last pass waited for. `undefined` until its first pass has ended. */
@@ -98,9 +99,10 @@ export class StackRegistry {
    * Records what a pass waited for, and requeues the stacks that wait for this one. They are
    * requeued only on progress, or two stacks that wait for each other would loop forever.
    */
-  notePass(name: string, waits: StackWaits | undefined): void {
-    const own = waits ?? this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
-    this.#waits.set(name, own);
+  onPassEnded(name: string, waits: StackWaits | undefined): void {
+    const currentWaits = waits ??
+      this.#waits.get(name) ?? { stacks: new Set(), orphans: new Map() };
+    this.#waits.set(name, currentWaits);
     const stack = this.#stacks.get(name);
     const waiters = [...this.#waits].filter(([, { stacks }]) => stacks.has(name));
     if (stack === undefined || waiters.length === 0) return;
@@ -111,11 +113,11 @@ export class StackRegistry {
       status.rollout,
       isAtRest(status),
       cache.version,
-      ...own.orphans,
+      ...currentWaits.orphans,
     ]);
     for (const [waiter] of waiters) {
-      const notified = this.#notified.get(waiter);
-      if (notified !== undefined && put(notified, name, progress)) {
+      const lastProgress = this.#notifiedProgress.get(waiter);
+      if (lastProgress !== undefined && put(lastProgress, name, progress)) {
         this.#stacks.get(waiter)?.queue.requestPass();
       }
     }
@@ -123,8 +125,8 @@ export class StackRegistry {
 
   /** Whether a stack waits for another that is still making progress. */
   isWaitingForProgress(name: string): boolean {
-    return [...(this.#waits.get(name)?.stacks ?? [])].some((awaited) => {
-      const other = this.#stacks.get(awaited);
+    return [...(this.#waits.get(name)?.stacks ?? [])].some((awaitedName) => {
+      const other = this.#stacks.get(awaitedName);
       return other !== undefined && other.elector.isLeader && !other.hasFinished;
     });
   }

@@ -15,19 +15,20 @@ export interface SecretSources {
 
 /** Collects the secret values of the stacks in one process, from what they hold in memory. */
 export class SecretCollector {
-  readonly known = new KnownSecrets();
+  readonly knownSecrets = new KnownSecrets();
   readonly #secretsOf = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ id }) => kindKey(id) === "Secret"),
   );
 
   collect(stack: string, { values, manifests, watches }: SecretSources): void {
-    this.known.addValues(stack, values);
+    this.knownSecrets.addValues(stack, values);
     for (const { body } of manifests === undefined ? [] : this.#secretsOf(manifests)) {
-      this.known.addSecret(stack, body);
+      this.knownSecrets.addSecret(stack, body);
     }
     for (const watch of watches) {
       if (kindKeyOf(watch.selection) !== "Secret") continue;
-      for (const secret of watch.state().objects.values()) this.known.addSecret(stack, secret);
+      for (const secret of watch.state().objects.values())
+        this.knownSecrets.addSecret(stack, secret);
     }
   }
 }

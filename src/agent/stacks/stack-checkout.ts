@@ -6,7 +6,7 @@ import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { type CheckedOut, checkOut, describeCheckOut } from "../source/checkout.ts";
+import { type Checkout, checkOut, buildCheckOutOptions } from "../source/checkout.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { VariableSources } from "../source/variable-sources.ts";
 import type { SecretCollector } from "./secrets.ts";
@@ -18,7 +18,7 @@ export class StackCheckout {
   readonly #renderers: readonly Renderer[];
   readonly #secrets: SecretCollector;
   readonly #cache = openSourceCache();
-  #checkout: CheckedOut | undefined;
+  #checkout: Checkout | undefined;
   #lastWarning = "";
 
   constructor(setup: StackSetup, stack: StackConfig, secrets: SecretCollector) {
@@ -29,7 +29,7 @@ export class StackCheckout {
   }
 
   /** The checkout of the tip, if the last refresh could read it and found it valid. */
-  get checkout(): CheckedOut | undefined {
+  get checkout(): Checkout | undefined {
     return this.#checkout;
   }
 
@@ -38,29 +38,31 @@ export class StackCheckout {
   }
 
   async refresh(openSource: () => SourcePort): Promise<void> {
-    const before = this.#checkout;
+    const previous = this.#checkout;
     this.invalidate();
     try {
       const source = openSource();
       const tip = await source.findTip();
       const isSame =
-        before?.desired.revision === tip &&
-        before.unknownKinds.length === 0 &&
+        previous?.desired.revision === tip &&
+        previous.unknownKinds.length === 0 &&
         this.#stack.substitute === undefined;
-      this.#checkout = isSame ? before : await this.#read(source, tip);
+      this.#checkout = isSame ? previous : await this.#read(source, tip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       this.#warn(error.code, error.message);
     }
   }
 
-  async #read(source: SourcePort, tip: string): Promise<CheckedOut | undefined> {
+  async #read(source: SourcePort, tip: string): Promise<Checkout | undefined> {
     const { clock } = this.#setup.ports;
     const cluster = this.#setup.clusterFor(this.#stack);
-    const read = await new VariableSources(this.#stack, cluster).read();
+    const rawVariables = await new VariableSources(this.#stack, cluster).read();
     const variables =
-      this.#setup.isUnmerged === true ? withPlaceholders(read, this.#setup.ports.digest) : read;
-    const options = describeCheckOut(
+      this.#setup.isUnmerged === true
+        ? withPlaceholders(rawVariables, this.#setup.ports.digest)
+        : rawVariables;
+    const options = buildCheckOutOptions(
       { ...this.#setup.idsOf(this.#stack), config: this.#stack, renderers: this.#renderers },
       { source, cache: this.#cache, cluster, clock },
     );
@@ -68,8 +70,8 @@ export class StackCheckout {
     const result = await checkOut(tip, {
       ...options,
       variables,
-      onSecrets: (found) => {
-        values = found;
+      onSecrets: (secretValues) => {
+        values = secretValues;
       },
     });
     const manifests = result.ok ? result.value.desired.manifests : undefined;
@@ -91,7 +93,8 @@ export class StackCheckout {
 }
 
 /** Describes only the first error, because the stack's own leader reports them all. */
-function describeProblems(tip: string, [first, ...more]: readonly Problem[]): string {
-  const rest = more.length === 0 ? "" : `; and ${countText(more.length, "more error")}`;
-  return `commit ${shortCommit(tip)} is invalid: ${first?.where}: ${first?.what}${rest}`;
+function describeProblems(tip: string, [first, ...otherProblems]: readonly Problem[]): string {
+  const suffix =
+    otherProblems.length === 0 ? "" : `; and ${countText(otherProblems.length, "more error")}`;
+  return `commit ${shortCommit(tip)} is invalid: ${first?.where}: ${first?.what}${suffix}`;
 }

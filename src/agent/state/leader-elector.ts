@@ -50,7 +50,7 @@ export class LeaderElector {
   #otherHolder: string | undefined;
   #otherExpiresAtMs = Number.POSITIVE_INFINITY;
   #term = 0;
-  #nextAttemptMs = RENEW_MS;
+  #nextAttemptDelayMs = RENEW_MS;
 
   constructor(options: ElectorOptions) {
     this.#options = options;
@@ -85,19 +85,20 @@ export class LeaderElector {
     const { log, stack } = this.#options;
     const state = await warnOnApiError(log, stack, async () => this.acquire(lease));
     if (state !== undefined) return;
-    this.#nextAttemptMs = this.isLeader ? RETRY_MS : RENEW_MS;
+    this.#nextAttemptDelayMs = this.isLeader ? RETRY_MS : RENEW_MS;
     if (!this.isLeader) this.#stepDown();
   }
 
   observe(state: LeaseState): void {
     if (state.wasReset === true) this.#options.onReset?.();
-    this.#nextAttemptMs = RENEW_MS;
+    this.#nextAttemptDelayMs = RENEW_MS;
     if (state.kind === "taken") {
-      const leftMs = state.expiresAtMs - this.#options.clock.now();
-      const isRenewed = leftMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;
+      const remainingMs = state.expiresAtMs - this.#options.clock.now();
+      const isRenewed = remainingMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;
       this.#otherExpiresAtMs = state.expiresAtMs;
-      this.#nextAttemptMs = isRenewed ? RENEW_MS - POLL_MS : POLL_MS;
-      if (leftMs > 0) this.#nextAttemptMs = Math.min(leftMs + 10, this.#nextAttemptMs);
+      this.#nextAttemptDelayMs = isRenewed ? RENEW_MS - POLL_MS : POLL_MS;
+      if (remainingMs > 0)
+        this.#nextAttemptDelayMs = Math.min(remainingMs + 10, this.#nextAttemptDelayMs);
       this.#otherHolder = state.holder === "" ? NEXT_HOLDER : state.holder;
       this.#stepDown();
       return;
@@ -111,24 +112,24 @@ export class LeaderElector {
   }
 
   /** Calls `renew` at the renewal interval until the signal aborts. */
-  async repeat(renew: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  async runRenewLoop(renew: () => Promise<void>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      await pause(this.#options.clock, this.#nextAttemptMs, signal);
+      await pause(this.#options.clock, this.#nextAttemptDelayMs, signal);
       if (!signal.aborted) await renew();
     }
   }
 
   /** Renews the Lease while `work` runs, then releases it. A lost Lease is not acquired again. */
   async whileLeading<Result>(lease: LeasePort, work: () => Promise<Result>): Promise<Result> {
-    const ended = new AbortController();
-    const renewing = this.repeat(async () => {
+    const abortController = new AbortController();
+    const renewLoop = this.runRenewLoop(async () => {
       if (this.#leadsUntilMs !== undefined) await this.tryAcquire(lease);
-    }, ended.signal);
+    }, abortController.signal);
     try {
       return await work();
     } finally {
-      ended.abort();
-      await renewing;
+      abortController.abort();
+      await renewLoop;
       await this.release(lease);
     }
   }

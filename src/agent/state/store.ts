@@ -31,7 +31,7 @@ import { readStatus } from "../../core/plan/inventory/status-text.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
-import { hasCaughtUp, isNewer, memberLabel } from "../runtime/selections.ts";
+import { hasCaughtUp, isNewer, memberLabelSelector } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 interface WriteAhead {
@@ -70,9 +70,9 @@ export class StateStore {
   }
 
   /** The ApplySets whose objects are members: the stack's own, then those of its earlier names. */
-  get memberSets(): readonly string[] {
-    const { applySetId, earlierSets } = this.#setup.rules;
-    return this.#hasEarlierNames ? [applySetId, ...earlierSets] : [applySetId];
+  get applySetIds(): readonly string[] {
+    const { applySetId, earlierApplySetIds } = this.#setup.rules;
+    return this.#hasEarlierNames ? [applySetId, ...earlierApplySetIds] : [applySetId];
   }
 
   /** The active suspension. */
@@ -93,20 +93,20 @@ export class StateStore {
   async read(): Promise<StateConfigMap> {
     while (this.#current === undefined) {
       const epoch = this.#epoch;
-      const fetched = await this.#fetch();
-      if (epoch === this.#epoch) this.#current ??= fetched;
+      const fetchedState = await this.#fetch();
+      if (epoch === this.#epoch) this.#current ??= fetchedState;
     }
     return this.#current;
   }
 
   async readStatus(): Promise<StackStatus | undefined> {
-    const stored = readStatus((await this.read()).content.status);
-    return stored?.name === this.#setup.config.name ? stored : undefined;
+    const storedStatus = readStatus((await this.read()).content.status);
+    return storedStatus?.name === this.#setup.config.name ? storedStatus : undefined;
   }
 
   /** Applies a change to the newest content. @returns false if nothing had to be written. */
   async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
-    for (let tries = 0; tries < CONFLICTS_MAX; tries += 1) {
+    for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
       const changes = change(current.content);
       const content = { ...current.content, ...changes };
@@ -169,8 +169,8 @@ export class StateStore {
    * because a watch may lag.
    */
   onWatchUpdate(live: JsonObject): void {
-    const known = this.#current;
-    if (known === undefined || (known.live !== undefined && !isNewer(live, known.live))) return;
+    const cached = this.#current;
+    if (cached === undefined || (cached.live !== undefined && !isNewer(live, cached.live))) return;
     if (isForeignApplySet(live, this.#setup.rules.applySetId)) this.invalidate();
     else this.#current = { live, content: readStoredState(live) };
   }
@@ -180,9 +180,9 @@ export class StateStore {
    * it from the cached content.
    */
   onWatchAbsence(watch: WatchState): void {
-    const known = this.#current;
-    if (known?.live !== undefined && hasCaughtUp(watch, known.live)) {
-      this.#current = { ...known, live: undefined };
+    const cached = this.#current;
+    if (cached?.live !== undefined && hasCaughtUp(watch, cached.live)) {
+      this.#current = { ...cached, live: undefined };
       this.#exists = false;
     }
   }
@@ -191,10 +191,10 @@ export class StateStore {
    * Deletes the ConfigMaps of earlier names. Call it once no member is labelled with an earlier
    * name.
    */
-  async deleteEarlier(mayWrite: () => boolean): Promise<void> {
-    for (const live of await this.#readEarlier()) {
+  async deleteEarlierStates(mayWrite: () => boolean): Promise<void> {
+    for (const live of await this.#readEarlierStates()) {
       if (!this.allowsWrites || !mayWrite()) return;
-      await this.#setup.ports.ownCluster.delete({
+      await this.#setup.ports.agentCluster.delete({
         ref: { id: idOf(live), apiVersion: "v1" },
         uid: uidOf(live),
         resourceVersion: resourceVersionOf(live),
@@ -213,19 +213,19 @@ export class StateStore {
       version,
     });
     try {
-      const guarded = live === undefined ? body : withPreconditions(body, live);
-      return (await ports.ownCluster.apply({ ref: this.ref, body: guarded, isDryRun: false }))
+      const guardedBody = live === undefined ? body : withPreconditions(body, live);
+      return (await ports.agentCluster.apply({ ref: this.ref, body: guardedBody, isDryRun: false }))
         .object;
     } catch (error) {
       if (error instanceof ClusterError && error.code === "conflict") return undefined;
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
-      await createAgentNamespace(ports.ownCluster, stateId.namespace);
+      await createAgentNamespace(ports.agentCluster, stateId.namespace);
       return undefined;
     }
   }
 
   async #fetch(): Promise<StateConfigMap> {
-    const live = await readStateObject(this.#setup.ports.ownCluster, this.ref.id);
+    const live = await readStateObject(this.#setup.ports.agentCluster, this.ref.id);
     const hasVanished = this.#exists && live === undefined;
     this.#exists = live !== undefined;
     if (hasVanished) this.#onVanished();
@@ -238,8 +238,8 @@ export class StateStore {
     }
     const content = readStoredState(live);
     // The stack may have run under its new name before `renamedFrom` was set.
-    const earlier = this.#hasEarlierNames ? await this.#readEarlier() : [];
-    const scope = earlier
+    const earlierStates = this.#hasEarlierNames ? await this.#readEarlierStates() : [];
+    const scope = earlierStates
       .map((each) => readStoredState(each).scope)
       .reduce(unionScopes, content.scope);
     return { live, content: { ...content, scope } };
@@ -249,25 +249,31 @@ export class StateStore {
    * Rebuilds a missing ConfigMap's content by searching the cluster for kinds that have members.
    */
   async #rebuild(): Promise<StoredState> {
-    const found = await this.#setup.ports.cluster.findKindsOf(memberLabel(...this.memberSets));
-    const earlier = (await this.#readEarlier()).map(readStoredState);
-    const unanswered = found.unanswered.filter((kind) => parseKind(kind).kind !== ANY_KIND);
+    const searchResult = await this.#setup.ports.cluster.findKindsOf(
+      memberLabelSelector(...this.applySetIds),
+    );
+    const earlierStates = (await this.#readEarlierStates()).map(readStoredState);
+    const unavailableKinds = searchResult.unavailableKinds.filter(
+      (kind) => parseKind(kind).kind !== ANY_KIND,
+    );
     // A stack that never wrote anything has no members among the kinds that cannot be listed.
-    const isNew = found.kinds.length + unanswered.length + earlier.length === 0;
+    const isNew = searchResult.kinds.length + unavailableKinds.length + earlierStates.length === 0;
     // After a rename, the earlier inventory already records which forbidden kinds have members.
-    const forbidden = earlier.length === 0 ? found.unknown : [];
-    const kinds = isNew ? [] : [...found.kinds, ...forbidden, ...found.unanswered];
-    const scopes = [{ kinds, namespaces: [] }, ...earlier.map(({ scope }) => scope)];
-    return { ...(earlier[0] ?? EMPTY_STORED_STATE), scope: scopes.reduce(unionScopes) };
+    const forbiddenKinds = earlierStates.length === 0 ? searchResult.forbiddenKinds : [];
+    const kinds = isNew
+      ? []
+      : [...searchResult.kinds, ...forbiddenKinds, ...searchResult.unavailableKinds];
+    const scopes = [{ kinds, namespaces: [] }, ...earlierStates.map(({ scope }) => scope)];
+    return { ...(earlierStates[0] ?? EMPTY_STORED_STATE), scope: scopes.reduce(unionScopes) };
   }
 
-  async #readEarlier(): Promise<readonly JsonObject[]> {
-    const { earlierStateIds: earlierParents, ports, rules } = this.#setup;
-    const current = await ports.ownCluster.readMany(
-      earlierParents.map((id) => ({ id, apiVersion: "v1" })),
+  async #readEarlierStates(): Promise<readonly JsonObject[]> {
+    const { earlierStateIds, ports, rules } = this.#setup;
+    const current = await ports.agentCluster.readMany(
+      earlierStateIds.map((id) => ({ id, apiVersion: "v1" })),
     );
     return [...current.values()].flatMap((each) =>
-      each.kind === "present" && isStateConfigMapOf(each.object, rules.earlierSets)
+      each.kind === "present" && isStateConfigMapOf(each.object, rules.earlierApplySetIds)
         ? [each.object]
         : [],
     );

@@ -22,8 +22,8 @@ export async function readStoredStatus(
 ): Promise<{ readonly status: StackStatus; readonly isInherited: boolean }> {
   const id = stateConfigMapId(name, agentNamespace);
   const [stateConfigMap, lease] = await Promise.all([
-    readStateObject(ports.ownCluster, id),
-    ports.ownCluster.read(leaseRef(id)),
+    readStateObject(ports.agentCluster, id),
+    ports.agentCluster.read(leaseRef(id)),
   ]);
   const content = stateConfigMap && readStoredState(stateConfigMap);
   const liveness = {
@@ -38,10 +38,11 @@ export async function readStoredStatus(
   );
   // A leader records a revision before it applies it, and the status afterwards. If the two differ,
   // the status is outdated.
-  const { rollout: _, ...outdated } = status;
-  const known = content?.revision === status.revision ? status : { ...outdated, inSync: false };
+  const { rollout: _, ...withoutRollout } = status;
+  const checkedStatus =
+    content?.revision === status.revision ? status : { ...withoutRollout, inSync: false };
   return {
-    status: { ...known, watch: assessWatch(liveness) },
+    status: { ...checkedStatus, watch: assessWatch(liveness) },
     isInherited: isStatusInherited(liveness),
   };
 }

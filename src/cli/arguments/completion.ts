@@ -4,7 +4,7 @@ import { shellQuote } from "../terminal/shell-quote.ts";
 export const SHELLS: readonly string[] = ["bash", "zsh", "fish"];
 
 /** Options that take one of a few words. All other values complete as file names. */
-const VALUES: ReadonlyMap<string | undefined, string> = new Map([
+const OPTION_CHOICES: ReadonlyMap<string | undefined, string> = new Map([
   ["--output", "text json"],
   ["--log-format", "text json"],
   ["--from", "flux argocd"],
@@ -26,13 +26,13 @@ function flagsOf(options: readonly Option[]): string[] {
 
 function bashScript(program: Program): string {
   const { commands } = program;
-  const valued = [program, ...commands]
+  const optionsWithValue = [program, ...commands]
     .flatMap(({ options }) => options)
     .filter(({ required }) => required);
-  const valuedPattern = flagsOf(valued).join("|");
-  const values = valued
-    .filter(({ long }) => VALUES.has(long))
-    .map((each) => `${flagsOf([each]).join("|")}) choices="${VALUES.get(each.long)}" ;;`);
+  const valueFlagsPattern = flagsOf(optionsWithValue).join("|");
+  const values = optionsWithValue
+    .filter(({ long }) => OPTION_CHOICES.has(long))
+    .map((each) => `${flagsOf([each]).join("|")}) choices="${OPTION_CHOICES.get(each.long)}" ;;`);
   const flags = commands.map(
     (each) => `${each.name()}:-*) choices="$global ${flagsOf(each.options).join(" ")}" ;;`,
   );
@@ -41,7 +41,7 @@ function bashScript(program: Program): string {
   local global="${flagsOf(program.options).join(" ")} --help"
   for ((i = 1; i < COMP_CWORD; i++)); do
     case "\${COMP_WORDS[i]}" in
-      ${valuedPattern}) [[ "\${COMP_WORDS[i+1]}" == "=" ]] && ((i++)); ((i++)) ;;
+      ${valueFlagsPattern}) [[ "\${COMP_WORDS[i+1]}" == "=" ]] && ((i++)); ((i++)) ;;
       -*) ;;
       *) name="\${COMP_WORDS[i]}"; break ;;
     esac
@@ -54,7 +54,7 @@ function bashScript(program: Program): string {
   esac
   case "\${COMP_WORDS[COMP_CWORD-1]}" in
     ${values.join("\n    ")}
-    ${valuedPattern}) choices="" ;;
+    ${valueFlagsPattern}) choices="" ;;
   esac
   COMPREPLY=($(compgen -W "$choices" -- "$current"))
 }
@@ -77,6 +77,8 @@ function fishScript(program: Program): string {
 
 function fishOption(option: Option): string {
   const short = option.short === undefined ? "" : ` -s ${option.short.slice(1)}`;
-  const value = VALUES.has(option.long) ? ` -x -a '${VALUES.get(option.long)}'` : " -r";
+  const value = OPTION_CHOICES.has(option.long)
+    ? ` -x -a '${OPTION_CHOICES.get(option.long)}'`
+    : " -r";
   return `-l ${option.name()}${short}${option.required ? value : ""} -d ${shellQuote(option.description)}`;
 }

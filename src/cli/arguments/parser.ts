@@ -5,14 +5,14 @@ import { suggestKey } from "../../core/model/base/spelling.ts";
 import type { Command } from "./command.ts";
 import { completionScript, SHELLS } from "./completion.ts";
 import { invalid } from "./problems.ts";
-import { buildProgram, type Captured } from "./program.ts";
+import { buildProgram, type CapturedOutput } from "./program.ts";
 import {
   commandOf,
-  isConfigNamed,
+  hasConfigOption,
   type OptionValues,
   sourceOf,
   stackArgumentOf,
-  textOf,
+  stringOption,
   timeoutOf,
 } from "./values.ts";
 
@@ -23,7 +23,7 @@ import {
  * @param version Printed for `--version`.
  */
 export function parseArguments(argv: readonly string[], version: string): Parsed<Command> {
-  const captured: Captured = { command: undefined, text: "" };
+  const captured: CapturedOutput = { command: undefined, text: "" };
   const program = buildProgram(version, captured);
   try {
     // kubectl accepts -o=json, where Commander would read the value "=json".
@@ -51,7 +51,7 @@ function completionOf(shell: string, program: Program): Parsed<Command> {
 }
 
 interface ParseState {
-  readonly captured: Captured;
+  readonly captured: CapturedOutput;
   readonly program: Program;
   readonly argv: readonly string[];
 }
@@ -69,13 +69,13 @@ function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<C
         ? { ok: true, value: { name: "help", text } }
         : noCommand(state.program, state.argv);
     case "commander.unknownCommand":
-      return unknownCommand(quotedIn(error), state.program);
+      return unknownCommand(quotedArgument(error), state.program);
     case "commander.unknownOption":
-      return unknownOption(quotedIn(error), state);
+      return unknownOption(quotedArgument(error), state);
     case "commander.optionMissingArgument":
-      return argumentError(`${quotedIn(error)} has no value`, "a value after it");
+      return argumentError(`${quotedArgument(error)} has no value`, "a value after it");
     case "commander.missingArgument":
-      return missingArgument(quotedIn(error), state);
+      return missingArgument(quotedArgument(error), state);
     case "commander.excessArguments":
       return excessArguments(state);
     default:
@@ -84,7 +84,7 @@ function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<C
 }
 
 /** The offending argument, which Commander's message has in single quotes. */
-function quotedIn({ message }: CommanderError): string {
+function quotedArgument({ message }: CommanderError): string {
   return /'([\s\S]*)'/.exec(message)?.[1] ?? message;
 }
 
@@ -102,9 +102,9 @@ function missingArgument(name: string, state: ParseState): Parsed<never> {
 }
 
 function excessArguments(state: ParseState): Parsed<never> {
-  const chosen = state.captured.command ?? state.program;
-  const count = chosen.registeredArguments.length === 0 ? "no arguments" : "one argument";
-  const what = `${chosen.name()} takes ${count}`;
+  const selectedCommand = state.captured.command ?? state.program;
+  const count = selectedCommand.registeredArguments.length === 0 ? "no arguments" : "one argument";
+  const what = `${selectedCommand.name()} takes ${count}`;
   return argumentError(what, `the arguments listed by "${helpCommand(state)}"`);
 }
 
@@ -120,12 +120,12 @@ function unknownCommand(name: string, program: Program): Parsed<never> {
 function unknownOption(argument: string, state: ParseState): Parsed<never> {
   const [flag = ""] = argument.split("=");
   const commands = [state.program, state.captured.command].filter((each) => each !== undefined);
-  const known = commands
+  const validNames = commands
     .flatMap(({ options }) => options.filter(({ hidden }) => !hidden))
     .flatMap(({ long }) => long ?? [])
     .concat("--help");
   const expected = `an option listed by "${helpCommand(state)}"`;
-  return unknownArgument(`unknown option "${flag}"`, suggestKey(flag, known), expected);
+  return unknownArgument(`unknown option "${flag}"`, suggestKey(flag, validNames), expected);
 }
 
 function unknownArgument(
@@ -142,8 +142,12 @@ function commandList(program: Program): string {
 }
 
 function helpCommand(state: ParseState): string {
-  const chosen = state.captured.command;
-  return ["lockstep", ...(chosen === undefined ? [] : [chosen.name()]), "--help"].join(" ");
+  const selectedCommand = state.captured.command;
+  return [
+    "lockstep",
+    ...(selectedCommand === undefined ? [] : [selectedCommand.name()]),
+    "--help",
+  ].join(" ");
 }
 
 /** Validates the options and builds the command. */
@@ -166,7 +170,7 @@ function readCommand(command: Program): Parsed<Command> {
 
 function findEmptyOptions(values: OptionValues): readonly Problem[] {
   return ["config", "stack", "namespace", "context", "kubeconfig", "image", "as"].flatMap((key) =>
-    textOf(values, key) === ""
+    stringOption(values, key) === ""
       ? [{ where: `--${key}`, what: "is empty", expected: "a value after it" }]
       : [],
   );
@@ -179,22 +183,22 @@ const FORMATS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 function validateOutput(name: string, values: OptionValues): readonly Problem[] {
-  const known = FORMATS.get(name) ?? ["text", "json"];
-  const output = textOf(values, "output") ?? "";
-  if (known.includes(output)) return [];
+  const validNames = FORMATS.get(name) ?? ["text", "json"];
+  const output = stringOption(values, "output") ?? "";
+  if (validNames.includes(output)) return [];
   const what = `invalid output format ${JSON.stringify(output)} for ${name}`;
-  return [{ where: "--output", what, expected: `one of ${known.join(", ")}` }];
+  return [{ where: "--output", what, expected: `one of ${validNames.join(", ")}` }];
 }
 
 function validateLogFormat(values: OptionValues): readonly Problem[] {
-  const argument = textOf(values, "logFormat") ?? "text";
+  const argument = stringOption(values, "logFormat") ?? "text";
   if (argument === "text" || argument === "json") return [];
   const what = `invalid log format ${JSON.stringify(argument)}`;
   return [{ where: "--log-format", what, expected: "text or json" }];
 }
 
 function validateTimeout(values: OptionValues): readonly Problem[] {
-  const argument = textOf(values, "timeout");
+  const argument = stringOption(values, "timeout");
   if (argument === undefined || timeoutOf(values) > 0) return [];
   const expected = "a positive duration of up to 24 days, such as 30s, 10m or 1h30m";
   return [{ where: "--timeout", what: `invalid duration ${JSON.stringify(argument)}`, expected }];
@@ -206,7 +210,7 @@ function validateConfirmations(values: OptionValues): readonly Problem[] {
     { where: "--confirm-reset", key: "confirmReset", purpose: "to apply" },
   ];
   return flags.flatMap(({ where, key, purpose }) => {
-    const argument = textOf(values, key);
+    const argument = stringOption(values, key);
     if (argument === undefined || /^[0-9a-f]{7,40}$/.test(argument)) return [];
     const expected = `the SHA of the commit ${purpose} (7 to 40 hex digits), as shown by lockstep status`;
     return [{ where, what: `invalid commit SHA ${JSON.stringify(argument)}`, expected }];
@@ -215,7 +219,7 @@ function validateConfirmations(values: OptionValues): readonly Problem[] {
 
 /** Requires a full SHA for `--commit`, because a Git server cannot look up an abbreviated one. */
 function validateCommit(values: OptionValues): readonly Problem[] {
-  const argument = textOf(values, "commit");
+  const argument = stringOption(values, "commit");
   if (/^[0-9a-f]{40}$/i.test(argument ?? "")) return [];
   const what =
     argument === undefined ? "is missing" : `invalid commit SHA ${JSON.stringify(argument)}`;
@@ -223,7 +227,7 @@ function validateCommit(values: OptionValues): readonly Problem[] {
 }
 
 function validateUntil(values: OptionValues): readonly Problem[] {
-  const argument = textOf(values, "until");
+  const argument = stringOption(values, "until");
   const isTime =
     argument === undefined || parseDuration(argument) !== undefined || isTimestamp(argument);
   if (isTime) return [];
@@ -245,7 +249,7 @@ function argumentError(what: string, expected: string): Parsed<never> {
 function findConflicts(command: Program, values: OptionValues): readonly Problem[] {
   const argument = stackArgumentOf(command, values);
   if (argument !== undefined && argument !== (values["stack"] ?? argument)) {
-    return excluded(values, ["stack"], `the stack ${argument}`);
+    return findExcludedOptions(values, ["stack"], `the stack ${argument}`);
   }
   switch (command.name()) {
     case "plan":
@@ -254,16 +258,20 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
     case "init":
       return findInitConflicts(command, values);
     case "install":
-      return excluded(
+      return findExcludedOptions(
         values,
         ["stack", "namespace"],
         "install, which uses every stack and agent.namespace",
       );
     case "check":
-      return values["self"] === true ? excluded(values, ["as"], "--self") : [];
+      return values["self"] === true ? findExcludedOptions(values, ["as"], "--self") : [];
     case "demo":
     case "cluster":
-      return excluded(values, ["context", "kubeconfig", "namespace"], "the embedded cluster");
+      return findExcludedOptions(
+        values,
+        ["context", "kubeconfig", "namespace"],
+        "the embedded cluster",
+      );
     default:
       return [];
   }
@@ -272,14 +280,14 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
 function findSourceConflicts(command: Program, values: OptionValues): readonly Problem[] {
   const { source, mayBeStack } = sourceOf(command, values);
   if (source !== undefined && mayBeStack !== true) {
-    return excluded(
+    return findExcludedOptions(
       values,
-      isConfigNamed(command) ? ["config"] : ["confirmPrune"],
+      hasConfigOption(command) ? ["config"] : ["confirmPrune"],
       "a URL or folder",
     );
   }
   const keys = command.name() === "sync" ? ["ref", "path", "tokenEnv"] : ["tokenEnv"];
-  const problems = excluded(values, keys, "a configured stack");
+  const problems = findExcludedOptions(values, keys, "a configured stack");
   if (problems.length > 0 || values["ref"] === undefined || values["path"] === undefined) {
     return problems;
   }
@@ -293,10 +301,10 @@ function findSourceConflicts(command: Program, values: OptionValues): readonly P
 }
 
 function findInitConflicts(command: Program, values: OptionValues): readonly Problem[] {
-  if (command.args.length > 0) return excluded(values, ["from", "filename"], "a URL");
-  const from = textOf(values, "from");
+  if (command.args.length > 0) return findExcludedOptions(values, ["from", "filename"], "a URL");
+  const from = stringOption(values, "from");
   if (from === "flux" || from === "argocd") {
-    return excluded(values, ["ref", "path", "tokenEnv", "stack"], "--from");
+    return findExcludedOptions(values, ["ref", "path", "tokenEnv", "stack"], "--from");
   }
   const what = from === undefined ? "init has no source" : `unknown tool ${JSON.stringify(from)}`;
   return [
@@ -304,16 +312,16 @@ function findInitConflicts(command: Program, values: OptionValues): readonly Pro
   ];
 }
 
-function excluded(
+function findExcludedOptions(
   values: OptionValues,
   keys: readonly string[],
-  other: string,
+  conflictsWith: string,
 ): readonly Problem[] {
   return keys
     .filter((key) => values[key] !== undefined)
     .map((key) => ({
       where: `--${key.replaceAll(/[A-Z]/g, "-$&").toLowerCase()}`,
-      what: `cannot be combined with ${other}`,
+      what: `cannot be combined with ${conflictsWith}`,
       expected: "the command without this option",
     }));
 }

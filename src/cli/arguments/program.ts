@@ -4,7 +4,7 @@ import { DEFAULT_CONFIG } from "./command.ts";
 /**
  * What Commander produced: the selected command, and the help or version text that it would print.
  */
-export interface Captured {
+export interface CapturedOutput {
   command: Program | undefined;
   text: string;
 }
@@ -43,7 +43,7 @@ const PATH = ["--path <folder>", "the folder in the repository at the URL"] as c
  * Declares the commands and options. Commander neither exits nor prints; its results go to
  * `captured`.
  */
-export function buildProgram(version: string, captured: Captured): Program {
+export function buildProgram(version: string, captured: CapturedOutput): Program {
   const program = new Program("lockstep")
     .description("Syncs a Kubernetes cluster with a Git repository, in dependency order.")
     .version(version, "--version", "print the version")

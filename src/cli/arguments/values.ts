@@ -24,7 +24,7 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ...options,
         name,
         ids: command.args,
-        folder: textOf(values, "folder"),
+        folder: stringOption(values, "folder"),
         isDryRun,
         includesRights: values["includeRights"] === true,
       };
@@ -38,8 +38,8 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ...options,
         name,
         stack: argument,
-        reason: textOf(values, "reason") ?? "",
-        until: textOf(values, "until"),
+        reason: stringOption(values, "reason") ?? "",
+        until: stringOption(values, "until"),
       };
     case "resume":
       return { ...options, name, stack: argument };
@@ -50,12 +50,17 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ...options,
         name,
         ...sourceOf(command, values),
-        from: textOf(values, "from"),
-        filename: textOf(values, "filename"),
+        from: stringOption(values, "from"),
+        filename: stringOption(values, "filename"),
         isDryRun,
       };
     case "install":
-      return { ...options, name, image: textOf(values, "image"), format: String(values["output"]) };
+      return {
+        ...options,
+        name,
+        image: stringOption(values, "image"),
+        format: String(values["output"]),
+      };
     default:
       return otherCommandOf(command, {
         ...values,
@@ -66,7 +71,7 @@ export function commandOf(command: Program, values: OptionValues): Command {
 
 const STACK_NAME = /^[a-z0-9][a-z0-9-]*$/;
 
-export function isConfigNamed(command: Program): boolean {
+export function hasConfigOption(command: Program): boolean {
   return command.getOptionValueSourceWithGlobals("config") !== "default";
 }
 
@@ -82,8 +87,8 @@ export function sourceOf(command: Program, values: OptionValues): SourceOptions 
   const [location] = command.args;
   if (location === undefined) return {};
   const mayBeStack = command.name() !== "init" && STACK_NAME.test(location);
-  if (mayBeStack && (isConfigNamed(command) || values["stack"] !== undefined)) return {};
-  const [ref, path, tokenEnv] = ["ref", "path", "tokenEnv"].map((key) => textOf(values, key));
+  if (mayBeStack && (hasConfigOption(command) || values["stack"] !== undefined)) return {};
+  const [ref, path, tokenEnv] = ["ref", "path", "tokenEnv"].map((key) => stringOption(values, key));
   return { source: { location, ref, path, tokenEnv }, mayBeStack };
 }
 
@@ -97,8 +102,8 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         name,
         ...sourceOf(command, values),
         isOnePass: values["onePass"] === true,
-        confirmedPrune: textOf(values, "confirmPrune"),
-        confirmedReset: textOf(values, "confirmReset"),
+        confirmedPrune: stringOption(values, "confirmPrune"),
+        confirmedReset: stringOption(values, "confirmReset"),
         timeoutMs: timeoutOf(values),
       };
     case "graph":
@@ -128,7 +133,12 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         ...(values["showContent"] === true ? { showsContent: true } : {}),
       };
     case "check":
-      return { ...options, name, user: textOf(values, "as"), isSelf: values["self"] === true };
+      return {
+        ...options,
+        name,
+        user: stringOption(values, "as"),
+        isSelf: values["self"] === true,
+      };
     case "drift":
     case "status":
     case "cluster":
@@ -147,20 +157,20 @@ function pathOf(
   { stack }: CommandOptions,
 ): Pick<CommandOf<"validate">, "path" | "isConfigOptional"> {
   const [path] = command.args;
-  const isNamed = isConfigNamed(command);
-  return { path, isConfigOptional: path !== undefined && !isNamed && stack === undefined };
+  const hasConfig = hasConfigOption(command);
+  return { path, isConfigOptional: path !== undefined && !hasConfig && stack === undefined };
 }
 
 function optionsOf(values: OptionValues): CommandOptions {
-  const logFormat = textOf(values, "logFormat");
+  const logFormat = stringOption(values, "logFormat");
   return {
     ...((logFormat === "text" || logFormat === "json") && { logFormat }),
-    config: textOf(values, "config") ?? "",
+    config: stringOption(values, "config") ?? "",
     output: values["output"] === "json" ? "json" : "text",
-    stack: textOf(values, "stack"),
-    namespace: textOf(values, "namespace"),
-    context: textOf(values, "context"),
-    kubeconfig: textOf(values, "kubeconfig"),
+    stack: stringOption(values, "stack"),
+    namespace: stringOption(values, "namespace"),
+    context: stringOption(values, "context"),
+    kubeconfig: stringOption(values, "kubeconfig"),
   };
 }
 
@@ -169,15 +179,15 @@ function optionsOf(values: OptionValues): CommandOptions {
  * reports an invalid value.
  */
 export function timeoutOf(values: OptionValues): number {
-  return parseDuration(textOf(values, "timeout") ?? "") ?? 0;
+  return parseDuration(stringOption(values, "timeout") ?? "") ?? 0;
 }
 
-export function textOf(values: OptionValues, key: string): string | undefined {
+export function stringOption(values: OptionValues, key: string): string | undefined {
   const value = values[key];
   return typeof value === "string" ? value : undefined;
 }
 
 function previewSourceOf(values: OptionValues): PreviewSource {
-  const [ref, folder] = [textOf(values, "ref"), textOf(values, "path")];
+  const [ref, folder] = [stringOption(values, "ref"), stringOption(values, "path")];
   return { ...(ref === undefined ? {} : { ref }), ...(folder === undefined ? {} : { folder }) };
 }

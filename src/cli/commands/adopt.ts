@@ -45,12 +45,12 @@ export async function adoptDrift(
   const tree = await context.openWorkTree(loaded.stacks, command.folder);
   if (!tree.ok) return showValidationErrors(command, tree.problems, context);
   const stacks = await withAllStacks(loaded, context, async (opened) => {
-    const found = await Promise.all(
+    const driftsByStack = await Promise.all(
       opened.map(async ({ stack }) => ({ stack, ...(await findAdoptableDrifts(stack)) })),
     );
-    const adopted: StackAdoption[] = [];
-    for (const each of found) adopted.push(await adopt(each, command, tree.value));
-    return adopted;
+    const adoptions: StackAdoption[] = [];
+    for (const each of driftsByStack) adoptions.push(await adopt(each, command, tree.value));
+    return adoptions;
   });
   const document: AdoptionDocument = {
     dryRun: command.isDryRun,
@@ -73,24 +73,24 @@ async function adopt(
   { ids, isDryRun, includesRights }: AdoptCommand,
   tree: WorkTreePort,
 ): Promise<StackAdoption> {
-  const chosen = drifts.filter(({ id }) => matchesIds(id, ids));
-  const hidden = stack.source.privateValues;
-  const { plain, built, refused } = classifyDrifts(chosen, manifests, {
+  const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
+  const privateValues = stack.source.privateValues;
+  const { plain, built, refused } = classifyDrifts(selectedDrifts, manifests, {
     includesRights,
-    findPrivate: (drift) => hidden.find(drift),
+    findPrivateReason: (drift) => privateValues.find(drift),
   });
-  const ofBuilds = await adoptInBuilds(stack, built, tree);
+  const renderedAdoption = await adoptInBuilds(stack, built, tree);
   const files = await readFiles(
-    new Set([...plain.map(({ file }) => file), ...(ofBuilds.files?.keys() ?? [])]),
+    new Set([...plain.map(({ file }) => file), ...(renderedAdoption.files?.keys() ?? [])]),
     tree,
   );
-  const ofPlain = planAdoption({
+  const plainAdoption = planAdoption({
     manifests,
     files,
     drifts: plain.map(({ drift }) => drift),
     includesRights,
   });
-  const adoption = joinAdoptions([ofPlain, ofBuilds, { refused }], chosen);
+  const adoption = joinAdoptions([plainAdoption, renderedAdoption, { refused }], selectedDrifts);
   for (const [path, text] of isDryRun ? [] : adoption.files) {
     await tree.write(path, text);
   }
@@ -148,12 +148,12 @@ async function readFiles(
 }
 
 function exitCodeOf({ stacks }: AdoptionDocument): number {
-  if (stacks.some(hasStackError)) return EXIT_CODES.refused;
-  if (stacks.some(({ revision }) => revision === "")) return EXIT_CODES.problem;
+  if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
+  if (stacks.some(({ revision }) => revision === "")) return EXIT_CODES.invalidInput;
   const hasUnadopted = stacks.some(
     ({ refused, refusals }) => refused.length > 0 || refusals.length > 0,
   );
-  return hasUnadopted ? EXIT_CODES.open : EXIT_CODES.inSync;
+  return hasUnadopted ? EXIT_CODES.notInSync : EXIT_CODES.success;
 }
 
 /**
@@ -199,8 +199,8 @@ function headlineOf(
     return `nothing to adopt, there is no drift from ${shortCommit(revision)}`;
   }
   const verb = dryRun ? "would be written" : "written";
-  const unadopted = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
-  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder}${unadopted}`;
+  const unadoptedSuffix = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
+  return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder}${unadoptedSuffix}`;
 }
 
 function diffLine(line: string): Line {

@@ -18,7 +18,7 @@ import { showDocument } from "../output/document.ts";
 import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { ageText } from "../status/descriptions.ts";
-import { padText, widest } from "../terminal/fit.ts";
+import { padText, widestText } from "../terminal/fit.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 
@@ -40,21 +40,21 @@ export async function showBlame(
   if (id === undefined) return reject("invalid object ID", ID_FORMAT);
   const results = await withStacks(loaded, context, async ({ stack }) => blameObject(stack, id));
   const [result] = results.toSorted((a, b) => rankOf(a) - rankOf(b));
-  const managed = `an object managed by ${loaded.stacks.map(({ name }) => name).join(", ")}`;
+  const expectedObject = `an object managed by ${loaded.stacks.map(({ name }) => name).join(", ")}`;
   switch (result?.kind) {
     case "found":
       showDocument(command, result.blame, context, renderBlame);
-      return EXIT_CODES.inSync;
+      return EXIT_CODES.success;
     case "missing":
       reject(
         `is in Git (stack ${result.stack}) but not in the cluster`,
         "a live object; run lockstep sync to create it",
       );
-      return EXIT_CODES.open;
+      return EXIT_CODES.notInSync;
     case "unmanaged":
       return reject(
         "exists in the cluster but is not managed by any stack, so changes to it are not reverted",
-        managed,
+        expectedObject,
       );
     case "unreadable": {
       const error = { id: result.id, code: "unreadable", message: result.reason };
@@ -66,14 +66,17 @@ export async function showBlame(
       if (result.problems.length > 0) {
         return showValidationErrors(command, result.problems, context);
       }
-      return reject("not found in the cluster or in Git", `${managed}, as shown by lockstep graph`);
+      return reject(
+        "not found in the cluster or in Git",
+        `${expectedObject}, as shown by lockstep graph`,
+      );
     case undefined:
-      return EXIT_CODES.problem;
+      return EXIT_CODES.invalidInput;
   }
 }
 
 /** The results of the stacks, from the most to the least informative. */
-const ORDER: readonly BlameResult["kind"][] = [
+const RESULT_ORDER: readonly BlameResult["kind"][] = [
   "found",
   "missing",
   "unreadable",
@@ -87,7 +90,7 @@ const ORDER: readonly BlameResult["kind"][] = [
  */
 function rankOf(result: BlameResult): number {
   const isOrphan = result.kind === "found" && !result.blame.inGit;
-  return ORDER.indexOf(result.kind) + (isOrphan ? 0.5 : 0);
+  return RESULT_ORDER.indexOf(result.kind) + (isOrphan ? 0.5 : 0);
 }
 
 /** The manager column is padded to at most this width. */
@@ -103,29 +106,33 @@ export function renderBlame(blame: Blame, { nowMs, palette }: View): string {
     ...(blame.unowned ?? []).map(rowOfUnowned),
     ...blame.subresources.map((each) => rowOfSubresource(each, nowMs)),
   ];
-  const who = Math.min(MANAGER_COLUMNS_MAX, widest(rows.map((row) => row.who)));
-  const age = widest(rows.map((row) => row.age));
-  const stripped = "  managedFields is empty (reset or stripped), so the field owners are unknown";
+  const managerColumns = Math.min(MANAGER_COLUMNS_MAX, widestText(rows.map((row) => row.manager)));
+  const ageColumns = widestText(rows.map((row) => row.age));
+  const strippedNotice =
+    "  managedFields is empty (reset or stripped), so the field owners are unknown";
   const table = rows.map(
     (row): Line => [
       "  ",
-      { text: padText(row.who, who), tone: row.tone },
-      `  ${padText(row.age, age)}  ${row.what}`,
+      { text: padText(row.manager, managerColumns), tone: row.tone },
+      `  ${padText(row.age, ageColumns)}  ${row.field}`,
       ...(row.remark === "" ? [] : [{ text: `  (${row.remark})`, tone: row.tone }]),
     ],
   );
-  return paintLines([headOf(blame), ...(blame.isStripped ? [[stripped]] : []), ...table], palette);
+  return paintLines(
+    [headerLine(blame), ...(blame.isStripped ? [[strippedNotice]] : []), ...table],
+    palette,
+  );
 }
 
-function headOf(blame: Blame): Line {
+function headerLine(blame: Blame): Line {
   const { id, stack, inGit, mode, appliedRevision } = blame;
   const applied =
     appliedRevision === "" ? "never applied" : `applied at ${shortCommit(appliedRevision)}`;
-  const git = inGit ? "" : ", no longer in Git";
-  const special = mode === "enforce" ? "" : `, mode ${mode}`;
+  const gitSuffix = inGit ? "" : ", no longer in Git";
+  const modeSuffix = mode === "enforce" ? "" : `, mode ${mode}`;
   return [
     { text: id, tone: "strong" },
-    ` in stack ${stack}, ${applied}${git}${special}${comparedWithText(blame)}`,
+    ` in stack ${stack}, ${applied}${gitSuffix}${modeSuffix}${comparedWithText(blame)}`,
   ];
 }
 
@@ -136,9 +143,9 @@ function comparedWithText({ appliedRevision, judgedBy = "" }: Blame): string {
 }
 
 interface Row {
-  readonly who: string;
+  readonly manager: string;
   readonly age: string;
-  readonly what: string;
+  readonly field: string;
   readonly remark: string;
   readonly tone: Tone;
 }
@@ -147,9 +154,9 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
   const value = field.value === null ? "" : ` = ${valueText(field.value)}`;
   const { desired } = field;
   return field.owners.map((owner, index) => ({
-    who: nameOf(owner),
+    manager: nameOf(owner),
     age: ageText(owner.at, nowMs),
-    what: index === 0 ? `${field.where}${value}` : `${field.where} (shared)`,
+    field: index === 0 ? `${field.where}${value}` : `${field.where} (shared)`,
     remark: remarkOf(
       owner,
       field,
@@ -184,9 +191,9 @@ function remarkOf(
 
 function rowOfUnowned({ where, value, desired, why }: UnownedBlame): Row {
   return {
-    who: "(no owner)",
+    manager: "(no owner)",
     age: "",
-    what: `${where}${value === null ? "" : ` = ${valueText(value)}`}`,
+    field: `${where}${value === null ? "" : ` = ${valueText(value)}`}`,
     remark: `${why}; Git says ${valueText(desired)}`,
     tone: "faint",
   };
@@ -194,9 +201,9 @@ function rowOfUnowned({ where, value, desired, why }: UnownedBlame): Row {
 
 function rowOfSubresource(each: SubresourceBlame, nowMs: number): Row {
   return {
-    who: nameOf(each),
+    manager: nameOf(each),
     age: ageText(each.at, nowMs),
-    what: countText(each.fields, "field"),
+    field: countText(each.fields, "field"),
     remark: `set through the ${each.subresource} subresource, which is not managed from Git`,
     tone: "faint",
   };

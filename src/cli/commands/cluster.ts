@@ -13,7 +13,7 @@ export async function runCluster(config: AgentConfig, context: CommandContext): 
   const { isOwn, kubeconfig } = await context.openEmbedded(config);
   context.stdout(paintLines(linesOf(kubeconfig, isOwn), context.palette));
   if (isOwn && !context.signal.aborted) await once(context.signal, "abort");
-  return EXIT_CODES.inSync;
+  return EXIT_CODES.success;
 }
 
 function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
@@ -24,19 +24,19 @@ function linesOf(kubeconfig: string, isOwn: boolean): readonly Line[] {
   const path = kubeconfig.startsWith("/")
     ? shellQuote(kubeconfig)
     : `"$PWD"/${shellQuote(kubeconfig)}`;
-  return [[state], [], command(`export KUBECONFIG=${path}`), ...TO_TRY, []];
+  return [[state], [], commandLine(`export KUBECONFIG=${path}`), ...EXAMPLE_COMMANDS, []];
 }
 
-const TO_TRY: readonly Line[] = [
-  command("kubectl create deployment web --image=web:1.0.0 --replicas=3"),
-  command("kubectl set image deployment/web web=web:2.0.0", "starts a rolling update"),
-  command(
+const EXAMPLE_COMMANDS: readonly Line[] = [
+  commandLine("kubectl create deployment web --image=web:1.0.0 --replicas=3"),
+  commandLine("kubectl set image deployment/web web=web:2.0.0", "starts a rolling update"),
+  commandLine(
     "kubectl set image deployment/web web=web:broken-3.0.0",
     "simulates an image pull failure",
   ),
 ];
 
-function command(text: string, note = ""): Line {
+function commandLine(text: string, note = ""): Line {
   const comment = note === "" ? "" : `  # ${note}`;
   return ["  ", { text, tone: "strong" }, { text: comment, tone: "faint" }];
 }

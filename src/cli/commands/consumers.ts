@@ -8,7 +8,7 @@ import type {
 import type { CommandOf } from "../arguments/command.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { parseSourceId } from "../context/object-ids.ts";
+import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { showApiError, showValidationErrors } from "../output/errors.ts";
@@ -22,16 +22,18 @@ export async function showConsumers(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const parsed = parseSourceId(command.id);
+  const parsed = parseSecretOrConfigMapId(command.id);
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
   const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
-  const unknown = results.find((each) => each.kind === "unknown");
-  if (unknown?.error !== undefined) return showApiError(command, unknown.error, context);
-  if (unknown !== undefined) return showValidationErrors(command, unknown.problems, context);
+  const unknownResult = results.find((each) => each.kind === "unknown");
+  if (unknownResult?.error !== undefined)
+    return showApiError(command, unknownResult.error, context);
+  if (unknownResult !== undefined)
+    return showValidationErrors(command, unknownResult.problems, context);
   const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
   showDocument(command, { stacks }, context, renderConsumers);
-  return EXIT_CODES.inSync;
+  return EXIT_CODES.success;
 }
 
 /**
@@ -42,7 +44,7 @@ function renderConsumers({ stacks }: ConsumersDocument, { palette }: View): stri
   return paintSections(stacks.map(linesOf), palette);
 }
 
-const SOURCES: Readonly<Record<StackConsumers["source"], string>> = {
+const PRESENCE_SUFFIXES: Readonly<Record<StackConsumers["source"], string>> = {
   present: "",
   absent: ", which is not in the cluster",
   unreadable: ", which the agent has no permission to read",
@@ -54,7 +56,7 @@ function linesOf({ name, id, source, consumers }: StackConsumers): readonly Line
       ? "nothing uses"
       : `${countText(consumers.length, "workload")} ${consumers.length === 1 ? "uses" : "use"}`;
   return [
-    [`${name}: ${count} `, { text: id, tone: "strong" }, SOURCES[source]],
+    [`${name}: ${count} `, { text: id, tone: "strong" }, PRESENCE_SUFFIXES[source]],
     ...consumers.flatMap(consumerLines),
   ];
 }
@@ -70,6 +72,6 @@ const EFFECTS: Readonly<
 function consumerLines({ id, places, effect, why }: Consumer): readonly Line[] {
   return [
     [`  ${id} `, EFFECTS[effect], `: ${why}`],
-    ...places.map((place): Line => [{ text: `      ${place}`, tone: "faint" }]),
+    ...places.map((fieldPath): Line => [{ text: `      ${fieldPath}`, tone: "faint" }]),
   ];
 }

@@ -19,8 +19,8 @@ export async function runDemo(
     if (log.length > LOG_LINES_MAX) log.shift();
   });
   const failure = await context.runDemoActs({ isFast }).finally(restoreLog);
-  if (failure === undefined) return EXIT_CODES.inSync;
+  if (failure === undefined) return EXIT_CODES.success;
   if (!context.signal.aborted) context.stderr.write(log.join(""));
   context.stderr.write(`${failure}\n`);
-  return EXIT_CODES.open;
+  return EXIT_CODES.notInSync;
 }

@@ -5,7 +5,7 @@ import { WAVE_FINALIZER } from "../../core/rollout/restart/wave-owners.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { parseSourceId } from "../context/object-ids.ts";
+import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";
@@ -20,12 +20,12 @@ import type { Tone, View } from "../terminal/palette.ts";
  * @returns the exit code.
  * @throws {ClusterError}
  */
-export async function showDisowned(
+export async function runDisown(
   command: CommandOf<"disown">,
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const parsed = parseSourceId(command.id);
+  const parsed = parseSecretOrConfigMapId(command.id);
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
   const { isDryRun } = command;
@@ -35,7 +35,7 @@ export async function showDisowned(
     return Promise.all(opened.map(async ({ stack }) => removeWaveOwners(stack, id, { isDryRun })));
   });
   showDocument(command, { stacks }, context, renderDisown);
-  return EXIT_CODES.inSync;
+  return EXIT_CODES.success;
 }
 
 /** Lists, for each stack, the removed owners and the remaining owners and finalizers. */

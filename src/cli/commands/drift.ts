@@ -13,8 +13,8 @@ import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
-import { whenText } from "../status/descriptions.ts";
-import { moreText } from "../status/findings.ts";
+import { driftAgeSuffix } from "../status/descriptions.ts";
+import { overflowNotice } from "../status/findings.ts";
 import { listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { View } from "../terminal/palette.ts";
@@ -35,14 +35,14 @@ export async function showDrift(
  * as clean.
  */
 function exitCodeOf(stacks: readonly StackDifferences[]): number {
-  if (stacks.some(hasStackError)) return EXIT_CODES.refused;
-  if (stacks.some(isTipRejected)) return EXIT_CODES.problem;
+  if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
+  if (stacks.some(isTipRejected)) return EXIT_CODES.invalidInput;
   const isClean = stacks.every(({ refusals, open }) => refusals.length === 0 && open === 0);
-  return isClean ? EXIT_CODES.inSync : EXIT_CODES.open;
+  return isClean ? EXIT_CODES.success : EXIT_CODES.notInSync;
 }
 
 /** The most past differences in the text output. The JSON output has all. */
-const PAST_MAX = 10;
+const PAST_DIFFERENCES_MAX = 10;
 
 /**
  * Lists the current differences, each with the certainty of its attribution and its outcome, and
@@ -54,15 +54,17 @@ export function renderDifferences({ stacks }: DifferencesDocument, view: View): 
 }
 
 function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[] {
-  const present = stack.differences.filter(({ state }) => state === "present");
-  const past = stack.differences.filter(({ state }) => state === "past");
+  const currentDifferences = stack.differences.filter(({ state }) => state === "present");
+  const pastDifferences = stack.differences.filter(({ state }) => state === "past");
   return [
-    [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, present.length)}`],
+    [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, currentDifferences.length)}`],
     ...listErrors(stack),
-    ...present.flatMap((each) => listDifference(each, nowMs)),
-    ...(past.length === 0 ? [] : [["  previously reverted"] as Line]),
-    ...past.slice(0, PAST_MAX).map((each): Line => [`    ${sentenceOf(each, nowMs)}`]),
-    ...moreText(past.length - PAST_MAX).map((text) => [`    ${text}`]),
+    ...currentDifferences.flatMap((each) => listDifference(each, nowMs)),
+    ...(pastDifferences.length === 0 ? [] : [["  previously reverted"] as Line]),
+    ...pastDifferences
+      .slice(0, PAST_DIFFERENCES_MAX)
+      .map((each): Line => [`    ${describeDifference(each, nowMs)}`]),
+    ...overflowNotice(pastDifferences.length - PAST_DIFFERENCES_MAX).map((text) => [`    ${text}`]),
   ];
 }
 
@@ -73,19 +75,22 @@ function headlineOf(stack: StackDifferences, count: number): string {
   }
   if (revision === "") return "no active revision yet";
   const commit = shortCommit(revision);
-  const rejected = isTipRejected(stack) ? "; the latest commit is not applied" : "";
-  const hold = suspended === undefined ? "" : "; suspended, nothing is written";
+  const rejectedSuffix = isTipRejected(stack) ? "; the latest commit is not applied" : "";
+  const suspendedSuffix = suspended === undefined ? "" : "; suspended, nothing is written";
   if (count === 0 && unapplied !== undefined) {
-    return `no drift, but ${commit} is not applied to ${countText(unapplied, "object")} (see lockstep plan)${rejected}${hold}`;
+    return `no drift, but ${commit} is not applied to ${countText(unapplied, "object")} (see lockstep plan)${rejectedSuffix}${suspendedSuffix}`;
   }
-  if (count === 0) return `the cluster matches Git at ${commit}${rejected}${hold}`;
-  return `${countText(count, "difference")} from ${commit}, ${open} unresolved${rejected}${hold}`;
+  if (count === 0) return `the cluster matches Git at ${commit}${rejectedSuffix}${suspendedSuffix}`;
+  return `${countText(count, "difference")} from ${commit}, ${open} unresolved${rejectedSuffix}${suspendedSuffix}`;
 }
 
 function listDifference(each: Difference, nowMs: number): readonly Line[] {
   const { certainty, outcome } = each.words;
   return [
-    [{ text: "  drift", tone: each.open ? "wait" : "faint" }, `: ${sentenceOf(each, nowMs)}`],
+    [
+      { text: "  drift", tone: each.open ? "wait" : "faint" },
+      `: ${describeDifference(each, nowMs)}`,
+    ],
     [`      ${certainty}`],
     [`      ${outcome}`],
   ];
@@ -95,6 +100,6 @@ function listDifference(each: Difference, nowMs: number): readonly Line[] {
  * Describes a difference and its age. The age is a lower bound, because managedFields records only
  * a manager's last write to the object.
  */
-function sentenceOf(each: Difference, nowMs: number): string {
-  return `${each.id}: ${each.words.what}${whenText(each, nowMs, "at least ")}`;
+function describeDifference(each: Difference, nowMs: number): string {
+  return `${each.id}: ${each.words.what}${driftAgeSuffix(each, nowMs, "at least ")}`;
 }

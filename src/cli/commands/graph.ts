@@ -19,8 +19,8 @@ function graphModes(
 ): ReadonlyMap<ObjectKey, Mode> {
   return new Map(
     manifests.flatMap((manifest): [ObjectKey, Mode][] => {
-      const chosen = modeInStack(manifest, stack);
-      return chosen === "enforce" ? [] : [[objectKey(manifest.id), chosen]];
+      const mode = modeInStack(manifest, stack);
+      return mode === "enforce" ? [] : [[objectKey(manifest.id), mode]];
     }),
   );
 }
@@ -30,10 +30,10 @@ export async function showGraph(
   { config, stacks }: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const checked = await checkOutAll(stacks, config, context);
-  const problems = checked.flatMap((each) => (each.ok ? [] : each.problems));
+  const checkouts = await checkOutAll(stacks, config, context);
+  const problems = checkouts.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return showValidationErrors(command, problems, context);
-  const values = checked.flatMap((each, index) => {
+  const graphs = checkouts.flatMap((each, index) => {
     const stack = stacks[index];
     if (!each.ok || stack === undefined) return [];
     const { desired } = each.value;
@@ -41,18 +41,18 @@ export async function showGraph(
   });
   const { format } = command;
   if (format === "json") {
-    const documents = values.map(({ name, desired, modes }) => ({
+    const documents = graphs.map(({ name, desired, modes }) => ({
       name,
       revision: desired.revision,
       ...describeGraph(desired.graph, modes),
     }));
     context.stdout(renderJson({ stacks: documents }));
   } else {
-    const text = values.map(({ desired, modes }) => renderGraph(desired.graph, format, modes));
+    const text = graphs.map(({ desired, modes }) => renderGraph(desired.graph, format, modes));
     context.stdout(text.join("\n"));
   }
-  const refused = values.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
-  if (refused.length === 0) return EXIT_CODES.inSync;
-  context.stderr.write(renderValidationErrors(refused, context.stderr.palette));
-  return EXIT_CODES.open;
+  const graphProblems = graphs.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
+  if (graphProblems.length === 0) return EXIT_CODES.success;
+  context.stderr.write(renderValidationErrors(graphProblems, context.stderr.palette));
+  return EXIT_CODES.notInSync;
 }

@@ -46,13 +46,13 @@ function renderMarkdown({ stacks }: StatusDocument): string {
 async function findPlanProblems(
   { folder }: PreviewSource,
   { stacks }: LoadedConfig,
-  { findFolder }: CommandContext,
+  { openFolder }: CommandContext,
 ): Promise<readonly Problem[]> {
   if (folder === undefined) return [];
   if (stacks.length > 1) {
     return [needsOneStack("--path", stacks.length, "that the folder belongs to")];
   }
-  const found = await findFolder(folder);
+  const found = await openFolder(folder);
   if (!found.ok) return found.problems;
   const expected = "the root folder of the repository";
   return found.value.isFile ? [{ where: folder, what: "it is a file", expected }] : [];

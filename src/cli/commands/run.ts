@@ -8,7 +8,7 @@ import type { AgentConfig, Listen } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isOff } from "../../core/report/documents/status-predicates.ts";
+import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import { reportPaths } from "../../core/report/plan.ts";
 import type { CommandOptions } from "../arguments/command.ts";
@@ -28,15 +28,15 @@ import { shellQuote } from "../terminal/shell-quote.ts";
  */
 export async function runUntilStopped(
   options: CommandOptions,
-  first: LoadedConfig,
+  initialConfig: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  let loaded: LoadedConfig | undefined = first;
+  let loaded: LoadedConfig | undefined = initialConfig;
   while (loaded !== undefined && !context.signal.aborted) {
     loaded = await runUntilReload(options, loaded, context);
   }
   context.log.info("stopped; the next start resumes from the saved state");
-  return EXIT_CODES.inSync;
+  return EXIT_CODES.success;
 }
 
 /** @returns the next configuration, or `undefined` if the agent was stopped. */
@@ -46,7 +46,7 @@ async function runUntilReload(
   context: CommandContext,
 ): Promise<LoadedConfig | undefined> {
   const { config, stacks } = loaded;
-  const ended = new AbortController();
+  const reloadController = new AbortController();
   let next: LoadedConfig | undefined;
   let lastRejection = "";
   async function reload(): Promise<boolean> {
@@ -61,7 +61,7 @@ async function runUntilReload(
     for (const warning of reloaded.warnings) context.log.warn(warning);
     context.log.info("the configuration changed; reloading");
     next = reloaded.loaded;
-    ended.abort();
+    reloadController.abort();
     return true;
   }
   const stopWatching = context.watchConfig(options.config, reload);
@@ -71,7 +71,7 @@ async function runUntilReload(
     const examples = await Promise.all(
       stacks.map(async (stack) => context.seedExample(config, stack)),
     );
-    const signal = AbortSignal.any([context.signal, ended.signal]);
+    const signal = AbortSignal.any([context.signal, reloadController.signal]);
     await runAgent(loaded, examples, { ...context, signal });
   } finally {
     stopWatching();
@@ -101,9 +101,9 @@ async function rereadConfig(
     warnings.push(warning);
   }
   try {
-    const read = await loadConfig(options, { readConfig, log: { ...log, warn } });
-    if (read.ok) return { loaded: read.value, warnings };
-    return read.problems.map(describeValidationError).join("; ");
+    const result = await loadConfig(options, { readConfig, log: { ...log, warn } });
+    if (result.ok) return { loaded: result.value, warnings };
+    return result.problems.map(describeValidationError).join("; ");
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
@@ -136,14 +136,14 @@ async function runServersAndStacks(
   const live = openLiveViewStore(config, stacks);
   const embedded = await startEmbedded(config, context);
   const webhooks = new WebhookRouter();
-  const running: Reconciler[] = [];
+  const reconcilers: Reconciler[] = [];
   const stop = await context.serve(config, {
     findStuck: () =>
-      running.flatMap(({ setup, watchdog }) =>
+      reconcilers.flatMap(({ setup, watchdog }) =>
         watchdog.stuckLoops.map((loop) => `the ${loop} loop of stack ${setup.config.name}`),
       ),
     view: live.view,
-    readHealth: () => running.map(({ health }) => health),
+    readHealth: () => reconcilers.map(({ health }) => health),
     isReady: () => live.view.read().stacks.every(({ status }) => hasStarted(status)),
     triggerFetch: (repositories) => webhooks.trigger(repositories),
   });
@@ -155,7 +155,7 @@ async function runServersAndStacks(
         opened,
         { signal: context.signal, webhooks },
         async ({ stack, lease, openPreviews }, balancer) => {
-          running.push(stack);
+          reconcilers.push(stack);
           let previous: StackStatus | undefined;
           const previews = openPreviews?.();
           const stopPreviews = previews?.start(context.schedule);
@@ -166,10 +166,10 @@ async function runServersAndStacks(
             lease,
             balancer,
             onStatus: (next, outcome) => {
-              const other = stack.elector.otherHolder;
-              live.take(stack, outcome);
-              previews?.notePass();
-              progress.show(next, other, outcome?.steps);
+              const otherHolder = stack.elector.otherHolder;
+              live.update(stack, outcome);
+              previews?.onPassEnded();
+              progress.show(next, otherHolder, outcome?.steps);
               // Log the rejection too: progress lines in a pipe have no level that a log collector
               // could alert on.
               if (!context.stderr.isTerminal && context.stderr.log === undefined) {
@@ -177,7 +177,8 @@ async function runServersAndStacks(
               }
               previous = next;
               // The hint's commands would have no effect on a standby, or on a stack that is off.
-              if (!next.inSync || other !== undefined || isOff(next) || hint === "") return;
+              if (!next.inSync || otherHolder !== undefined || isStackOff(next) || hint === "")
+                return;
               progress.print(hint);
               hint = "";
             },
@@ -265,15 +266,15 @@ export function exampleHintLines(paths: ExamplePaths): readonly Line[] {
     [`Everything is in sync; status page at ${pageUrl}. Try these in another terminal:`],
     [],
     ["  Edit the cluster directly. Lockstep reverts the change and reports it:"],
-    command(`${kubectl} -n shop set image deployment/web web=web:9.9.9`),
+    commandLine(`${kubectl} -n shop set image deployment/web web=web:9.9.9`),
     ["  Read the report:"],
-    command(`${git} show ${shellQuote(`${branch}:${report}`)}`),
+    commandLine(`${git} show ${shellQuote(`${branch}:${report}`)}`),
     ["  Revert the last commit to downgrade, web first. Run it again to upgrade, db first:"],
-    command(`${git} revert --no-edit HEAD`),
+    commandLine(`${git} revert --no-edit HEAD`),
     [],
   ];
 }
 
-function command(text: string): Line {
+function commandLine(text: string): Line {
   return ["    ", { text, tone: "strong" }];
 }

@@ -21,17 +21,17 @@ export async function suspendStacks(
   const suspension =
     command.name === "resume"
       ? undefined
-      : { reason: command.reason, until: endOf(command.until, context.now()) };
+      : { reason: command.reason, until: resolveEndTime(command.until, context.now()) };
   await printContext(loaded.config, context);
   await withStacks(loaded, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     await suspendStack(stack, suspension);
   });
   context.stdout(renderSuspension({ stack: command.stack ?? "", suspension }, command.output));
-  return EXIT_CODES.inSync;
+  return EXIT_CODES.success;
 }
 
-function endOf(until: string | undefined, nowMs: number): string {
+function resolveEndTime(until: string | undefined, nowMs: number): string {
   if (until === undefined) return "";
   const durationMs = parseDuration(until);
   return new Date(durationMs === undefined ? Date.parse(until) : nowMs + durationMs).toISOString();

@@ -50,8 +50,8 @@ async function syncOne(
   { signal, schedule }: CommandContext,
   progress: Progress,
 ): Promise<StackStatus> {
-  const hasConfirmed = confirmedPrune !== undefined;
-  if (hasConfirmed && !(await confirmPrune(stack, confirmedPrune))) {
+  const hasConfirmedPrune = confirmedPrune !== undefined;
+  if (hasConfirmedPrune && !(await confirmPrune(stack, confirmedPrune))) {
     return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
   }
   if (confirmedReset !== undefined && !(await confirmReset(stack, confirmedReset))) {
@@ -66,7 +66,7 @@ async function syncOne(
     lease,
     isOnePass,
     timeoutMs,
-    hasConfirmed,
+    hasConfirmedPrune,
     onStatus: (next, outcome) => {
       progress.show(next, undefined, outcome?.steps);
     },
@@ -81,7 +81,7 @@ async function isNewAndUnreachable(
   { setup, source, errors }: Reconciler,
   timeoutMs: number,
 ): Promise<boolean> {
-  const read = setup.ports.ownCluster.read({ id: setup.stateId, apiVersion: "v1" });
+  const read = setup.ports.agentCluster.read({ id: setup.stateId, apiVersion: "v1" });
   const state = await withTimeout(read, timeoutMs, setup);
   if (state.kind !== "absent") return false;
   await source.fetch();

@@ -2,8 +2,8 @@ import { warnOfAutoscaledReplicas } from "../../core/drift/unmanaged/warnings.ts
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { LeftOutStatus } from "../../core/report/documents/status-document.ts";
-import { describeLeftOut } from "../../core/report/entries/left-out.ts";
-import { explainLeftOut } from "../../core/report/messages/errors.ts";
+import { describeSkippedFiles } from "../../core/report/entries/left-out.ts";
+import { explainSkippedFiles } from "../../core/report/messages/errors.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll } from "../context/checkouts.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -26,17 +26,17 @@ export async function validateManifests(
   context: CommandContext,
 ): Promise<number> {
   const { path } = command;
-  const folder = path === undefined ? undefined : await context.findFolder(path);
+  const folder = path === undefined ? undefined : await context.openFolder(path);
   if (folder?.ok === false) return showValidationErrors(command, folder.problems, context);
-  const local = new Map(
+  const localSources = new Map(
     stacks.map((stack) => {
       const opened = folder?.value.open(isDefault === true ? undefined : stack.source.path);
       const source = { ...stack.source, path: opened?.path ?? stack.source.path };
       return [{ ...stack, source }, opened?.source];
     }),
   );
-  const checked = await checkOutAll([...local.keys()], config, context, local);
-  const allLints = checked.flatMap((each, index) => {
+  const checkouts = await checkOutAll([...localSources.keys()], config, context, localSources);
+  const manifestWarnings = checkouts.flatMap((each, index) => {
     if (!each.ok) return [];
     const { warnings: stackWarnings, desired } = each.value;
     return [
@@ -44,19 +44,21 @@ export async function validateManifests(
       ...warnOfAutoscaledReplicas(desired.manifests, stacks[index]?.ownership.autoscalers),
     ];
   });
-  const warnings = allLints.map(({ where, what }) => `${where}: ${what}`);
-  const problems = checked.flatMap((each) =>
+  const warnings = manifestWarnings.map(({ where, what }) => `${where}: ${what}`);
+  const problems = checkouts.flatMap((each) =>
     each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
   );
-  const leftOut = checked.flatMap((each) => (each.ok ? each.value.leftOut : each.leftOut));
-  const manifests = checked.flatMap((each) => (each.ok ? each.value.desired.manifests : []));
-  const found = { problems, objects: manifests.length, ...describeLeftOut(leftOut) };
+  const leftOut = checkouts.flatMap((each) =>
+    each.ok ? each.value.skippedInputs : each.skippedInputs,
+  );
+  const manifests = checkouts.flatMap((each) => (each.ok ? each.value.desired.manifests : []));
+  const result = { problems, objects: manifests.length, ...describeSkippedFiles(leftOut) };
   if (command.output === "json") {
     for (const warning of warnings) context.log.warn(warning);
     // With validation errors, the JSON has the same shape as for every other command.
-    context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...found } : found));
-  } else showValidationResult({ ...found, warnings }, stacks.length, context);
-  return problems.length > 0 ? EXIT_CODES.problem : EXIT_CODES.inSync;
+    context.stdout(renderJson(problems.length > 0 ? { stacks: [], ...result } : result));
+  } else showValidationResult({ ...result, warnings }, stacks.length, context);
+  return problems.length > 0 ? EXIT_CODES.invalidInput : EXIT_CODES.success;
 }
 
 interface ValidationResult {
@@ -68,13 +70,13 @@ interface ValidationResult {
 }
 
 function showValidationResult(
-  found: ValidationResult,
+  result: ValidationResult,
   stacks: number,
   context: CommandContext,
 ): void {
-  const { problems, objects, leftOut } = found;
-  const warnings = found.warnings.map(warningLine);
-  const files = leftOut === undefined ? [] : [[explainLeftOut(leftOut)]];
+  const { problems, objects, leftOut } = result;
+  const warnings = result.warnings.map(warningLine);
+  const files = leftOut === undefined ? [] : [[explainSkippedFiles(leftOut)]];
   if (problems.length > 0) {
     const { palette } = context.stderr;
     context.stderr.write(

@@ -3,7 +3,7 @@ import { type WaitProgress, waitForCommit } from "../../agent/operations/wait.ts
 import { countText, durationText, shortCommit } from "../../core/model/base/text.ts";
 import { haveSameCommits } from "../../core/plan/stacks/related.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isOff } from "../../core/report/documents/status-predicates.ts";
+import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
@@ -22,25 +22,25 @@ export async function waitForStacks(
   context: CommandContext,
 ): Promise<number> {
   const [first] = loaded.stacks;
-  const other = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
-  if (first !== undefined && other !== undefined) {
-    const what = `the stacks ${first.name} and ${other.name} follow different repositories or refs`;
+  const mismatchedStack = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
+  if (first !== undefined && mismatchedStack !== undefined) {
+    const what = `the stacks ${first.name} and ${mismatchedStack.name} follow different repositories or refs`;
     const expected = "--stack <name> to select the stack to wait for";
     return showValidationErrors(command, [{ where: "--commit", what, expected }], context);
   }
   const { commit } = command;
-  const ended = new AbortController();
-  const timer = setTimeout(() => ended.abort(), command.timeoutMs);
-  const signal = AbortSignal.any([context.signal, ended.signal]);
+  const abortController = new AbortController();
+  const timer = setTimeout(() => abortController.abort(), command.timeoutMs);
+  const signal = AbortSignal.any([context.signal, abortController.signal]);
   const aborted = once(signal, "abort");
   const results = await withStacks(loaded, context, async ({ stack: { setup } }) => {
-    let last: WaitProgress = {
+    let lastProgress: WaitProgress = {
       status: emptyStatus(setup.config.name),
       hasCommit: false,
       isRolledOut: false,
     };
     function onProgress(progress: WaitProgress): void {
-      last = progress;
+      lastProgress = progress;
     }
     // A request that hangs must not outlast the timeout. Each stack gets its own signal, so that
     // listeners do not pile up on one.
@@ -48,45 +48,48 @@ export async function waitForStacks(
       waitForCommit(setup, { commit, signal: AbortSignal.any([signal]), onProgress }),
       aborted,
     ]);
-    return last;
+    return lastProgress;
   }).finally(() => {
     clearTimeout(timer);
-    ended.abort();
+    abortController.abort();
   });
   const hasTimedOut = !context.signal.aborted;
-  const open = results.filter(({ isRolledOut }) => !isRolledOut).map(({ status }) => status);
+  const unfinishedStacks = results
+    .filter(({ isRolledOut }) => !isRolledOut)
+    .map(({ status }) => status);
   const stacks = results.map(({ status, isRolledOut }) =>
     hasTimedOut && !isRolledOut ? { ...status, timedOut: true } : status,
   );
   const timeout = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
   showDocument(command, { stacks }, context, (_, view) => {
-    const known = open.filter(({ watch }) => watch !== undefined);
+    const observedStacks = unfinishedStacks.filter(({ watch }) => watch !== undefined);
     const lines = results.map(({ status, hasCommit, isRolledOut }): Line => {
       const result = isRolledOut
         ? describeSuccess(status, view.nowMs)
         : describeFailure(status, hasCommit) + timeout;
       return [`${status.name}: ${shortCommit(commit)} ${result}`];
     });
-    return renderStatus({ stacks: known }, view) + paintLines(lines, view.palette);
+    return renderStatus({ stacks: observedStacks }, view) + paintLines(lines, view.palette);
   });
-  return open.length === 0 ? EXIT_CODES.inSync : EXIT_CODES.open;
+  return unfinishedStacks.length === 0 ? EXIT_CODES.success : EXIT_CODES.notInSync;
 }
 
 function describeSuccess(status: StackStatus, nowMs: number): string {
-  const skipped = status.objects.filter(({ phase }) => phase === "Skipped").length;
-  const except = skipped === 0 ? "" : `, except for ${countText(skipped, "skipped object")}`;
+  const skippedCount = status.objects.filter(({ phase }) => phase === "Skipped").length;
+  const skippedSuffix =
+    skippedCount === 0 ? "" : `, except for ${countText(skippedCount, "skipped object")}`;
   const revision = shortCommit(status.revision);
-  return `is rolled out (active revision ${revision})${except}${statusAgeText(status, nowMs)}`;
+  return `is rolled out (active revision ${revision})${skippedSuffix}${statusAgeText(status, nowMs)}`;
 }
 
 function describeFailure(status: StackStatus, hasCommit: boolean | undefined): string {
-  const unknown = "is not known to be rolled out";
-  if (status.watch === undefined) return `${unknown}: the cluster did not respond`;
+  const unknownPrefix = "is not known to be rolled out";
+  if (status.watch === undefined) return `${unknownPrefix}: the cluster did not respond`;
   if (status.notEnforcing !== undefined) {
-    return `${unknown}: ${explainNotEnforcing(status.notEnforcing)}`;
+    return `${unknownPrefix}: ${explainNotEnforcing(status.notEnforcing)}`;
   }
-  if (isOff(status)) return "is not rolled out: the stack's mode is off";
-  if (hasCommit === undefined) return `${unknown}: the repository did not respond`;
+  if (isStackOff(status)) return "is not rolled out: the stack's mode is off";
+  if (hasCommit === undefined) return `${unknownPrefix}: the repository did not respond`;
   if (status.suspended !== undefined) return "is not rolled out: the stack is suspended";
   if (hasCommit) return "did not finish rolling out in time";
   return status.revision === ""

@@ -71,9 +71,9 @@ export async function loadAdHocConfig(
   options: CommandOptions & { readonly source: SourceArgument },
   commandContext: CommandContext,
 ): Promise<Parsed<LoadedConfig>> {
-  const typed = await describeAdHocStack(options, "working-tree", commandContext);
-  if (!typed.ok) return typed;
-  const { loaded } = typed.value;
+  const adHocStack = await describeAdHocStack(options, "working-tree", commandContext);
+  if (!adHocStack.ok) return adHocStack;
+  const { loaded } = adHocStack.value;
   const { server, context = "" } = await (await commandContext.inspect(loaded.config)).findTarget();
   const lines = loaded.stacks.map(({ name, namespace }) => [
     `stack ${name} on context ${context} (${server}), default namespace ${namespace}, pruning off`,
@@ -86,19 +86,19 @@ export async function loadAdHocConfig(
 
 async function readAdHocStack(
   options: CommandOptions & { readonly source: SourceArgument },
-  folders: "working-tree" | "committed",
+  folderMode: "working-tree" | "committed",
   commandContext: CommandContext,
 ): Promise<Parsed<AdHocStack>> {
   const { location, tokenEnv } = options.source;
-  const typed = {
+  const adHocStack = {
     name: options.stack ?? "stack",
     namespace: options.namespace,
     source: withoutUnset({ url: location, tokenEnv, branch: options.source.ref }),
   };
-  const first = await buildAdHocConfig(withoutUnset(typed), options, commandContext);
-  if (!first.ok) return first;
-  const target = await (await commandContext.inspect(first.value)).findTarget();
-  const located = await commandContext.locateSource(options.source, folders);
+  const initialConfig = await buildAdHocConfig(withoutUnset(adHocStack), options, commandContext);
+  if (!initialConfig.ok) return initialConfig;
+  const target = await (await commandContext.inspect(initialConfig.value)).findTarget();
+  const located = await commandContext.locateSource(options.source, folderMode);
   const { url, path, ref } = located;
   const settings = {
     name: options.stack ?? stackNameOf(url, path),

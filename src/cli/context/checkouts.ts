@@ -1,4 +1,8 @@
-import { type CheckOut, type CheckOutOptions, checkOut } from "../../agent/source/checkout.ts";
+import {
+  type CheckOutResult,
+  type CheckOutOptions,
+  checkOut,
+} from "../../agent/source/checkout.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
 import { configuredVariables, VariableSources } from "../../agent/source/variable-sources.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
@@ -21,7 +25,7 @@ export async function checkOutAll(
   config: AgentConfig,
   context: CommandContext,
   local?: ReadonlyMap<StackConfig, SourcePort | undefined>,
-): Promise<readonly CheckOut[]> {
+): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
       const variables = configuredVariables(stack);
@@ -46,7 +50,7 @@ export async function checkOutForCluster(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
-): Promise<CheckOut> {
+): Promise<CheckOutResult> {
   const inspector = await context.inspect(config);
   const resources = await inspector.listResources();
   const scopes = new Map(
@@ -65,7 +69,7 @@ async function checkOutTip(
   config: AgentConfig,
   context: CommandContext,
   inputs: Pick<CheckOutOptions, "source" | "variables" | "capabilities" | "findScopes">,
-): Promise<CheckOut> {
+): Promise<CheckOutResult> {
   try {
     return await checkOut(await inputs.source.findTip(), {
       ...inputs,

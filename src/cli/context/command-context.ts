@@ -47,7 +47,7 @@ export interface CommandContext {
    * `reload` returns false, it is called again after a delay. It must not throw.
    * @returns a function that stops watching.
    */
-  readonly watchConfig: (path: string, take: () => Promise<boolean>) => () => void;
+  readonly watchConfig: (path: string, reload: () => Promise<boolean>) => () => void;
   /** Closes the cluster connection. Opening the next stack reconnects. */
   readonly disconnect: () => Promise<void>;
   /**
@@ -88,14 +88,14 @@ export interface CommandContext {
   readonly version: string;
   readonly openRenderers: (config: AgentConfig, stack: StackConfig) => readonly Renderer[];
   /** Resolves a local path to use instead of a repository, or returns why it is invalid. */
-  readonly findFolder: (folder: string) => Promise<Parsed<LocalPath>>;
+  readonly openFolder: (folder: string) => Promise<Parsed<LocalPath>>;
   /**
    * Opens the working tree in the given folder. The default is the source if that is a local
    * working tree, and otherwise the current folder.
    */
   readonly openWorkTree: (
     stacks: readonly StackConfig[],
-    written: string | undefined,
+    folder: string | undefined,
   ) => Promise<Parsed<WorkTreePort>>;
   /**
    * Starts the servers for probes, the status page and, if configured, webhooks.

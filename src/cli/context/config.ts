@@ -29,16 +29,16 @@ export async function loadConfig(
   options: CommandOptions & { readonly isConfigOptional?: boolean },
   context: Pick<CommandContext, "readConfig" | "log">,
 ): Promise<Parsed<LoadedConfig>> {
-  const read = await context.readConfig(options.config);
-  if (!read.ok) return read;
-  if (read.value === undefined && options.isConfigOptional !== true) {
+  const fileResult = await context.readConfig(options.config);
+  if (!fileResult.ok) return fileResult;
+  if (fileResult.value === undefined && options.isConfigOptional !== true) {
     return { ok: false, problems: [configFileError(options.config, explainMissing("file"))] };
   }
-  const parsed = parseConfig(read.value ?? DEFAULT_CONFIG_TEXT, options.config);
+  const parsed = parseConfig(fileResult.value ?? DEFAULT_CONFIG_TEXT, options.config);
   if (!parsed.ok) return parsed;
   const { warnings } = parsed.value;
   if (
-    read.value !== undefined &&
+    fileResult.value !== undefined &&
     parsed.value.config.cluster.connect === "embedded" &&
     (options.context ?? options.kubeconfig) !== undefined
   ) {
@@ -47,10 +47,13 @@ export async function loadConfig(
   }
   const config = withConnection(parsed.value.config, options);
   for (const warning of warnings) context.log.warn(`${warning.where}: ${warning.what}`);
-  if (read.value === undefined) logDefaults(options.config, config, context);
+  if (fileResult.value === undefined) logDefaults(options.config, config, context);
   const stacks = selectStacks(config.stacks, options);
   return stacks.ok
-    ? { ok: true, value: { config, stacks: stacks.value, isDefault: read.value === undefined } }
+    ? {
+        ok: true,
+        value: { config, stacks: stacks.value, isDefault: fileResult.value === undefined },
+      }
     : stacks;
 }
 
@@ -73,17 +76,19 @@ export function withConnection(
 }
 
 function selectStacks(
-  all: readonly StackConfig[],
+  configuredStacks: readonly StackConfig[],
   options: CommandOptions,
 ): Parsed<readonly StackConfig[]> {
-  const named = all.filter(({ name }) => name === (options.stack ?? name));
-  if (named.length === 0) {
-    const expected = `one of: ${all.map(({ name }) => name).join(", ")}`;
+  const matchingStacks = configuredStacks.filter(({ name }) => name === (options.stack ?? name));
+  if (matchingStacks.length === 0) {
+    const expected = `one of: ${configuredStacks.map(({ name }) => name).join(", ")}`;
     return invalid("--stack", `unknown stack ${options.stack ?? ""}`, expected);
   }
-  const stacks = named.filter(({ namespace }) => namespace === (options.namespace ?? namespace));
+  const stacks = matchingStacks.filter(
+    ({ namespace }) => namespace === (options.namespace ?? namespace),
+  );
   if (stacks.length > 0) return { ok: true, value: stacks };
-  const expected = `one of: ${[...new Set(named.map(({ namespace }) => namespace))].join(", ")}`;
+  const expected = `one of: ${[...new Set(matchingStacks.map(({ namespace }) => namespace))].join(", ")}`;
   return invalid("--namespace", `no stack has the namespace ${options.namespace ?? ""}`, expected);
 }
 

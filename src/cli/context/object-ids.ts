@@ -1,7 +1,7 @@
 import type { AgentConfig } from "../../core/config/agent-config.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { type ObjectId, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import { findResource, parseTypedId } from "../../core/model/object/resource-names.ts";
+import { findResource, parseResourceArgument } from "../../core/model/object/resource-names.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "./command-context.ts";
@@ -17,9 +17,9 @@ export async function withFullIds(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<ObjectCommand>> {
-  const typed = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
+  const idInput = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
   const resolved = await Promise.all(
-    typed.map(async (text) => resolveId(text, command.namespace, config, context)),
+    idInput.map(async (text) => resolveId(text, command.namespace, config, context)),
   );
   const problems = resolved.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return { ok: false, problems };
@@ -41,34 +41,34 @@ async function resolveId(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<string>> {
-  const typed = parseTypedId(text);
-  if (typed === undefined) return { ok: true, value: text };
-  if (namespace !== undefined && ![namespace, ""].includes(typed.namespace)) {
+  const idInput = parseResourceArgument(text);
+  if (idInput === undefined) return { ok: true, value: text };
+  if (namespace !== undefined && ![namespace, ""].includes(idInput.namespace)) {
     const what = `is not in the namespace ${namespace}`;
     return invalid(text, what, "the namespace in the ID or in --namespace, not both");
   }
-  const found = findResource(typed, await (await context.inspect(config)).listResources());
+  const found = findResource(idInput, await (await context.inspect(config)).listResources());
   if (!found.ok) return found;
   if (found.value === undefined && parseObjectId(text) === undefined) {
     const what = "the cluster has no such resource type";
     return invalid(text, what, "a name listed by kubectl api-resources");
   }
-  const { group, kind } = found.value ?? typed;
+  const { group, kind } = found.value ?? idInput;
   const fallback = found.value?.isNamespaced === false ? "" : (namespace ?? "");
   return {
     ok: true,
-    value: objectKey({ ...typed, group, kind, namespace: typed.namespace || fallback }),
+    value: objectKey({ ...idInput, group, kind, namespace: idInput.namespace || fallback }),
   };
 }
 
 /** Parses the id of a Secret or ConfigMap. */
-export function parseSourceId(typed: string): Parsed<ObjectId> {
-  const id = parseObjectId(typed);
-  if (id !== undefined && isSource(id)) return { ok: true, value: id };
+export function parseSecretOrConfigMapId(idInput: string): Parsed<ObjectId> {
+  const id = parseObjectId(idInput);
+  if (id !== undefined && isSecretOrConfigMap(id)) return { ok: true, value: id };
   const expected = "Secret/[namespace/]name or ConfigMap/[namespace/]name";
-  return invalid(typed, "is not a Secret or ConfigMap ID", expected);
+  return invalid(idInput, "is not a Secret or ConfigMap ID", expected);
 }
 
-function isSource({ group, kind }: ObjectId): boolean {
+function isSecretOrConfigMap({ group, kind }: ObjectId): boolean {
   return group === "" && (kind === "Secret" || kind === "ConfigMap");
 }

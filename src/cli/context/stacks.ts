@@ -36,7 +36,7 @@ export function previewOfOtherStack(
   { source }: StackConfig,
   { stack, preview }: Pick<OpenStackOptions, "stack" | "preview">,
 ): PreviewSource {
-  const isSame =
+  const hasSameSource =
     source.url === stack.source.url && describeRef(source) === describeRef(stack.source);
-  return isSame && preview.ref !== undefined ? { ref: preview.ref } : {};
+  return hasSameSource && preview.ref !== undefined ? { ref: preview.ref } : {};
 }

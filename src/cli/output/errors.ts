@@ -19,7 +19,7 @@ export function showValidationErrors(
 ): number {
   if (output === "json") context.stdout(renderJson({ stacks: [], problems }));
   else context.stderr.write(renderValidationErrors(problems, context.stderr.palette));
-  return EXIT_CODES.problem;
+  return EXIT_CODES.invalidInput;
 }
 
 /** Renders errors in arguments, configuration or manifests, one on each line. */
@@ -41,7 +41,7 @@ export function showApiError(
 ): number {
   if (output === "json") context.stdout(renderJson({ stacks: [], refusals: [error] }));
   context.stderr.write(renderApiError(error, context.stderr.palette));
-  return EXIT_CODES.refused;
+  return EXIT_CODES.requestFailed;
 }
 
 /** Renders an API, Git or forge error on one line. */

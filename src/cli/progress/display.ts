@@ -46,8 +46,8 @@ function logProgress(log: LogPort, now: () => number): Progress {
   const history = openStatusHistory(now);
   return {
     show(next, holder, steps = []) {
-      if (holder === undefined) logPass(log, { ...history.next(next), next, steps });
-      else history.watch(next.name);
+      if (holder === undefined) logPass(log, { ...history.record(next), next, steps });
+      else history.markStandby(next.name);
     },
     print: (text) => log.info(text.trim()),
     end: () => undefined,
@@ -55,31 +55,31 @@ function logProgress(log: LogPort, now: () => number): Progress {
 }
 
 function lineProgress(screen: Screen, now: () => number): Progress {
-  const watched = new Map<string, string>();
+  const printedHolders = new Map<string, string>();
   const history = openStatusHistory(now);
 
-  function watch({ name }: StackStatus, holder: string): void {
+  function showStandby({ name }: StackStatus, holder: string): void {
     const line = paintLine([`${name}: ${explainStandby(holder)}`], PLAIN);
-    if (watched.get(name) !== holder) screen.write(`${line}\n`);
-    watched.set(name, holder);
-    history.watch(name);
+    if (printedHolders.get(name) !== holder) screen.write(`${line}\n`);
+    printedHolders.set(name, holder);
+    history.markStandby(name);
   }
 
   return {
     show(status, holder) {
       if (holder !== undefined) {
-        watch(status, holder);
+        showStandby(status, holder);
         return;
       }
-      watched.delete(status.name);
-      const { previous, times } = history.next(status);
+      printedHolders.delete(status.name);
+      const { previous, times } = history.record(status);
       for (const line of progressLines(previous, status, times)) screen.write(`${line}\n`);
     },
     print(text) {
       screen.write(text);
     },
     end() {
-      watched.clear();
+      printedHolders.clear();
     },
   };
 }
@@ -93,37 +93,37 @@ interface StatusHistory {
    * Records the next status of a stack that this process leads. `previous` is `undefined` for the
    * first one after this replica becomes the leader.
    */
-  next(status: StackStatus): {
+  record(status: StackStatus): {
     readonly previous: StackStatus | undefined;
     readonly times: ProgressTimes;
   };
   /** Records that another agent leads the stack. */
-  watch(stack: string): void;
+  markStandby(stack: string): void;
 }
 
 function openStatusHistory(now: () => number): StatusHistory {
   const openedAtMs = now();
   const startedAtMs = new Map<string, number>();
-  const printed = new Map<string, StackStatus>();
+  const lastPrinted = new Map<string, StackStatus>();
   return {
-    next(status) {
+    record(status) {
       const { name } = status;
-      const previous = printed.get(name);
-      printed.set(name, status);
+      const previous = lastPrinted.get(name);
+      lastPrinted.set(name, status);
       return {
         previous,
         times: { nowMs: now(), startedAtMs: startedAtMs.get(name) ?? openedAtMs },
       };
     },
-    watch(stack) {
-      printed.delete(stack);
+    markStandby(stack) {
+      lastPrinted.delete(stack);
       startedAtMs.set(stack, now());
     },
   };
 }
 
 function terminalProgress(screen: Screen, now: () => number): Progress {
-  const known = new Map<string, StackStatus>();
+  const statuses = new Map<string, StackStatus>();
   const holders = new Map<string, string>();
   const history = openStatusHistory(now);
   const frame = openTerminalFrame(screen);
@@ -133,7 +133,7 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
    * state.
    */
   function printNewDrift(status: StackStatus): void {
-    const { previous, times } = history.next(status);
+    const { previous, times } = history.record(status);
     const newDrift = describeNewDrift(previous, status, times);
     const lines = newDrift.flatMap((text) => driftLines(status.name, text, screen.columns()));
     if (lines.length > 0) frame.print(paintLines(lines, screen.palette));
@@ -146,12 +146,14 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
         printNewDrift(status);
       } else {
         holders.set(status.name, holder);
-        history.watch(status.name);
+        history.markStandby(status.name);
       }
-      known.set(status.name, status);
+      statuses.set(status.name, status);
       const { palette } = screen;
       const size = { columns: screen.columns(), rows: screen.rows() };
-      frame.draw(progressFrame([...known.values()], { nowMs: now(), palette, holders, ...size }));
+      frame.draw(
+        progressFrame([...statuses.values()], { nowMs: now(), palette, holders, ...size }),
+      );
     },
     print: frame.print,
     end: frame.end,

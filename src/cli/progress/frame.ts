@@ -1,6 +1,6 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { isOff, isSettled } from "../../core/report/documents/status-predicates.ts";
+import { isStackOff, isSettled } from "../../core/report/documents/status-predicates.ts";
 import { groupByTier, nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";
@@ -32,19 +32,22 @@ interface FrameView extends View {
  */
 export function progressFrame(stacks: readonly StackStatus[], view: FrameView): readonly string[] {
   const rowsMax = Math.max(1, view.rows - 1);
-  const share = Math.max(1, Math.floor(rowsMax / Math.max(1, stacks.length)));
-  return cutRows(
+  const rowsPerStack = Math.max(1, Math.floor(rowsMax / Math.max(1, stacks.length)));
+  return truncateRows(
     stacks.flatMap((stack) =>
-      cutRows(frameOf(withoutRepeatedErrors(stack), { ...view, rows: share }), share),
+      truncateRows(
+        frameOf(withoutRepeatedErrors(stack), { ...view, rows: rowsPerStack }),
+        rowsPerStack,
+      ),
     ),
     rowsMax,
   ).map((line) => paintLine(fitLine(line, Math.max(1, view.columns - 1)), view.palette));
 }
 
-function cutRows(lines: readonly Line[], rows: number): readonly Line[] {
+function truncateRows(lines: readonly Line[], rows: number): readonly Line[] {
   if (lines.length <= rows) return lines;
-  const left = countText(lines.length - rows + 1, "more line");
-  return rows <= 1 ? lines.slice(0, 1) : [...lines.slice(0, rows - 1), [`  … ${left}`]];
+  const omittedText = countText(lines.length - rows + 1, "more line");
+  return rows <= 1 ? lines.slice(0, 1) : [...lines.slice(0, rows - 1), [`  … ${omittedText}`]];
 }
 
 interface TierRows {
@@ -57,19 +60,19 @@ interface TierRows {
 function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const name = nameObjects(stack);
   const holder = view.holders?.get(stack.name);
-  const watches =
+  const standbyLines =
     holder === undefined ? [] : [findingLine("watching", explainStandby(holder), "wait")];
-  const head = [summarizeStack(stack), ...watches, ...listErrorsAndCycles(stack)];
-  if (isOff(stack) || stack.notEnforcing !== undefined) return head;
+  const head = [summarizeStack(stack), ...standbyLines, ...listErrorsAndCycles(stack)];
+  if (isStackOff(stack) || stack.notEnforcing !== undefined) return head;
   const tiers = groupByTier(stack.objects).map(([tier, members]) => ({
     row: tierRow(tier, members),
     isSettled: members.every(isSettled),
     details: members.flatMap((object) => detailsOf(object, name, view.nowMs)),
   }));
-  const all = linesOf(tiers);
-  if (head.length + all.length <= view.rows) return [...head, ...all];
-  const moving = tiers.filter((tier) => !tier.isSettled);
-  return [...head, ...linesOf(moving)];
+  const tierLines = linesOf(tiers);
+  if (head.length + tierLines.length <= view.rows) return [...head, ...tierLines];
+  const unsettledTiers = tiers.filter((tier) => !tier.isSettled);
+  return [...head, ...linesOf(unsettledTiers)];
 }
 
 function linesOf(tiers: readonly TierRows[]): readonly Line[] {
@@ -77,28 +80,30 @@ function linesOf(tiers: readonly TierRows[]): readonly Line[] {
 }
 
 function tierRow(tier: number, members: readonly ObjectStatus[]): Line {
-  const ready = members.filter(isSettled).length;
-  const filled = Math.floor((ready / members.length) * BAR_COLUMNS);
+  const readyCount = members.filter(isSettled).length;
+  const filled = Math.floor((readyCount / members.length) * BAR_COLUMNS);
   const counts = [
     [members.filter(({ phase }) => phase === "ApplyingChanges").length, "rolling out"],
     [members.filter(({ blockers }) => blockers.length > 0).length, "held"],
     [members.filter(({ phase }) => phase === "Stalled").length, "stalled"],
   ] as const;
-  const rest = counts.flatMap(([count, word]) => (count === 0 ? [] : [`, ${count} ${word}`]));
+  const countSuffixes = counts.flatMap(([count, word]) =>
+    count === 0 ? [] : [`, ${count} ${word}`],
+  );
   return [
     `  tier ${tier} `,
     { text: "█".repeat(filled), tone: "good" },
     { text: "░".repeat(BAR_COLUMNS - filled), tone: "faint" },
-    ` ${ready} of ${members.length} ready${rest.join("")}`,
+    ` ${readyCount} of ${members.length} ready${countSuffixes.join("")}`,
   ];
 }
 
 function detailsOf(object: ObjectStatus, name: ObjectNamer, nowMs: number): readonly Line[] {
   const [cause] = object.cause === undefined ? [] : describeNotes(object, nowMs);
-  const stall = cause === undefined ? "" : `: ${cause}`;
+  const causeSuffix = cause === undefined ? "" : `: ${cause}`;
   return [
     ...(object.phase === "Stalled"
-      ? [[`    ${name(object.id)} `, { text: "is stalled", tone: "bad" } as const, stall]]
+      ? [[`    ${name(object.id)} `, { text: "is stalled", tone: "bad" } as const, causeSuffix]]
       : []),
     ...object.blockers.map((each) => [
       `    ${name(object.id)} ${describeBlocker(each, { name, nowMs })}`,

@@ -9,7 +9,7 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import {
   findChangedObjects,
-  isOff,
+  isStackOff,
   isSettled,
   withoutReady,
 } from "../../core/report/documents/status-predicates.ts";
@@ -18,9 +18,9 @@ import { explainSkip } from "../../core/report/messages/outcomes.ts";
 import { findNewActions } from "../../core/report/status/required-actions.ts";
 import {
   describeBlocker,
-  describeChange,
+  describeDrift,
   describeNotes,
-  driftState,
+  driftKey,
   findNew,
   groupOrphans,
   type TextOptions,
@@ -42,18 +42,23 @@ export function progressLines(
 ): readonly string[] {
   if (previous === next) return [];
   const { nowMs } = times;
-  const step = { previous, next: withoutRepeatedErrors(next), nowMs, name: nameObjects(next) };
-  if (next.notEnforcing !== undefined) return outageLines(step);
+  const transition = {
+    previous,
+    next: withoutRepeatedErrors(next),
+    nowMs,
+    name: nameObjects(next),
+  };
+  if (next.notEnforcing !== undefined) return outageLines(transition);
   return [
-    ...commitLines(step),
-    ...errorLines(step),
+    ...commitLines(transition),
+    ...errorLines(transition),
     // Drift is printed before the changes that it causes.
     ...describeNewDrift(previous, next, times).map((text) => `drift: ${text}`),
-    ...tierLines(step),
-    ...orphanLines(step),
+    ...tierLines(transition),
+    ...orphanLines(transition),
   ]
     .map((text) => paintLine([`${next.name}: ${text}`], PLAIN))
-    .concat(inSyncLines(step));
+    .concat(inSyncLines(transition));
 }
 
 /** The times that progress is relative to, in epoch milliseconds. */
@@ -74,7 +79,7 @@ export function describeNewDrift(
 ): readonly string[] {
   const name = nameObjects(next);
   return findNewDrift(previous, next, times).map((each) =>
-    describeChange(each, { name, nowMs: times.nowMs, tense: "done" }),
+    describeDrift(each, { name, nowMs: times.nowMs, tense: "done" }),
   );
 }
 
@@ -83,18 +88,18 @@ export function findNewDrift(
   next: StackStatus,
   { startedAtMs }: ProgressTimes,
 ): readonly DriftStatus[] {
-  return findNew(next.drift, previous?.drift, driftState).filter(
+  return findNew(next.drift, previous?.drift, driftKey).filter(
     (each) => previous !== undefined || !isFromEarlierRun(each, startedAtMs),
   );
 }
 
 /** Whether the drift was reverted or ignored before this display started. */
 function isFromEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: number): boolean {
-  const isOver = action === "reverted" || action === "ignored";
-  return isOver && !(Date.parse(seenAt) >= startedAtMs);
+  const isResolved = action === "reverted" || action === "ignored";
+  return isResolved && !(Date.parse(seenAt) >= startedAtMs);
 }
 
-interface ProgressStep extends TextOptions {
+interface StatusTransition extends TextOptions {
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
 }
@@ -103,21 +108,21 @@ interface ProgressStep extends TextOptions {
  * The lines during an outage. The objects in the status are stale, so only new errors and the
  * summary are printed.
  */
-function outageLines(step: ProgressStep): readonly string[] {
-  const { previous, next } = step;
-  const errors = errorLines(step).map((text) => paintLine([`${next.name}: ${text}`], PLAIN));
+function outageLines(transition: StatusTransition): readonly string[] {
+  const { previous, next } = transition;
+  const errors = errorLines(transition).map((text) => paintLine([`${next.name}: ${text}`], PLAIN));
   const isNew = previous?.notEnforcing === undefined;
   return isNew ? [...errors, paintLine(summarizeStack(next), PLAIN)] : errors;
 }
 
-function commitLines({ previous, next }: ProgressStep): readonly string[] {
+function commitLines({ previous, next }: StatusTransition): readonly string[] {
   const before = previous?.revision ?? "";
-  if (next.revision === "" || next.revision === before || isOff(next)) return [];
+  if (next.revision === "" || next.revision === before || isStackOff(next)) return [];
   const from = before === "" ? "" : ` (previously ${shortCommit(before)})`;
   return [`syncing commit ${shortCommit(next.revision)}${from}`];
 }
 
-function errorLines({ previous, next }: ProgressStep): readonly string[] {
+function errorLines({ previous, next }: StatusTransition): readonly string[] {
   return findNew(
     listErrorsAndCycles(next),
     previous && listErrorsAndCycles(previous),
@@ -129,24 +134,25 @@ function plainText(line: Parameters<typeof paintLine>[0]): string {
   return paintLine(line, PLAIN).trimStart();
 }
 
-function tierLines(step: ProgressStep): readonly string[] {
-  const { previous, next } = step;
+function tierLines(transition: StatusTransition): readonly string[] {
+  const { previous, next } = transition;
   const { changed, replaced } = findChangedObjects(previous, next);
   const before = new Map(replaced.map((each) => [each.id, each] as const));
   return groupByTier(changed).flatMap(([tier, members]) => {
-    const earlier = members.flatMap(({ id }) => before.get(id) ?? []);
-    const wasSettled = earlier.length === members.length && earlier.every(isSettled);
-    const isReleased =
-      earlier.some(isHeld) &&
+    const previousMembers = members.flatMap(({ id }) => before.get(id) ?? []);
+    const wasSettled =
+      previousMembers.length === members.length && previousMembers.every(isSettled);
+    const isNoLongerHeld =
+      previousMembers.some(isHeld) &&
       !withoutReady(next.objects).some((each) => each.tier === tier && isHeld(each));
     const isReady =
       previous !== undefined &&
       !wasSettled &&
       withoutReady(next.objects).every((each) => each.tier !== tier || isSettled(each));
     return [
-      ...(isReleased ? [`tier ${tier} is no longer held`] : []),
+      ...(isNoLongerHeld ? [`tier ${tier} is no longer held`] : []),
       ...mergeSimilar(
-        members.flatMap((object) => objectChanges(object, before.get(object.id), step)),
+        members.flatMap((object) => objectChanges(object, before.get(object.id), transition)),
         next,
       ),
       ...(isReady ? [`tier ${tier} is ready`] : []),
@@ -193,21 +199,21 @@ function isHeld({ blockers }: ObjectStatus): boolean {
 function objectChanges(
   object: ObjectStatus,
   before: ObjectStatus | undefined,
-  step: ProgressStep,
+  transition: StatusTransition,
 ): readonly ObjectChange[] {
-  const name = step.name(object.id);
-  const blockers = findNew(object.blockers, before?.blockers, blockerIdentity);
-  const isApplied = wasApplied(object, before, step);
-  const hasPhaseChanged = object.phase !== before?.phase && !isPhaseHidden(object, step);
+  const name = transition.name(object.id);
+  const blockers = findNew(object.blockers, before?.blockers, blockerKey);
+  const isApplied = wasApplied(object, before, transition);
+  const hasPhaseChanged = object.phase !== before?.phase && !isPhaseHidden(object, transition);
   const applied = `applied${takeOverText(object)}`;
   return [
     ...(isApplied ? [{ name, text: `is ${applied}`, plural: `are ${applied}` }] : []),
     ...blockers.map((each) => ({
       name,
-      text: describeBlocker(each, step),
+      text: describeBlocker(each, transition),
       plural: `are held (${each.reason})`,
     })),
-    ...(hasPhaseChanged ? phaseChanges(object, { name, isApplied, nowMs: step.nowMs }) : []),
+    ...(hasPhaseChanged ? phaseChanges(object, { name, isApplied, nowMs: transition.nowMs }) : []),
     ...findNewActions(object, before).map(({ type, message }) => ({
       name,
       text: `has the condition ${type}: ${message}`,
@@ -222,7 +228,7 @@ function objectChanges(
 function wasApplied(
   { action, appliedRevision }: ObjectStatus,
   before: ObjectStatus | undefined,
-  { previous, next }: ProgressStep,
+  { previous, next }: StatusTransition,
 ): boolean {
   // An object that was deleted to be recreated has no applied revision until it exists again.
   if (appliedRevision === "") return false;
@@ -237,7 +243,7 @@ function wasApplied(
  * Whether to omit a phase change. At the start, ready objects are omitted. A planned step that did
  * not run, for example because of a newer commit, is printed once it does.
  */
-function isPhaseHidden(object: ObjectStatus, { previous, next }: ProgressStep): boolean {
+function isPhaseHidden(object: ObjectStatus, { previous, next }: StatusTransition): boolean {
   if (previous === undefined && isSettled(object)) return true;
   const { action, appliedRevision, phase } = object;
   const isWrite = action === "apply" || action === "recreate";
@@ -248,7 +254,7 @@ function isPhaseHidden(object: ObjectStatus, { previous, next }: ProgressStep): 
  * A key for a blocker. It omits the running version, which changes with every pod, so that only a
  * new reason prints a new line.
  */
-function blockerIdentity({ to, gate, reason }: ObjectStatus["blockers"][number]): string {
+function blockerKey({ to, gate, reason }: ObjectStatus["blockers"][number]): string {
   return JSON.stringify([to, gate, reason]);
 }
 
@@ -275,13 +281,13 @@ function phaseChanges(
   object: ObjectStatus,
   view: { readonly name: string; readonly isApplied: boolean; readonly nowMs: number },
 ): readonly ObjectChange[] {
-  const words = PHASE_WORDS[object.phase];
-  if (words === undefined || (view.isApplied && object.phase === "ApplyingChanges")) return [];
+  const phaseWord = PHASE_WORDS[object.phase];
+  if (phaseWord === undefined || (view.isApplied && object.phase === "ApplyingChanges")) return [];
   const version = object.phase === "Ready" ? describeVersion(object.version) : "";
   const cause = phaseReasonOf(object, view.nowMs);
   const versionSuffix = version === "" ? "" : ` (${version})`;
-  const text = `is ${words}${versionSuffix}${cause === undefined ? "" : `, ${cause}`}`;
-  return [{ name: view.name, text, plural: cause === undefined ? `are ${words}` : undefined }];
+  const text = `is ${phaseWord}${versionSuffix}${cause === undefined ? "" : `, ${cause}`}`;
+  return [{ name: view.name, text, plural: cause === undefined ? `are ${phaseWord}` : undefined }];
 }
 
 /** The cause of a stall, or who skipped the object and until when. */
@@ -290,11 +296,11 @@ function phaseReasonOf(object: ObjectStatus, nowMs: number): string | undefined 
   return object.cause === undefined ? undefined : describeNotes(object, nowMs)[0];
 }
 
-function orphanLines({ previous, next, name }: ProgressStep): readonly string[] {
-  const changes = findNew(next.orphans, previous?.orphans, orphanState);
+function orphanLines({ previous, next, name }: StatusTransition): readonly string[] {
+  const changes = findNew(next.orphans, previous?.orphans, orphanKey);
   return groupOrphans(changes).map(([text, [first, ...more]]) => {
-    const others = more.length === 0 ? "" : ` and ${more.length} more`;
-    return `orphan: ${name(first)}${others}: ${text}`;
+    const othersSuffix = more.length === 0 ? "" : ` and ${more.length} more`;
+    return `orphan: ${name(first)}${othersSuffix}: ${text}`;
   });
 }
 
@@ -302,11 +308,11 @@ function orphanLines({ previous, next, name }: ProgressStep): readonly string[] 
  * A key for an orphan. It omits the reason, which may change often, so that only a new action
  * prints a new line.
  */
-function orphanState({ id, action }: OrphanStatus): string {
+function orphanKey({ id, action }: OrphanStatus): string {
   return JSON.stringify([id, action]);
 }
 
-function inSyncLines({ previous, next }: ProgressStep): readonly string[] {
+function inSyncLines({ previous, next }: StatusTransition): readonly string[] {
   const isNew = previous?.inSync !== true || previous.revision !== next.revision;
   return next.inSync && isNew ? [paintLine(summarizeStack(next), PLAIN)] : [];
 }

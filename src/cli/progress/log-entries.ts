@@ -57,14 +57,14 @@ export function logPass(
 
 /** Logs each validation error of a commit once. */
 export function logRejection(log: LogPort, { previous, next }: StatusChange): void {
-  const known = previous?.tip === next.tip ? previous.problems : [];
-  for (const problem of findNew(next.problems, known, describeValidationError)) {
+  const loggedProblems = previous?.tip === next.tip ? previous.problems : [];
+  for (const problem of findNew(next.problems, loggedProblems, describeValidationError)) {
     const [, file = problem.where, line] = /^(.+?):(\d+)(?::\d+)?$/.exec(problem.where) ?? [];
-    const place = { file, ...(line !== undefined && { line: Number(line) }) };
+    const location = { file, ...(line !== undefined && { line: Number(line) }) };
     log.error(`rejected the commit: ${describeValidationError(problem)}`, {
       stack: next.name,
       commit: next.tip,
-      ...place,
+      ...location,
     });
   }
 }
@@ -93,7 +93,7 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
 
 function logObjects(log: LogPort, { previous, next }: StatusChange): void {
   const { changed, replaced } = findChangedObjects(previous, next);
-  for (const { id, phase, action, cause, blockers } of findNew(changed, replaced, stateOf)) {
+  for (const { id, phase, action, cause, blockers } of findNew(changed, replaced, objectStateKey)) {
     if (previous === undefined && phase === "Ready") continue;
     const reasons = [
       ...(cause === undefined ? [] : [explainCause(cause)]),
@@ -115,6 +115,6 @@ function logObjects(log: LogPort, { previous, next }: StatusChange): void {
   }
 }
 
-function stateOf({ id, phase, blockers }: ObjectStatus): string {
+function objectStateKey({ id, phase, blockers }: ObjectStatus): string {
   return [id, phase, ...blockers.flatMap(({ to, reason }) => [to, reason])].join(" ");
 }

@@ -35,7 +35,7 @@ export function describeBlocker(blocker: BlockerStatus, { name, nowMs }: TextOpt
 }
 
 /** The wording of drift actions in a plan. */
-const PLANNED: ReadonlyMap<string, string> = new Map([
+const PLANNED_ACTIONS: ReadonlyMap<string, string> = new Map([
   ["reverted", "would be reverted"],
   ["contested", "would be reverted after a backoff; the field is contested"],
 ]);
@@ -49,29 +49,29 @@ interface ChangeView extends TextOptions {
  * reverted`. If the cluster recorded no time, it gives the time when the agent saw the drift: `seen
  * 2m ago`.
  */
-export function describeChange(drift: DriftStatus, { name, nowMs, tense }: ChangeView): string {
-  const planned = tense === "planned" ? PLANNED.get(drift.action) : undefined;
-  return `${name(drift.id)}: ${explainChange(drift)}${whenText(drift, nowMs)}: ${planned ?? explainAction(drift)}`;
+export function describeDrift(drift: DriftStatus, { name, nowMs, tense }: ChangeView): string {
+  const planned = tense === "planned" ? PLANNED_ACTIONS.get(drift.action) : undefined;
+  return `${name(drift.id)}: ${explainChange(drift)}${driftAgeSuffix(drift, nowMs)}: ${planned ?? explainAction(drift)}`;
 }
 
 /** The age of a drift. "Seen 0s ago" adds nothing, and is omitted. */
-export function whenText(
+export function driftAgeSuffix(
   drift: Parameters<typeof findDriftTime>[0],
   nowMs: number,
-  bound = "",
+  qualifier = "",
 ): string {
-  const when = findDriftTime(drift);
-  const age = when === undefined ? "" : ageText(when.time, nowMs);
-  if (when?.kind === "seen") return age === "" || age === "0s" ? "" : `, seen ${age} ago`;
-  return age === "" ? "" : `, ${bound}${age} ago`;
+  const driftTime = findDriftTime(drift);
+  const age = driftTime === undefined ? "" : ageText(driftTime.time, nowMs);
+  if (driftTime?.kind === "seen") return age === "" || age === "0s" ? "" : `, seen ${age} ago`;
+  return age === "" ? "" : `, ${qualifier}${age} ago`;
 }
 
 /** Describes an object's released fields, stall cause, own mode and conditions. */
 export function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
   const { cause, conditions, releases = [] } = object;
-  const released = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];
+  const unmanagedNotes = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];
   return [
-    ...released,
+    ...unmanagedNotes,
     ...(cause === undefined ? [] : [explainCause(cause)]),
     ...[explainMode(object)].flatMap((text) => text ?? []),
     ...conditions.map(({ type, since, message }) => {
@@ -91,7 +91,7 @@ export function listDetails(object: ObjectStatus, view: TextOptions): readonly L
 /**
  * A key that changes only if the drift or its action does, so that the same drift is printed once.
  */
-export function driftState(drift: DriftStatus): string {
+export function driftKey(drift: DriftStatus): string {
   const { id, path, manager, live, at, seenAt, action } = drift;
   return JSON.stringify([id, path, manager, live, at, seenAt, action]);
 }

@@ -14,7 +14,7 @@ import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 import {
   ageText,
-  describeChange,
+  describeDrift,
   groupOrphans,
   type OrphanGroup,
   type TextOptions,
@@ -44,8 +44,10 @@ export function listFindings(
   return [
     ...stack.drift
       .slice(0, DRIFTS_MAX)
-      .map((each) => findingLine("drift", describeChange(each, { ...view, name }), "wait")),
-    ...moreText(stack.drift.length - DRIFTS_MAX).map((text) => findingLine("drift", text, "wait")),
+      .map((each) => findingLine("drift", describeDrift(each, { ...view, name }), "wait")),
+    ...overflowNotice(stack.drift.length - DRIFTS_MAX).map((text) =>
+      findingLine("drift", text, "wait"),
+    ),
     ...stack.fights
       .slice(0, FIGHTS_MAX)
       .flatMap((each) => [
@@ -60,7 +62,7 @@ export function listFindings(
       : [findingLine("proposed", explainPullRequest(stack.pullRequest), "wait")]),
     ...listPromotion(stack),
     ...listDeclined(stack.declined ?? [], name),
-    ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listGroup(each, name)),
+    ...groupOrphans(stack.orphans, view.tense).flatMap((each) => listOrphanGroup(each, name)),
     ...stack.lints.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "faint")),
   ];
 }
@@ -72,14 +74,14 @@ function listPromotion({ promotion }: StackStatus): readonly Line[] {
 }
 
 function listDeclined(declined: readonly DeclinedStatus[], name: ObjectNamer): readonly Line[] {
-  const shown = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
-  return [...shown, ...moreText(declined.length - DECLINED_MAX)].map((text) =>
+  const shownLines = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
+  return [...shownLines, ...overflowNotice(declined.length - DECLINED_MAX)].map((text) =>
     findingLine("declined", text, "faint"),
   );
 }
 
 /** A single orphan is named on the line of its explanation. Several are listed below it. */
-function listGroup([text, ids]: OrphanGroup, name: ObjectNamer): readonly Line[] {
+function listOrphanGroup([text, ids]: OrphanGroup, name: ObjectNamer): readonly Line[] {
   const [first, ...more] = ids;
   if (more.length === 0) return [findingLine("orphan", `${name(first)}: ${text}`, "wait")];
   const head = `${countText(ids.length, "object")}: ${text}`;
@@ -88,11 +90,11 @@ function listGroup([text, ids]: OrphanGroup, name: ObjectNamer): readonly Line[]
 
 function describeFight(fight: FightStatus, { name, nowMs }: TextOptions): string {
   const last = `last ${ageText(fight.last, nowMs)} ago`;
-  return `${name(fight.id)}: ${explainFight(fight)}, ${last}${nextText(fight, nowMs)}`;
+  return `${name(fight.id)}: ${explainFight(fight)}, ${last}${nextRevertSuffix(fight, nowMs)}`;
 }
 
 /** The time of the next revert, if it is deferred. */
-function nextText({ nextRevertAt = "" }: FightStatus, nowMs: number): string {
+function nextRevertSuffix({ nextRevertAt = "" }: FightStatus, nowMs: number): string {
   const nextMs = Date.parse(nextRevertAt);
   if (Number.isNaN(nextMs)) return "";
   return nextMs > nowMs ? `, next revert in ${durationText(nextMs - nowMs)}` : ", next revert now";
@@ -107,6 +109,6 @@ function fightTone({ contested }: FightStatus): Tone {
   return contested ? "bad" : "faint";
 }
 
-export function moreText(count: number): readonly string[] {
+export function overflowNotice(count: number): readonly string[] {
   return count <= 0 ? [] : [`and ${count} more (use --output json to see all)`];
 }

@@ -5,8 +5,8 @@ import type {
   StackStatus,
   StatusDocument,
 } from "../../core/report/documents/status-document.ts";
-import { isOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
-import { explainFailedRequests, explainLeftOut } from "../../core/report/messages/errors.ts";
+import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import { explainFailedRequests, explainSkippedFiles } from "../../core/report/messages/errors.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
@@ -76,22 +76,22 @@ function markMissingAsNew(stack: StackStatus): StackStatus {
 
 function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): readonly Line[] {
   const changed = stack.objects.filter((object) => verbOf(object) !== undefined);
-  const taken = changed.filter(isTakenOver);
-  const others = changed.filter((object) => !isTakenOver(object));
+  const takenOverObjects = changed.filter(isTakenOver);
+  const otherObjects = changed.filter((object) => !isTakenOver(object));
   const isLarge = changed.length > DETAILED_OBJECTS_MAX;
   const view = { name: nameObjects(stack), nowMs, showsContent, isLarge };
   const { leftOut } = stack;
   const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];
   const details: readonly Line[] = [
     ...listErrorsAndCycles(stack),
-    ...(taken.length === 0 ? [] : [["  currently owned by other field managers"]]),
-    ...taken.flatMap((object) => listObject(object, view)),
-    ...groupByTier(others).flatMap(([tier, members]) => [
+    ...(takenOverObjects.length === 0 ? [] : [["  currently owned by other field managers"]]),
+    ...takenOverObjects.flatMap((object) => listObject(object, view)),
+    ...groupByTier(otherObjects).flatMap(([tier, members]) => [
       [`  tier ${tier}`],
       ...members.flatMap((object) => listObject(object, view)),
     ]),
     ...listFindings(stack, { nowMs, tense: "planned" }),
-    ...(leftOut === undefined ? [] : [[`  ${explainLeftOut(leftOut)}`]]),
+    ...(leftOut === undefined ? [] : [[`  ${explainSkippedFiles(leftOut)}`]]),
   ];
   return [
     [{ text: stack.name, tone: "strong" }, ": ", headlineOf(stack)],
@@ -113,12 +113,12 @@ function headlineOf(stack: StackStatus): string {
   const { problems, revision, tip } = stack;
   if (isTipRejected(stack)) {
     const count = countText(problems.length, "validation error");
-    const rest = revision === "" ? "" : `; showing the plan for ${shortCommit(revision)}`;
-    return `${shortCommit(tip)} would not be applied, it has ${count}${rest}`;
+    const fallbackSuffix = revision === "" ? "" : `; showing the plan for ${shortCommit(revision)}`;
+    return `${shortCommit(tip)} would not be applied, it has ${count}${fallbackSuffix}`;
   }
   if (!hasPlan(stack)) return `no plan, because ${explainFailedRequests(stack.refusals)}`;
-  if (isOff(stack)) return `a sync of ${shortCommit(revision)} would do nothing, mode: off`;
-  return `what a sync of ${shortCommit(revision)} would do${conditionOf(stack)}`;
+  if (isStackOff(stack)) return `a sync of ${shortCommit(revision)} would do nothing, mode: off`;
+  return `what a sync of ${shortCommit(revision)} would do${headlineCondition(stack)}`;
 }
 
 const TONES: Readonly<Record<Verb, Tone>> = {
@@ -137,13 +137,13 @@ const TONES: Readonly<Record<Verb, Tone>> = {
 };
 
 /** The condition to add to the headline if the next sync would not execute the plan. */
-function conditionOf(stack: StackStatus): string {
+function headlineCondition(stack: StackStatus): string {
   if (stack.suspended !== undefined) return ", if it were not suspended";
-  const isObserved = stack.objects.length > 0 && stack.objects.every(isOnlyObserved);
+  const isObserved = stack.objects.length > 0 && stack.objects.every(isObservedByStackMode);
   return isObserved ? " in enforce mode; mode: observe applies none of it" : "";
 }
 
-function isOnlyObserved({ mode, modeFrom }: ObjectStatus): boolean {
+function isObservedByStackMode({ mode, modeFrom }: ObjectStatus): boolean {
   return mode === "observe" && modeFrom === "stack";
 }
 
@@ -151,7 +151,7 @@ function isOnlyObserved({ mode, modeFrom }: ObjectStatus): boolean {
  * Whether observe mode suppresses the object's change. It allows only the writes that the user
  * requests with an annotation on the object.
  */
-function isObservedOnly(object: ObjectStatus): boolean {
+function isSuppressedByObserveMode(object: ObjectStatus): boolean {
   return object.mode === "observe" && object.writes === undefined && verbOf(object) !== "skip";
 }
 
@@ -161,7 +161,8 @@ function isTakenOver({ takesOver = [] }: ObjectStatus): boolean {
 
 function verbOf(object: ObjectStatus): Verb | undefined {
   const { action } = object;
-  if (action === "keep") return isRevertRequested(object) ? "acknowledge" : verbOfKept(object);
+  if (action === "keep")
+    return isRevertRequested(object) ? "acknowledge" : verbOfUnappliedObject(object);
   if (action === "apply" || action === "revert") {
     return isTakenOver(object) ? "take over" : writeVerbOf(object);
   }
@@ -172,7 +173,7 @@ function verbOf(object: ObjectStatus): Verb | undefined {
  * The verb for an object that is not applied: it may release fields, or leave a due restart that
  * its mode does not allow.
  */
-function verbOfKept({ conditions, releases }: ObjectStatus): Verb | undefined {
+function verbOfUnappliedObject({ conditions, releases }: ObjectStatus): Verb | undefined {
   if (releases !== undefined) return "release";
   return conditions.some(({ type }) => type === "RestartDue") ? "leave" : undefined;
 }
@@ -195,7 +196,7 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
   const { takesOver = [] } = object;
   const verb = verbOf(object) ?? "skip";
   const from = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
-  const then = verb === "hold" && from !== "" ? `, then take it over${from}` : from;
+  const takeOverSuffix = verb === "hold" && from !== "" ? `, then take it over${from}` : from;
   const version = describeVersion(object.version);
   // A new object that is held has no diff.
   const isNew =
@@ -206,9 +207,9 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
     [
       "    would ",
       { text: verb, tone: TONES[verb] },
-      ` ${view.name(object.id)}${then}${restartText(object)}`,
+      ` ${view.name(object.id)}${takeOverSuffix}${restartText(object)}`,
       version === "" ? "" : ` (${version})`,
-      isObservedOnly(object) ? ": observed, not written" : "",
+      isSuppressedByObserveMode(object) ? ": observed, not written" : "",
       isOneLine ? firstBlockerText(object, view) : "",
     ],
     ...listDetails(isOneLine ? { ...object, blockers: [] } : object, view),
@@ -246,16 +247,18 @@ function countsText(stack: StackStatus): string {
   const { objects } = stack;
   const changed = objects.flatMap((object) => {
     const verb = verbOf(object);
-    return verb === undefined ? [] : [isObservedOnly(object) ? `${verb}, observed` : verb];
+    return verb === undefined
+      ? []
+      : [isSuppressedByObserveMode(object) ? `${verb}, observed` : verb];
   });
-  const unchanged = objects.length - changed.length;
+  const unchangedCount = objects.length - changed.length;
   const verbs = [...changed, ...findPruned(stack).map(() => "delete")];
   const parts = [
     ...VERBS.flatMap((verb) => [
       countOf(verbs, verb, verb === "skip" ? "skipped" : `to ${verb}`),
       countOf(verbs, `${verb}, observed`, `to ${verb} (observed only)`),
     ]).flatMap((each) => each ?? []),
-    ...(unchanged === 0 ? [] : [`${unchanged} unchanged`]),
+    ...(unchangedCount === 0 ? [] : [`${unchangedCount} unchanged`]),
   ];
   return parts.length === 0 ? "nothing to do" : parts.join(", ");
 }
@@ -270,7 +273,7 @@ function findPruned({ orphans, suspended }: StackStatus): StackStatus["orphans"]
   );
 }
 
-function countOf(changed: readonly string[], what: string, words: string): string | undefined {
-  const count = changed.filter((each) => each === what).length;
-  return count === 0 ? undefined : `${count} ${words}`;
+function countOf(changed: readonly string[], verb: string, label: string): string | undefined {
+  const count = changed.filter((each) => each === verb).length;
+  return count === 0 ? undefined : `${count} ${label}`;
 }

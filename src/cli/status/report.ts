@@ -11,7 +11,7 @@ import {
   nameObjects,
   PHASE_NAMES,
 } from "../../core/report/messages/objects.ts";
-import { padText, widest } from "../terminal/fit.ts";
+import { padText, widestText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { ageText, listDetails, type TextOptions } from "./descriptions.ts";
@@ -67,7 +67,7 @@ function listLivenessWarning({ watch }: Pick<StackStatus, "watch">): readonly Li
 }
 
 /** The most settled objects that are listed one by one. Above it, each tier only counts them. */
-const SETTLED_MAX = 20;
+const LISTED_SETTLED_MAX = 20;
 /** Names are padded to at most this many columns. */
 const NAME_COLUMNS_MAX = 60;
 const PHASE_COLUMNS = Math.max(...Object.values(PHASE_NAMES).map((name) => name.length));
@@ -85,28 +85,28 @@ const TONES: Readonly<Record<Phase, Tone>> = {
 
 /** The objects of a stack by tier, each with its phase, versions, blockers, conditions and cause. */
 function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
-  const isCounted = stack.objects.filter(isQuiet).length > SETTLED_MAX;
+  const isSummarized = stack.objects.filter(hasNothingToReport).length > LISTED_SETTLED_MAX;
   const name = nameObjects(stack);
   function isListed(object: ObjectStatus): boolean {
-    return !isCounted || !isQuiet(object);
+    return !isSummarized || !hasNothingToReport(object);
   }
-  const columns = widest(stack.objects.filter(isListed).map(({ id }) => name(id)));
+  const columns = widestText(stack.objects.filter(isListed).map(({ id }) => name(id)));
   const view = { name, nowMs, columns: Math.min(columns, NAME_COLUMNS_MAX) };
-  const isOld = stack.notEnforcing !== undefined;
-  const list = isOld ? listLastSeen : listObject;
+  const isStale = stack.notEnforcing !== undefined;
+  const list = isStale ? listLastSeen : listObject;
   return groupByTier(stack.objects).flatMap(([tier, members]) => {
     const listed = members.filter(isListed);
-    const rest = members.length - listed.length;
-    const count: Line = isOld
-      ? [`: ${rest} unknown, last seen ready`]
-      : [{ text: `: ${rest} ready`, tone: "good" }];
-    const head = [`  tier ${tier}`, ...(rest === 0 ? [] : count)];
+    const unlistedCount = members.length - listed.length;
+    const count: Line = isStale
+      ? [`: ${unlistedCount} unknown, last seen ready`]
+      : [{ text: `: ${unlistedCount} ready`, tone: "good" }];
+    const head = [`  tier ${tier}`, ...(unlistedCount === 0 ? [] : count)];
     return [head, ...listed.flatMap((object) => list(object, view))];
   });
 }
 
 /** Whether an object is settled, and has no condition or cause to show. */
-function isQuiet(object: ObjectStatus): boolean {
+function hasNothingToReport(object: ObjectStatus): boolean {
   return isSettled(object) && object.conditions.length === 0 && object.cause === undefined;
 }
 

@@ -15,11 +15,11 @@ export function summarizeStack(stack: StackStatus): Line {
  * message.
  */
 export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
-  const listed = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
-  if (listed.size === 0) return stack;
+  const listedErrors = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
+  if (listedErrors.size === 0) return stack;
   function shorten(object: ObjectStatus): ObjectStatus {
     const { cause, id } = object;
-    if (cause === undefined || !listed.has(JSON.stringify([id, cause.reason]))) return object;
+    if (cause === undefined || !listedErrors.has(JSON.stringify([id, cause.reason]))) return object;
     return { ...object, cause: { ...cause, reason: `failed (${cause.reason})`, message: "" } };
   }
   return { ...stack, objects: stack.objects.map(shorten) };

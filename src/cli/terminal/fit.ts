@@ -4,26 +4,26 @@ import { type Line, printable, type Span } from "./line.ts";
 export function fitLine(line: Line, columns: number): Line {
   const texts = line.map((span) => printable(textOf(span)));
   if (texts.reduce((sum, text) => sum + textWidth(text), 0) <= columns) return line;
-  let left = columns - 1;
-  const kept: Span[] = [];
+  let remainingColumns = columns - 1;
+  const keptSpans: Span[] = [];
   for (const [index, span] of line.entries()) {
-    const text = startOf(texts[index] ?? "", left);
-    left = text === texts[index] ? left - textWidth(text) : 0;
-    if (text !== "") kept.push(typeof span === "string" ? text : { ...span, text });
+    const text = truncateToWidth(texts[index] ?? "", remainingColumns);
+    remainingColumns = text === texts[index] ? remainingColumns - textWidth(text) : 0;
+    if (text !== "") keptSpans.push(typeof span === "string" ? text : { ...span, text });
   }
-  return columns < 1 ? [] : [...kept, "…"];
+  return columns < 1 ? [] : [...keptSpans, "…"];
 }
 
 function textOf(span: Span): string {
   return typeof span === "string" ? span : span.text;
 }
 
-function startOf(text: string, columns: number): string {
-  let left = columns;
+function truncateToWidth(text: string, columns: number): string {
+  let remainingColumns = columns;
   let start = "";
   for (const character of text) {
-    left -= characterWidth(character);
-    if (left < 0) return start;
+    remainingColumns -= characterWidth(character);
+    if (remainingColumns < 0) return start;
     start += character;
   }
   return start;
@@ -42,13 +42,13 @@ export function wrapText(text: string, columns: number): readonly string[] {
 }
 
 export function padText(text: string, columns: number): string {
-  const shown = printable(text);
-  return shown + " ".repeat(Math.max(0, columns - textWidth(shown)));
+  const printableText = printable(text);
+  return printableText + " ".repeat(Math.max(0, columns - textWidth(printableText)));
 }
 
 /** The columns that `padText` needs to align these texts. */
-export function widest(texts: readonly string[]): number {
-  return texts.reduce((most, text) => Math.max(most, textWidth(printable(text))), 0);
+export function widestText(texts: readonly string[]): number {
+  return texts.reduce((maxWidth, text) => Math.max(maxWidth, textWidth(printable(text))), 0);
 }
 
 /** An upper bound of the columns that printable text takes. `string-width` is exact, but loading it costs each command 60 ms. */

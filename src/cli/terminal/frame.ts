@@ -28,25 +28,27 @@ const CLEAR_BELOW = "\u001B[J";
  * @see https://www.ecma-international.org/publications-and-standards/standards/ecma-48/
  */
 export function openTerminalFrame(terminal: Terminal): TerminalFrame {
-  let drawn: readonly string[] = [];
+  let currentLines: readonly string[] = [];
 
-  function toStart(): string {
-    const rows = rowsOf(drawn, terminal.columns());
+  function cursorToFrameStart(): string {
+    const rows = rowsOf(currentLines, terminal.columns());
     return rows === 0 ? "\r" : `\u001B[${rows}A\r`;
   }
 
   return {
     draw(lines) {
-      if (haveSameItems(lines, drawn)) return;
-      terminal.write(`${toStart()}${linesText(lines)}${CLEAR_BELOW}`);
-      drawn = lines;
+      if (haveSameItems(lines, currentLines)) return;
+      terminal.write(`${cursorToFrameStart()}${linesText(lines)}${CLEAR_BELOW}`);
+      currentLines = lines;
     },
     print(text) {
       const end = text.endsWith("\n") ? "" : "\n";
-      terminal.write(`${toStart()}${CLEAR_BELOW}${text}${end}${linesText(drawn)}`);
+      terminal.write(
+        `${cursorToFrameStart()}${CLEAR_BELOW}${text}${end}${linesText(currentLines)}`,
+      );
     },
     end() {
-      drawn = [];
+      currentLines = [];
     },
   };
 }

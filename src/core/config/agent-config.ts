@@ -8,7 +8,7 @@ import type { HelmSettings, RemoteHost, RemoteSettings } from "../manifests/rend
 import type { Association } from "../rollout/graph/associations/association-index.ts";
 import type { RestartSettings } from "../rollout/restart/rules.ts";
 import type { SourceRef } from "./git/ref.ts";
-import type { WrittenConfig, WrittenStack } from "./schema/schema.ts";
+import type { ConfigFile, ConfigFileStack } from "./schema/schema.ts";
 
 export type { Listen } from "./values/network.ts";
 
@@ -18,7 +18,7 @@ type Immutable<Value> = { readonly [Key in keyof Value]: Immutable<Value[Key]> }
 type Without<Section, Key extends keyof Section> = Immutable<Omit<Section, Key>>;
 
 /** The normalised configuration. Times are in milliseconds. Paths are as written, relative to the file. */
-export interface AgentConfig extends Without<WrittenConfig, "cluster" | "stacks"> {
+export interface AgentConfig extends Without<ConfigFile, "cluster" | "stacks"> {
   readonly cluster: ClusterConfig;
   readonly stacks: readonly StackConfig[];
 }
@@ -28,8 +28,8 @@ export type WebhooksConfig = NonNullable<AgentConfig["agent"]["hooks"]>;
 
 export type ExternalHost = RemoteHost;
 
-export interface ClusterConfig extends Without<WrittenConfig["cluster"], "embedded"> {
-  readonly embedded: Without<WrittenConfig["cluster"]["embedded"], "podStart"> & {
+export interface ClusterConfig extends Without<ConfigFile["cluster"], "embedded"> {
+  readonly embedded: Without<ConfigFile["cluster"]["embedded"], "podStart"> & {
     /** How long a simulated pod takes to become ready. */
     readonly podStartMs: number;
   };
@@ -37,7 +37,7 @@ export interface ClusterConfig extends Without<WrittenConfig["cluster"], "embedd
 
 export interface StackConfig
   extends NormalisedStackKeys,
-    Without<WrittenStack, keyof NormalisedStackKeys & keyof WrittenStack> {}
+    Without<ConfigFileStack, keyof NormalisedStackKeys & keyof ConfigFileStack> {}
 
 /** The keys of a stack whose shape differs from the file's. */
 interface NormalisedStackKeys {
@@ -48,12 +48,12 @@ interface NormalisedStackKeys {
   readonly promote?: PromoteConfig | undefined;
   /** The service account to impersonate in every request for the stack's objects. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
-  readonly gates: Without<WrittenStack["gates"], "progressDeadline"> & {
+  readonly gates: Without<ConfigFileStack["gates"], "progressDeadline"> & {
     readonly progressDeadlineMs: number;
   };
   /** The stack's associations, including those derived from `secrets.references`. */
   readonly associations: readonly Association[];
-  readonly external: Without<WrittenStack["external"], "poll"> & { readonly pollMs: number };
+  readonly external: Without<ConfigFileStack["external"], "poll"> & { readonly pollMs: number };
   readonly prune: {
     readonly isEnabled: boolean;
     readonly objectsMax: number;
@@ -61,7 +61,7 @@ interface NormalisedStackKeys {
     /** `prune.allowKinds`: the protected kinds that may be pruned. */
     readonly kinds: readonly string[];
   };
-  readonly ownership: Without<WrittenStack["ownership"], "strict"> & {
+  readonly ownership: Without<ConfigFileStack["ownership"], "strict"> & {
     readonly isStrict?: boolean;
   };
   readonly fights: FightRules;
@@ -73,7 +73,7 @@ interface NormalisedStackKeys {
 
 export interface SourceConfig
   extends SourceRef,
-    Without<WrittenStack["source"], "allowHosts" | "credentials" | "githubApp"> {
+    Without<ConfigFileStack["source"], "allowHosts" | "credentials" | "githubApp"> {
   readonly githubApp?: GitHubAppConfig | undefined;
 }
 
@@ -89,14 +89,14 @@ export interface PromoteConfig {
 
 /** The `reports` section. In `branch`, `{cluster}` and `{stack}` are already filled in. */
 interface ReportsConfig
-  extends Without<WrittenStack["reports"], "every" | "offer" | "pullRequest"> {
+  extends Without<ConfigFileStack["reports"], "every" | "offer" | "pullRequest"> {
   readonly everyMs: number;
   /** How long a reverted manual edit stays in the pull request. */
   readonly proposalMs: number;
   readonly pullRequest: PullRequestConfig | undefined;
 }
 
-type WrittenPullRequest = NonNullable<WrittenStack["reports"]["pullRequest"]>;
+type WrittenPullRequest = NonNullable<ConfigFileStack["reports"]["pullRequest"]>;
 
 /** Where and how the stack's pull request is opened. Exactly one of `githubApp`, `tokenFile` and `tokenEnv` is set. */
 export interface PullRequestConfig
@@ -112,7 +112,7 @@ export interface PullRequestConfig
 }
 
 /** `source.githubApp`, with the repository on which the app is installed. */
-export type GitHubAppConfig = Immutable<NonNullable<WrittenStack["source"]["githubApp"]>> &
+export type GitHubAppConfig = Immutable<NonNullable<ConfigFileStack["source"]["githubApp"]>> &
   Pick<PullRequestConfig, "api" | "repository" | "caFile">;
 
 /** An entry of `health`. Each kind appears at most once. */
@@ -122,6 +122,6 @@ export type HealthConfig = StackConfig["health"][number];
 export type IgnoreRuleConfig = StackConfig["ignore"][number];
 
 /** Compiles an entry of `ownership.allow`. Validation has already checked its `manager` pattern. */
-export function compileAllowRule(written: StackConfig["ownership"]["allow"][number]): AllowRule {
-  return { ...written, operation: written.operation, manager: compilePattern(written.manager) };
+export function compileAllowRule(entry: StackConfig["ownership"]["allow"][number]): AllowRule {
+  return { ...entry, operation: entry.operation, manager: compilePattern(entry.manager) };
 }

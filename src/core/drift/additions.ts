@@ -43,19 +43,19 @@ import { type Move, rebasePaths } from "./ownership/transfer.ts";
  * If neither the last applied nor the pending desired object is known, an addition looks the same
  * as an overwritten field. It is then reported as `changed`, with nothing to transfer.
  */
-export function findAdded(analysis: DriftAnalysis): readonly FoundDrift[] {
-  const added = addedByEntry(analysis);
+export function findAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
+  const added = additionsByEntry(analysis);
   const all = unionAll(added.map(({ paths }) => paths));
-  return chooseWholePaths(analysis, all).map((path) => describe(analysis, path, added));
+  return chooseReportedPaths(analysis, all).map((path) => describeAddition(analysis, path, added));
 }
 
-function addedByEntry(analysis: DriftAnalysis): readonly Move[] {
-  const kept = ownedByAllowed(analysis);
+function additionsByEntry(analysis: DriftAnalysis): readonly Move[] {
+  const allowedPaths = findAllowedPaths(analysis);
   return analysis.entries
     .filter((entry) => mayAdd(analysis, entry))
     .map((entry) => ({
       entry,
-      paths: addedBelow({ scene: analysis, entry, kept }, entry.fields, []),
+      paths: filterAdditions({ analysis, entry, allowedPaths }, entry.fields, []),
     }))
     .filter(({ paths }) => !isEmptySet(paths));
 }
@@ -75,7 +75,7 @@ function mayAdd(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
  * The paths owned by Lockstep, through subresources, or by allowed managers. None of them is an
  * addition.
  */
-function ownedByAllowed(analysis: DriftAnalysis): FieldSet {
+function findAllowedPaths(analysis: DriftAnalysis): FieldSet {
   const sets = analysis.entries
     .filter((other) => !isEarlierApply(analysis, other))
     .map((other) =>
@@ -91,21 +91,21 @@ function isEarlierApply(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
 }
 
 interface AdditionSearch {
-  readonly scene: DriftAnalysis;
+  readonly analysis: DriftAnalysis;
   readonly entry: ManagerEntry;
   /** The result of `findAllowedPaths`. */
-  readonly kept: FieldSet;
+  readonly allowedPaths: FieldSet;
 }
 
 /**
  * The paths of a set that are additions. A container counts only if everything that the entry owns
  * in it does.
  */
-function addedBelow(search: AdditionSearch, set: FieldSet, prefix: FieldPath): FieldSet {
+function filterAdditions(search: AdditionSearch, set: FieldSet, prefix: FieldPath): FieldSet {
   const nodes = new Map<string, FieldNode>();
-  for (const [text, node] of set.nodes) {
-    const added = addedNode(search, node, [...prefix, node.element]);
-    if (added.isMember || !isEmptySet(added.children)) nodes.set(text, added);
+  for (const [key, node] of set.nodes) {
+    const added = filterAddedNode(search, node, [...prefix, node.element]);
+    if (added.isMember || !isEmptySet(added.children)) nodes.set(key, added);
   }
   return { nodes };
 }
@@ -115,35 +115,36 @@ function addedBelow(search: AdditionSearch, set: FieldSet, prefix: FieldPath): F
  * protected ones and those of other owners, because the server removes an item whole once no
  * manager owns the item itself.
  */
-function addedNode(search: AdditionSearch, node: FieldNode, path: FieldPath): FieldNode {
+function filterAddedNode(search: AdditionSearch, node: FieldNode, path: FieldPath): FieldNode {
   const isAdded = node.isMember && isAddition(search, node, path);
   if (isAdded && node.element.kind === "key") return node;
-  const children = addedBelow(search, node.children, path);
+  const children = filterAdditions(search, node.children, path);
   const isMember = isAdded && isSameSet(children, node.children);
-  return { element: node.element, isMember, children: withoutKeys(children, node.element) };
+  return { element: node.element, isMember, children: withoutMergeKeys(children, node.element) };
 }
 
 /** Drops the merge keys from a list item's fields, because an item that remains needs them. */
-function withoutKeys(set: FieldSet, element: PathElement): FieldSet {
+function withoutMergeKeys(set: FieldSet, element: PathElement): FieldSet {
   if (element.kind !== "key") return set;
   const names = new Set([...element.keys.keys()].map((name) => `f:${name}`));
-  return { nodes: new Map([...set.nodes].filter(([text]) => !names.has(text))) };
+  return { nodes: new Map([...set.nodes].filter(([key]) => !names.has(key))) };
 }
 
 /** Set equality, given that `part` is a subset of `whole`. */
 function isSameSet(part: FieldSet, whole: FieldSet): boolean {
   return (
     part.nodes.size === whole.nodes.size &&
-    [...whole.nodes].every(([text, node]) => {
-      const other = part.nodes.get(text);
+    [...whole.nodes].every(([key, node]) => {
+      const other = part.nodes.get(key);
       return other?.isMember === node.isMember && isSameSet(other.children, node.children);
     })
   );
 }
 
 function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): boolean {
-  const { scene: analysis, entry, kept } = search;
-  if (setsPath(analysis.git ?? {}, path) || isOwnedByAllowed(kept, path, node)) return false;
+  const { analysis, entry, allowedPaths } = search;
+  if (setsPath(analysis.git ?? {}, path) || isOwnedByAllowed(allowedPaths, path, node))
+    return false;
   if (isExemptPath(analysis, formatPath(path)) || isAllowedOwner(analysis, entry, path)) {
     return false;
   }
@@ -155,8 +156,8 @@ function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): b
  * Whether an allowed manager owns the path or fields below it. A path with separately owned
  * children cannot be atomic.
  */
-function isOwnedByAllowed(kept: FieldSet, path: FieldPath, node: FieldNode): boolean {
-  const other = nodeAt(kept, path);
+function isOwnedByAllowed(allowedPaths: FieldSet, path: FieldPath, node: FieldNode): boolean {
+  const other = nodeAt(allowedPaths, path);
   const isPartlyOwned = (isLeaf(node) || node.element.kind === "field") && other !== undefined;
   return (other?.isMember ?? false) || isPartlyOwned;
 }
@@ -171,27 +172,31 @@ function isDefault(
   node: FieldNode,
   value: Json,
 ): boolean {
-  const { clean } = analysis.input;
-  if (clean === undefined) return false;
-  const resolved = resolvePath(clean, path);
+  const { dryRunCreated } = analysis.input;
+  if (dryRunCreated === undefined) return false;
+  const resolved = resolvePath(dryRunCreated, path);
   if (resolved.kind === "missing") return false;
   return !isLeaf(node) || isJsonEqual(resolved.value, value);
 }
 
-function describe(analysis: DriftAnalysis, path: FieldPath, added: readonly Move[]): FoundDrift {
+function describeAddition(
+  analysis: DriftAnalysis,
+  path: FieldPath,
+  added: readonly Move[],
+): FoundDrift {
   const parts = added
     .map(({ entry, paths }) => ({ entry, paths: subsetAt(paths, path) }))
     .filter((part) => !isEmptySet(part.paths));
   const owners = parts.map((part) => part.entry);
   const contributors = ownersOf(analysis, path).filter((entry) => !owners.includes(entry));
-  const text = formatPath(path);
-  const isKnown = analysis.git !== undefined;
-  const moves = isKnown ? parts.flatMap((part) => movablePart(analysis, part, text)) : [];
+  const key = formatPath(path);
+  const isGitKnown = analysis.git !== undefined;
+  const moves = isGitKnown ? parts.flatMap((part) => movablePart(analysis, part, key)) : [];
   return {
     drift: {
       id: analysis.input.id,
-      class: isKnown ? "added" : "changed",
-      path: text,
+      class: isGitKnown ? "added" : "changed",
+      path: key,
       desired: undefined,
       live: valueIn(analysis.input.live, path),
       ...attributeValue(owners, contributors),
@@ -227,7 +232,8 @@ function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonl
   const { live, neverTouched, byVersion = new Map() } = analysis.input;
   const isNotOptedIn = !neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
   if (entry.manager === "ancient-changes" && isNotOptedIn) return [];
-  const apiVersion = analysis.own?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;
+  const apiVersion =
+    analysis.ownEntry?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;
   const paths = rebasePaths(entry, part.paths, { apiVersion, byVersion });
   return isEmptySet(paths) ? [] : [{ entry, paths }];
 }
@@ -237,24 +243,26 @@ function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonl
  * lists and maps such as `labels` are reported by item, so that a second addition does not change
  * the path of the first.
  */
-function chooseWholePaths(
+function chooseReportedPaths(
   analysis: DriftAnalysis,
   added: FieldSet,
   prefix: FieldPath = [],
 ): readonly FieldPath[] {
   return sortedNodes(added).flatMap((node) => {
     const path = [...prefix, node.element];
-    return isWhole(analysis, node, path) ? [path] : chooseWholePaths(analysis, node.children, path);
+    return isReportedWhole(analysis, node, path)
+      ? [path]
+      : chooseReportedPaths(analysis, node.children, path);
   });
 }
 
 /** Maps whose additions are reported one key at a time. */
-const KEY_BY_KEY = ["metadata", "labels", "annotations", "data", "binaryData"];
+const REPORTED_PER_KEY = ["metadata", "labels", "annotations", "data", "binaryData"];
 
-function isWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
+function isReportedWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
   const isAddedItem = node.isMember && node.element.kind === "key";
   if (isLeaf(node) || isAddedItem) return true;
-  if (isKeyByKey(node) || hasOtherContent(analysis, node, path)) return false;
+  if (isReportedPerKey(node) || hasOtherContent(analysis, node, path)) return false;
   const live = resolvePath(analysis.input.live, path);
   return node.isMember || (live.kind === "found" && isFullyAdded(live.value, node));
 }
@@ -264,19 +272,19 @@ function isWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boo
  * from Git, or a default.
  */
 function hasOtherContent(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
-  const all = nodeAt(analysis.owned, path)?.children ?? EMPTY_SET;
+  const all = nodeAt(analysis.allOwnedPaths, path)?.children ?? EMPTY_SET;
   const isOnlyAdded = isEmptySet(differenceSets(all, node.children));
-  return !isOnlyAdded || setsPath(analysis.git ?? {}, path) || isInClean(analysis, path);
+  return !isOnlyAdded || setsPath(analysis.git ?? {}, path) || isInDryRunCreate(analysis, path);
 }
 
-function isInClean(analysis: DriftAnalysis, path: FieldPath): boolean {
-  const { clean } = analysis.input;
-  return clean !== undefined && resolvePath(clean, path).kind === "found";
+function isInDryRunCreate(analysis: DriftAnalysis, path: FieldPath): boolean {
+  const { dryRunCreated } = analysis.input;
+  return dryRunCreated !== undefined && resolvePath(dryRunCreated, path).kind === "found";
 }
 
-function isKeyByKey(node: FieldNode): boolean {
+function isReportedPerKey(node: FieldNode): boolean {
   return (
-    (node.element.kind === "field" && KEY_BY_KEY.includes(node.element.name)) ||
+    (node.element.kind === "field" && REPORTED_PER_KEY.includes(node.element.name)) ||
     [...node.children.nodes.values()].some((child) => child.element.kind !== "field")
   );
 }
@@ -287,8 +295,8 @@ function isFullyAdded(value: Json, node: FieldNode): boolean {
   if (!isJsonObject(value)) return false;
   return Object.keys(value).every((name) => {
     const child = node.children.nodes.get(`f:${name}`);
-    const below = valueAt(value, name);
-    return child !== undefined && below !== undefined && isFullyAdded(below, child);
+    const childValue = valueAt(value, name);
+    return child !== undefined && childValue !== undefined && isFullyAdded(childValue, child);
   });
 }
 
@@ -299,19 +307,16 @@ function isFullyAdded(value: Json, node: FieldNode): boolean {
  * if the last-applied annotation has them. For kubectl, labels and annotations count too, because
  * those have no defaults.
  */
-export function isCertainlyAdded(
-  { drift, location: place }: FoundDrift,
-  live: JsonObject,
-): boolean {
+export function isCertainlyAdded({ drift, location }: FoundDrift, live: JsonObject): boolean {
   const lastApplied = readLastApplied(live);
-  if (lastApplied !== undefined && setsPath(lastApplied, place)) return true;
+  if (lastApplied !== undefined && setsPath(lastApplied, location)) return true;
   if (drift.attribution === "unknown") return false;
   const isMetadata = drift.path.startsWith("/metadata/");
   return isMetadata || drift.manager !== "kubectl-client-side-apply";
 }
 
 function readLastApplied(live: JsonObject): JsonObject | undefined {
-  const text = textAt(live, "metadata", "annotations", LAST_APPLIED);
-  const lastApplied = text === undefined ? undefined : parseJsonText(text)?.value;
+  const key = textAt(live, "metadata", "annotations", LAST_APPLIED);
+  const lastApplied = key === undefined ? undefined : parseJsonText(key)?.value;
   return isJsonObject(lastApplied) ? lastApplied : undefined;
 }

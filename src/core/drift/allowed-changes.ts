@@ -11,8 +11,8 @@ import {
   type AllowRule,
   findAllowRule,
   inferAllowance,
-  mayInfer,
-  nameAllowRule,
+  mayInferAllowance,
+  describeAllowRule,
   type OwnershipRules,
 } from "./ownership/rules/allow-rules.ts";
 import {
@@ -34,7 +34,7 @@ interface Context {
   readonly rules: OwnershipRules;
 }
 
-const SERIALIZED: Allowance = {
+const SERIALIZATION_ALLOWANCE: Allowance = {
   why: "Git's value, as a whole-object update serializes it",
   by: "serialization",
 };
@@ -44,7 +44,7 @@ const SERIALIZED: Allowance = {
  * atomic list takes over the whole list, so such a value is allowed if every difference inside it
  * is.
  */
-export function allowChange(
+export function findChangeAllowance(
   entry: ManagerEntry,
   change: Mismatch,
   context: Context,
@@ -52,42 +52,45 @@ export function allowChange(
   const { id, object, rules } = context;
   const target = { id, path: formatPath(change.path), isSetByGit: true, git: object.git };
   const rule = findAllowRule(entry, target, rules);
-  if (rule !== undefined) return allowedBy(rule);
+  if (rule !== undefined) return allowanceOfRule(rule);
   if (change.live === undefined || change.desired === undefined) return undefined;
-  const inside = findMismatches(change).map((each) => allowMismatch(entry, each, context));
-  if (inside.includes(undefined)) return undefined;
-  return inside.find((each) => each !== SERIALIZED) ?? inside[0];
+  const nested = findMismatches(change).map((each) => findMismatchAllowance(entry, each, context));
+  if (nested.includes(undefined)) return undefined;
+  return nested.find((each) => each !== SERIALIZATION_ALLOWANCE) ?? nested[0];
 }
 
 /**
  * The managers whose disallowed additions are still inside an atomic value, although another
  * manager now owns it.
  */
-export function findHiddenWriters(
+export function findEarlierForeignWriters(
   change: Mismatch,
   edits: readonly AtomicEdit[],
   context: Context,
 ): readonly ManagerEntry[] {
-  const inside = edits.filter(({ path }) => path === formatPath(change.path));
-  if (inside.length === 0) return [];
+  const nested = edits.filter(({ path }) => path === formatPath(change.path));
+  if (nested.length === 0) return [];
   const added = findMismatches(change).filter(({ desired }) => desired === undefined);
-  return inside.flatMap(({ writer, members }) => {
+  return nested.flatMap(({ writer, members }) => {
     const entry = { ...writer, raw: {}, apiVersion: "", subresource: "", fields: EMPTY_SET };
-    const written = members.map((each) => `${formatPath(each)}/`);
+    const writtenPrefixes = members.map((each) => `${formatPath(each)}/`);
     const isForeign = added.some(
       (each) =>
-        written.some((member) => member.startsWith(`${formatPath(each.path)}/`)) &&
-        allowMismatch(entry, each, context) === undefined,
+        writtenPrefixes.some((member) => member.startsWith(`${formatPath(each.path)}/`)) &&
+        findMismatchAllowance(entry, each, context) === undefined,
     );
-    return isForeign && allowChange(entry, change, context) === undefined ? [entry] : [];
+    return isForeign && findChangeAllowance(entry, change, context) === undefined ? [entry] : [];
   });
 }
 
-function allowedBy(rule: AllowRule): Allowance {
-  return { why: nameAllowRule(rule), by: rule.integration === undefined ? "rule" : "integration" };
+function allowanceOfRule(rule: AllowRule): Allowance {
+  return {
+    why: describeAllowRule(rule),
+    by: rule.integration === undefined ? "rule" : "integration",
+  };
 }
 
-function allowMismatch(
+function findMismatchAllowance(
   entry: ManagerEntry,
   mismatch: Mismatch,
   context: Context,
@@ -97,14 +100,15 @@ function allowMismatch(
   const isSetByGit = desired !== undefined;
   const target = { id, path: formatPath(path), isSetByGit, git: object.git };
   const rule = findAllowRule(entry, target, rules);
-  if (rule !== undefined && rule.paths.length > 0) return allowedBy(rule);
-  if (isBuiltInKind(object.live) || !mayInfer(entry, target.path, rules)) return undefined;
-  if (isSetByGit) return isReserialized(entry, mismatch, object) ? SERIALIZED : undefined;
+  if (rule !== undefined && rule.paths.length > 0) return allowanceOfRule(rule);
+  if (isBuiltInKind(object.live) || !mayInferAllowance(entry, target.path, rules)) return undefined;
+  if (isSetByGit)
+    return isReserialized(entry, mismatch, object) ? SERIALIZATION_ALLOWANCE : undefined;
   // An added item changes a list that Git sets, so it is not allowed.
   if (path.at(-1)?.kind !== "field") return undefined;
   const why = inferAllowance(entry, path, context);
   if (why === undefined) return undefined;
-  return isZero(live) ? SERIALIZED : { why, by: "controller" };
+  return isZero(live) ? SERIALIZATION_ALLOWANCE : { why, by: "controller" };
 }
 
 /**

@@ -34,19 +34,19 @@ export interface DriftInput {
   /**
    * The current desired object including its unmanaged paths. Ignored paths are compared with it.
    */
-  readonly created?: JsonObject;
+  readonly fullDesired?: JsonObject;
   /**
    * The result of a dry-run create under another name. A live value that also appears here is a
    * server default.
    */
-  readonly clean?: JsonObject | undefined;
+  readonly dryRunCreated?: JsonObject | undefined;
   /**
    * `live` at each API version that its `managedFields` entries use. If this is omitted, no path is
    * transferred between versions.
    */
   readonly byVersion?: ObjectByVersion;
   /** The result of a dry-run apply onto `live`, which shows exactly what an apply would change. */
-  readonly applied?: JsonObject | undefined;
+  readonly dryRunApplied?: JsonObject | undefined;
   /** The writers of members inside atomic values, as seen by the watch. */
   readonly atomicEdits?: readonly AtomicEdit[];
 }
@@ -84,9 +84,9 @@ export interface DriftAnalysis {
   readonly input: DriftInput;
   readonly entries: readonly ManagerEntry[];
   /** The paths that any manager owns. */
-  readonly owned: FieldSet;
+  readonly allOwnedPaths: FieldSet;
   /** Lockstep's Apply entry, if the object has one. */
-  readonly own: ManagerEntry | undefined;
+  readonly ownEntry: ManagerEntry | undefined;
   /** The last applied desired object, or the pending one if that is unknown. */
   readonly git: JsonObject | undefined;
 }
@@ -96,8 +96,8 @@ export function startAnalysis(input: DriftInput): DriftAnalysis {
   return {
     input,
     entries,
-    owned: unionAll(entries.map((entry) => entry.fields)),
-    own: entries.find((entry) => managerRoleOf(entry, input.rules) === "own"),
+    allOwnedPaths: unionAll(entries.map((entry) => entry.fields)),
+    ownEntry: entries.find((entry) => managerRoleOf(entry, input.rules) === "own"),
     git: input.desired === "unknown" ? input.pending : input.desired,
   };
 }
@@ -118,7 +118,10 @@ export function isUnmanaged(analysis: DriftAnalysis, path: string): boolean {
 export function ownersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
   return analysis.entries.filter((entry) => {
     const role = managerRoleOf(entry, analysis.input.rules);
-    return (role === "other" || role === "legacy") && ownsPath(entry.fields, path, analysis.owned);
+    return (
+      (role === "other" || role === "legacy") &&
+      ownsPath(entry.fields, path, analysis.allOwnedPaths)
+    );
   });
 }
 

@@ -33,11 +33,11 @@ interface Write {
  * writes the value.
  */
 export function recordAtomicEdits(
-  known: readonly AtomicEdit[],
+  earlierEdits: readonly AtomicEdit[],
   write: Write,
 ): readonly AtomicEdit[] {
   return write.differences
-    .reduce((edits, difference) => recordDifference(edits, difference, write), known)
+    .reduce((edits, difference) => recordDifference(edits, difference, write), earlierEdits)
     .map((edit) => ({
       ...edit,
       members: edit.members.filter((each) => resolvePath(write.after, each).kind === "found"),
@@ -57,14 +57,14 @@ function recordDifference(
   const owner = entries.find(({ fields }) => hasPath(fields, fieldPath));
   if (owner === undefined) return edits.filter((each) => each.path !== path);
   const { manager, operation, time } = owner;
-  const earlier = edits.find((each) => each.path === path && each.writer.manager === manager);
-  const written = findMismatches({ path: fieldPath, live: after, desired: before });
+  const earlierEdit = edits.find((each) => each.path === path && each.writer.manager === manager);
+  const mismatches = findMismatches({ path: fieldPath, live: after, desired: before });
   const members = uniqueBy(
-    [...(earlier?.members ?? []), ...written.map((each) => each.path)],
+    [...(earlierEdit?.members ?? []), ...mismatches.map((each) => each.path)],
     formatPath,
   );
   return [
-    ...edits.filter((each) => each !== earlier),
+    ...edits.filter((each) => each !== earlierEdit),
     { path, writer: { manager, operation, time }, members },
   ];
 }

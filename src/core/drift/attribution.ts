@@ -14,19 +14,19 @@ type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | 
  * managers.
  * @param contributors Managers that wrote part of the value but did not cause the drift.
  */
-export function attribute(
+export function attributeToOwners(
   owners: readonly ManagerEntry[],
   contributors: readonly ManagerEntry[] = [],
 ): Attribution {
-  const [last, ...rest] = owners.toSorted(compareOwners);
-  const others = [...rest, ...contributors];
-  if (last === undefined) return UNATTRIBUTED;
-  const known = others.length === 0 ? "recorded" : "shared";
+  const [writer, ...coOwners] = owners.toSorted(compareOwners);
+  const others = [...coOwners, ...contributors];
+  if (writer === undefined) return UNATTRIBUTED;
+  const certainty = others.length === 0 ? "recorded" : "shared";
   return {
-    manager: last.manager,
-    operation: last.operation,
-    at: last.time ?? "",
-    attribution: isAttributable(last) ? known : "unknown",
+    manager: writer.manager,
+    operation: writer.operation,
+    at: writer.time ?? "",
+    attribution: isAttributable(writer) ? certainty : "unknown",
     sharedWith: others.map((entry) => entry.manager),
   };
 }
@@ -41,7 +41,7 @@ export function attributeValue(
   owners: readonly ManagerEntry[],
   contributors: readonly ManagerEntry[] = [],
 ): Attribution {
-  const result = attribute(owners, contributors);
+  const result = attributeToOwners(owners, contributors);
   const hasUpdateOwner = owners.some(({ operation }) => operation === "Update");
   return hasUpdateOwner ? result : { ...result, attribution: "unknown" };
 }
@@ -60,10 +60,10 @@ export const UNATTRIBUTED: Attribution = {
  * managers, then Update before Apply, then the newest.
  */
 function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
-  const merged = Number(isAttributable(a)) - Number(isAttributable(b));
-  const applied = Number(a.operation === "Apply") - Number(b.operation === "Apply");
+  const byMerged = Number(isAttributable(a)) - Number(isAttributable(b));
+  const byOperation = Number(a.operation === "Apply") - Number(b.operation === "Apply");
   // RFC 3339 in UTC sorts as text. As on the server, an entry without a time is the oldest.
-  return merged || applied || compareUtf16(b.time ?? "", a.time ?? "");
+  return byMerged || byOperation || compareUtf16(b.time ?? "", a.time ?? "");
 }
 
 /**
@@ -100,8 +100,8 @@ export function attributeTransferred(
   { drift, moves, claims }: FoundDrift,
   transferred: readonly TransferredAddition[],
 ): Drift {
-  const isOursAlone = moves.length === 0 && isEmptySet(claims) && drift.manager === "";
-  if (drift.class !== "added" || !isOursAlone) return drift;
-  const from = transferred.find(({ path }) => isAtOrBelow(path, drift.path));
-  return from === undefined ? drift : { ...drift, ...from, path: drift.path };
+  const isOnlyOwnedByLockstep = moves.length === 0 && isEmptySet(claims) && drift.manager === "";
+  if (drift.class !== "added" || !isOnlyOwnedByLockstep) return drift;
+  const addition = transferred.find(({ path }) => isAtOrBelow(path, drift.path));
+  return addition === undefined ? drift : { ...drift, ...addition, path: drift.path };
 }

@@ -1,5 +1,9 @@
 import { isJsonList, isJsonObject, type Json, type JsonObject } from "../model/object/json.ts";
-import { type Allowance, allowChange, findHiddenWriters } from "./allowed-changes.ts";
+import {
+  type Allowance,
+  findChangeAllowance,
+  findEarlierForeignWriters,
+} from "./allowed-changes.ts";
 import { type DriftAnalysis, type FoundDrift, isUnmanaged, ownersOf } from "./analysis.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import type { Drift } from "./drift.ts";
@@ -33,25 +37,25 @@ export interface AllowedChange {
  * one. Otherwise it compares raw values, but only at paths that Lockstep no longer owns, so that
  * server normalization is not mistaken for drift.
  */
-export function findChanged(analysis: DriftAnalysis): ChangedValues {
+export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
   const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
-  const written = changesByOwnership(analysis, shape);
-  const changes = changesByDryRun(analysis, shape) ?? written;
+  const rawChanges = changesByOwnership(analysis, shape);
+  const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
     found: managedChanges(analysis, changes)
       .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => ({
-        drift: describe(analysis, change),
+        drift: describeChange(analysis, change),
         location: change.path,
         concerns: "value",
         isRevertible: true,
         moves: [],
         claims: EMPTY_SET,
       })),
-    allowed: managedChanges(analysis, written).flatMap((change) => {
+    allowed: managedChanges(analysis, rawChanges).flatMap((change) => {
       const allowance = findAllowance(analysis, change);
       if (allowance === undefined) return [];
-      const drift = { ...describe(analysis, change), rule: allowance.why };
+      const drift = { ...describeChange(analysis, change), rule: allowance.why };
       return [{ drift, location: change.path, by: allowance.by }];
     }),
   };
@@ -65,7 +69,7 @@ function changesByOwnership(analysis: DriftAnalysis, shape: MergeShape): readonl
   const { desired } = analysis.input;
   return desired === "unknown"
     ? changesWithoutBaseline(analysis)
-    : lostValues(analysis, { desired, shape });
+    : findOverwrittenValues(analysis, { desired, shape });
 }
 
 interface Change extends Mismatch {
@@ -79,9 +83,9 @@ function changesByDryRun(
   analysis: DriftAnalysis,
   shape: MergeShape,
 ): readonly Change[] | undefined {
-  const { applied, desired } = analysis.input;
-  if (desired === "unknown" || applied === undefined) return undefined;
-  return diffJson(comparedPart(analysis.input.live), comparedPart(applied), shape)
+  const { dryRunApplied, desired } = analysis.input;
+  if (desired === "unknown" || dryRunApplied === undefined) return undefined;
+  return diffJson(comparedPart(analysis.input.live), comparedPart(dryRunApplied), shape)
     .filter((difference) => isRelevantReorder(difference, { desired, shape }))
     .map((difference) => asChange(difference, desired));
 }
@@ -97,10 +101,14 @@ const SERVER_METADATA: readonly string[] = [
 ];
 
 function comparedPart(body: JsonObject): JsonObject {
-  const { status: _, metadata, ...rest } = body;
-  if (!isJsonObject(metadata)) return rest;
-  const kept = Object.entries(metadata).filter(([name]) => !SERVER_METADATA.includes(name));
-  return kept.length === 0 ? rest : { ...rest, metadata: Object.fromEntries(kept) };
+  const { status: _, metadata, ...otherFields } = body;
+  if (!isJsonObject(metadata)) return otherFields;
+  const comparedMetadata = Object.entries(metadata).filter(
+    ([name]) => !SERVER_METADATA.includes(name),
+  );
+  return comparedMetadata.length === 0
+    ? otherFields
+    : { ...otherFields, metadata: Object.fromEntries(comparedMetadata) };
 }
 
 interface Baseline {
@@ -111,10 +119,10 @@ interface Baseline {
 /** False for a reordering that keeps the relative order of the items that Git sets. */
 function isRelevantReorder(difference: Difference, { desired, shape }: Baseline): boolean {
   if (difference.kind !== "order") return true;
-  const below = shapeBelow(shape, difference.path);
-  const wanted = orderOf(valueIn(desired, difference.path), below);
+  const listShape = shapeBelow(shape, difference.path);
+  const inGit = orderOf(valueIn(desired, difference.path), listShape);
   const [before, after] = [difference.before, difference.after].map((value) =>
-    orderOf(value, below).filter((item) => wanted.includes(item)),
+    orderOf(value, listShape).filter((item) => inGit.includes(item)),
   );
   return JSON.stringify(before) !== JSON.stringify(after);
 }
@@ -126,8 +134,8 @@ function orderOf(list: Json | undefined, shape: MergeShape | undefined): readonl
 
 function asChange(difference: Difference, desiredObject: JsonObject): Change {
   const { path, before, after } = difference;
-  const wanted = valueIn(desiredObject, path);
-  const desired = wanted === undefined ? after : wanted;
+  const inGit = valueIn(desiredObject, path);
+  const desired = inGit === undefined ? after : inGit;
   return { path, class: classOf(before, after), live: before, desired };
 }
 
@@ -144,12 +152,15 @@ function classOf(live: Json | undefined, applied: Json | undefined): Change["cla
  * Finds changes without a dry run: desired values that the live object lacks, or that a foreign
  * manager has overwritten.
  */
-function lostValues(analysis: DriftAnalysis, { desired, shape }: Baseline): readonly Change[] {
+function findOverwrittenValues(
+  analysis: DriftAnalysis,
+  { desired, shape }: Baseline,
+): readonly Change[] {
   return diffJson(comparedPart(analysis.input.live), desired, shape)
     .filter(({ kind, after }) => kind === "value" && after !== undefined)
     .filter(({ path, before, after }) =>
       before === undefined
-        ? isLost(analysis, path) && !isEmptyValue(after)
+        ? wasRemovedByClient(analysis, path) && !isEmptyValue(after)
         : isOwnedByOthers(analysis, path),
     )
     .map((difference) => asChange(difference, desired));
@@ -159,12 +170,12 @@ function lostValues(analysis: DriftAnalysis, { desired, shape }: Baseline): read
  * Whether Lockstep no longer owns a missing field, which shows that a client removed it. If
  * Lockstep still owns it, the server only normalized it away.
  */
-function isLost(analysis: DriftAnalysis, path: FieldPath): boolean {
-  return analysis.own !== undefined && !isOurs(analysis, path);
+function wasRemovedByClient(analysis: DriftAnalysis, path: FieldPath): boolean {
+  return analysis.ownEntry !== undefined && !isOwnedByLockstep(analysis, path);
 }
 
 function isOwnedByOthers(analysis: DriftAnalysis, path: FieldPath): boolean {
-  return changersOf(analysis, path).length > 0;
+  return possibleWritersOf(analysis, path).length > 0;
 }
 
 /** Whether a value is null, `[]` or `{}`, which the server omits. */
@@ -196,10 +207,13 @@ function changesWithoutBaseline(analysis: DriftAnalysis): readonly Change[] {
 function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | undefined {
   const { id, live, rules } = analysis.input;
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
-  const all = writersOf(analysis, change).map((entry) => allowChange(entry, change, context));
+  const allowances = writersOf(analysis, change).map((entry) =>
+    findChangeAllowance(entry, change, context),
+  );
   // Before the first sync, a member that Git lacks may come from an older manifest.
-  if (analysis.own === undefined && all.some((each) => each?.by === "controller")) return undefined;
-  return all.includes(undefined) ? undefined : all[0];
+  if (analysis.ownEntry === undefined && allowances.some((each) => each?.by === "controller"))
+    return undefined;
+  return allowances.includes(undefined) ? undefined : allowances[0];
 }
 
 /**
@@ -208,20 +222,20 @@ function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | und
  */
 function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEntry[] {
   const { id, live, rules, atomicEdits = [] } = analysis.input;
-  const owners = changersOf(analysis, change.path);
+  const owners = possibleWritersOf(analysis, change.path);
   if (owners.length === 0 || atomicEdits.length === 0) return owners;
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
   // An explicit rule allows the whole value, so earlier writers count only if the allowance was
   // inferred.
   const isInferred = owners.every((entry) => {
-    const by = allowChange(entry, change, context)?.by;
+    const by = findChangeAllowance(entry, change, context)?.by;
     return by === "controller" || by === "serialization";
   });
-  const hidden = isInferred ? findHiddenWriters(change, atomicEdits, context) : [];
-  return hidden.length > 0 ? hidden : owners;
+  const earlierWriters = isInferred ? findEarlierForeignWriters(change, atomicEdits, context) : [];
+  return earlierWriters.length > 0 ? earlierWriters : owners;
 }
 
-function describe(analysis: DriftAnalysis, change: Change): Drift {
+function describeChange(analysis: DriftAnalysis, change: Change): Drift {
   return {
     id: analysis.input.id,
     class: change.class,
@@ -236,10 +250,13 @@ function describe(analysis: DriftAnalysis, change: Change): Drift {
  * The other managers that may have changed a value. Empty while Lockstep owns the path, because
  * then an admission webhook changed it.
  */
-function changersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
-  return isOurs(analysis, path) ? [] : ownersOf(analysis, path);
+function possibleWritersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
+  return isOwnedByLockstep(analysis, path) ? [] : ownersOf(analysis, path);
 }
 
-function isOurs(analysis: DriftAnalysis, path: FieldPath): boolean {
-  return analysis.own !== undefined && ownsPath(analysis.own.fields, path, analysis.owned);
+function isOwnedByLockstep(analysis: DriftAnalysis, path: FieldPath): boolean {
+  return (
+    analysis.ownEntry !== undefined &&
+    ownsPath(analysis.ownEntry.fields, path, analysis.allOwnedPaths)
+  );
 }

@@ -1,11 +1,11 @@
 import { compareText } from "../model/base/text.ts";
-import { findAdded } from "./additions.ts";
+import { findAdditions } from "./additions.ts";
 import { type DriftInput, type FoundDrift, startAnalysis } from "./analysis.ts";
-import { type AllowedChange, findChanged } from "./changes.ts";
+import { type AllowedChange, findChangedValues } from "./changes.ts";
 import type { Drift } from "./drift.ts";
 import { findIgnoredDrift } from "./ignored.ts";
 import { isAtOrBelow } from "./ownership/fields/pattern.ts";
-import { findOwnershipDrift, findUnowned, isOwnEntryLost } from "./ownership-drift.ts";
+import { findOwnershipDrift, findUnownedAdditions, isOwnEntryLost } from "./ownership-drift.ts";
 
 /** The result of checking one live object for drift. */
 export interface DriftFinding {
@@ -28,21 +28,21 @@ export interface DriftFinding {
  */
 export function findDrift(input: DriftInput): DriftFinding {
   const analysis = startAnalysis(input);
-  const added = [...findAdded(analysis), ...findUnowned(analysis)];
-  const changed = findChanged(analysis);
-  const unexplained = changed.found.filter(
+  const added = [...findAdditions(analysis), ...findUnownedAdditions(analysis)];
+  const changed = findChangedValues(analysis);
+  const changesOutsideAdditions = changed.found.filter(
     ({ drift }) => !added.some((addition) => isAtOrBelow(addition.drift.path, drift.path)),
   );
   const ownershipDrift = findOwnershipDrift(analysis);
   const mayBeDefaults =
     added.length > 0 || (isOwnEntryLost(analysis) && analysis.entries.length > 0);
   return {
-    found: [...added, ...unexplained, ...ownershipDrift].toSorted((a, b) =>
+    found: [...added, ...changesOutsideAdditions, ...ownershipDrift].toSorted((a, b) =>
       compareDrifts(a.drift, b.drift),
     ),
     allowed: changed.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift)),
     ignored: findIgnoredDrift(analysis).toSorted(compareDrifts),
-    needsProbe: input.clean === undefined && input.desired !== "unknown" && mayBeDefaults,
+    needsProbe: input.dryRunCreated === undefined && input.desired !== "unknown" && mayBeDefaults,
   };
 }
 

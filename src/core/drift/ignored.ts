@@ -29,19 +29,23 @@ export function findIgnoredDrift(analysis: DriftAnalysis): readonly Drift[] {
 
 /** Ignored paths that Git sets, where the cluster has another value or none. */
 function findIgnoredChanges(analysis: DriftAnalysis): readonly Drift[] {
-  const { created, live, unmanaged } = analysis.input;
-  if (created === undefined) return [];
+  const { fullDesired, live, unmanaged } = analysis.input;
+  if (fullDesired === undefined) return [];
   const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
-  const { places } = replaceUnmanaged(created, { unmanaged, shape, choose: () => undefined });
-  return places
-    .filter(({ by }) => by.by === "ignore")
-    .flatMap(({ path, value, by: { holder: rule } }): readonly Drift[] => {
+  const { unmanagedValues: ignoredValues } = replaceUnmanaged(fullDesired, {
+    unmanaged,
+    shape,
+    choose: () => undefined,
+  });
+  return ignoredValues
+    .filter(({ unmanagedPath }) => unmanagedPath.by === "ignore")
+    .flatMap(({ path, value, unmanagedPath: { controllerOrRule: rule } }): readonly Drift[] => {
       const resolved = resolvePath(live, path);
-      const found =
+      const drifts =
         resolved.kind === "missing"
           ? describeRemoval(analysis, path, value)
           : describeDifferences(analysis, { path, live: resolved.value, desired: value }, shape);
-      return found.map((drift) => ({ ...drift, rule }));
+      return drifts.map((drift) => ({ ...drift, rule }));
     });
 }
 
@@ -51,7 +55,7 @@ function describeRemoval(
   desired: Json,
 ): readonly Drift[] {
   if (isEmptyValue(desired)) return [];
-  return [describe(analysis, path, { class: "removed", desired, live: undefined })];
+  return [describeIgnored(analysis, path, { class: "removed", desired, live: undefined })];
 }
 
 /**
@@ -60,13 +64,13 @@ function describeRemoval(
  */
 function describeDifferences(
   analysis: DriftAnalysis,
-  at: { readonly path: FieldPath; readonly live: Json; readonly desired: Json },
+  comparison: { readonly path: FieldPath; readonly live: Json; readonly desired: Json },
   shape: MergeShape,
 ): readonly Drift[] {
-  return diffJson(at.live, at.desired, shapeBelow(shape, at.path))
+  return diffJson(comparison.live, comparison.desired, shapeBelow(shape, comparison.path))
     .filter(({ kind, after }) => kind === "value" && after !== undefined && !isEmptyValue(after))
     .map(({ path, before, after }) =>
-      describe(analysis, [...at.path, ...path], {
+      describeIgnored(analysis, [...comparison.path, ...path], {
         class: before === undefined ? "removed" : "changed",
         desired: after,
         live: before,
@@ -76,27 +80,29 @@ function describeDifferences(
 
 /** Ignored paths that another manager sets and Git does not. */
 function findIgnoredAdditions(analysis: DriftAnalysis): readonly Drift[] {
-  const { created = {}, live, unmanaged: unmanagedPaths } = analysis.input;
-  const places = new Map(
+  const { fullDesired = {}, live, unmanaged: unmanagedPaths } = analysis.input;
+  const ignoredValues = new Map(
     analysis.entries
       .filter((entry) => ["other", "legacy"].includes(managerRoleOf(entry, analysis.input.rules)))
       .flatMap((entry) => leavesOf(entry.fields))
       .flatMap((path) => {
-        const text = formatPath(path);
-        const unmanaged = findUnmanaged(unmanagedPaths, text);
-        const isIgnoredAddition = unmanaged?.by === "ignore" && !setsPath(created, path);
-        return isIgnoredAddition ? [[text, { path, rule: unmanaged.holder }] as const] : [];
+        const pointer = formatPath(path);
+        const unmanaged = findUnmanaged(unmanagedPaths, pointer);
+        const isIgnoredAddition = unmanaged?.by === "ignore" && !setsPath(fullDesired, path);
+        return isIgnoredAddition
+          ? [[pointer, { path, rule: unmanaged.controllerOrRule }] as const]
+          : [];
       }),
   );
-  return [...places.values()].flatMap(({ path, rule }): readonly Drift[] => {
+  return [...ignoredValues.values()].flatMap(({ path, rule }): readonly Drift[] => {
     const resolved = resolvePath(live, path);
     if (resolved.kind === "missing") return [];
     const difference = { class: "added", desired: undefined, live: resolved.value } as const;
-    return [{ ...describe(analysis, path, difference), rule }];
+    return [{ ...describeIgnored(analysis, path, difference), rule }];
   });
 }
 
-function describe(
+function describeIgnored(
   analysis: DriftAnalysis,
   path: FieldPath,
   difference: Pick<Drift, "class" | "desired" | "live">,

@@ -3,7 +3,7 @@ import { isJsonObject } from "../model/object/json.ts";
 import { pointerSegments } from "../model/object/pointer.ts";
 import type { Drift } from "./drift.ts";
 
-const KEYS: ReadonlySet<string> = new Set([
+const OBJECT_ANNOTATIONS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
   CONTROL_KEYS.filledBy,
@@ -21,20 +21,20 @@ export function isOwnAnnotation({
 }: Pick<Drift, "path" | "desired" | "live">): boolean {
   const segments = pointerSegments(path);
   const start = segments.lastIndexOf("metadata");
-  const [field, key, ...below] = segments.slice(start + 1);
-  if (start < 0 || field !== "annotations" || below.length > 0) return false;
+  const [field, key, ...deeperSegments] = segments.slice(start + 1);
+  if (start < 0 || field !== "annotations" || deeperSegments.length > 0) return false;
   const keys =
     key === undefined
       ? [desired, live].flatMap((map) => (isJsonObject(map) ? Object.keys(map) : []))
       : [key];
-  const isOwn = start === 0 ? isOnObject : isOnTemplate;
-  return keys.length > 0 && keys.every(isOwn);
+  const isLockstepKey = start === 0 ? isLockstepObjectKey : isLockstepTemplateKey;
+  return keys.length > 0 && keys.every(isLockstepKey);
 }
 
-function isOnObject(key: string): boolean {
-  return KEYS.has(key) || key.startsWith(CONTROL_PREFIXES.seen);
+function isLockstepObjectKey(key: string): boolean {
+  return OBJECT_ANNOTATIONS.has(key) || key.startsWith(CONTROL_PREFIXES.seen);
 }
 
-function isOnTemplate(key: string): boolean {
+function isLockstepTemplateKey(key: string): boolean {
   return key.startsWith(CONTROL_PREFIXES.content);
 }

@@ -16,8 +16,8 @@ import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
  * For a container with owned children only its existence counts, so additions by others have no
  * effect. The order of list items counts.
  */
-export function ownedText(live: JsonObject, ownEntry: ManagerEntry): string {
-  return canonicalText(linesOf(live, ownEntry.fields, ""));
+export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): string {
+  return canonicalText(rowsOf(live, ownEntry.fields, ""));
 }
 
 /**
@@ -25,12 +25,12 @@ export function ownedText(live: JsonObject, ownEntry: ManagerEntry): string {
  *
  * @param value The value at `prefix`, passed down so that it is resolved only once.
  */
-function linesOf(value: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
+function rowsOf(value: Json | undefined, set: FieldSet, prefix: string): readonly Json[] {
   return nodesInLiveOrder(value, set).flatMap((node) => {
     const path = prefix + formatPath([node.element]);
-    const found = value === undefined ? undefined : valueIn(value, [node.element]);
-    const below = linesOf(found, node.children, path);
-    return node.isMember ? [[path, ...stateOf(found, node)], ...below] : below;
+    const childValue = value === undefined ? undefined : valueIn(value, [node.element]);
+    const childRows = rowsOf(childValue, node.children, path);
+    return node.isMember ? [[path, ...stateOf(childValue, node)], ...childRows] : childRows;
   });
 }
 
@@ -38,9 +38,9 @@ function linesOf(value: Json | undefined, set: FieldSet, prefix: string): readon
  * What is recorded for one path: a leaf's value, a container's existence, or nothing if the path is
  * missing.
  */
-function stateOf(found: Json | undefined, node: FieldNode): readonly Json[] {
-  if (found === undefined) return [];
-  return isLeaf(node) ? ["value", found] : ["present"];
+function stateOf(childValue: Json | undefined, node: FieldNode): readonly Json[] {
+  if (childValue === undefined) return [];
+  return isLeaf(node) ? ["value", childValue] : ["present"];
 }
 
 /** Orders fields canonically, and list items as in the live list with missing items last. */

@@ -9,7 +9,7 @@ import {
   isExemptPath,
   isUnmanaged,
 } from "./analysis.ts";
-import { attribute } from "./attribution.ts";
+import { attributeToOwners } from "./attribution.ts";
 import type { Drift, DriftClass } from "./drift.ts";
 import { diffJson } from "./ownership/fields/diff.ts";
 import {
@@ -49,28 +49,30 @@ export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift
  */
 export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
   const { live } = analysis.input;
-  const isMarked =
+  const hasStackLabel =
     labelOf(live, CONTROL_KEYS.stack) !== undefined ||
     labelOf(live, CONTROL_KEYS.partOf) !== undefined;
-  return analysis.own === undefined && (isMarked || analysis.entries.some(isReleaseMarker));
+  return (
+    analysis.ownEntry === undefined && (hasStackLabel || analysis.entries.some(isReleaseMarker))
+  );
 }
 
 /**
  * After Lockstep's entry was lost, finds unowned fields that are not in Git, not defaults and not
  * exempt. They are claimed, so that the next apply removes them.
  */
-export function findUnowned(analysis: DriftAnalysis): readonly FoundDrift[] {
-  const { live, clean } = analysis.input;
+export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
+  const { live, dryRunCreated } = analysis.input;
   const { git } = analysis;
-  if (clean === undefined || git === undefined || !isOwnEntryLost(analysis)) return [];
+  if (dryRunCreated === undefined || git === undefined || !isOwnEntryLost(analysis)) return [];
   const sets = analysis.entries.map((entry) => entry.fields);
-  return diffJson(live, clean, shapeOf(sets))
+  return diffJson(live, dryRunCreated, shapeOf(sets))
     .filter(({ kind, after }) => kind === "value" && after === undefined)
     .filter(({ path }) => isTracked(path) && !setsPath(git, path))
-    .filter(({ path }) => !sets.some((set) => ownsPath(set, path, analysis.owned)))
+    .filter(({ path }) => !sets.some((set) => ownsPath(set, path, analysis.allOwnedPaths)))
     .filter(({ path }) => !isExemptPath(analysis, formatPath(path)))
     .map(({ path, before }) => ({
-      ...ownershipDrift(analysis, {
+      ...makeOwnershipDrift(analysis, {
         class: "added",
         path: formatPath(path),
         value: before,
@@ -85,15 +87,17 @@ export function findUnowned(analysis: DriftAnalysis): readonly FoundDrift[] {
  * Whether a path can be drift. Metadata other than labels and annotations belongs to the server.
  */
 function isTracked(path: FieldPath): boolean {
-  const text = formatPath(path);
-  return !text.startsWith("/metadata/") || /^\/metadata\/(?:labels|annotations)(?:\/|$)/.test(text);
+  const pointer = formatPath(path);
+  return (
+    !pointer.startsWith("/metadata/") || /^\/metadata\/(?:labels|annotations)(?:\/|$)/.test(pointer)
+  );
 }
 
 function describeLostEntry(analysis: DriftAnalysis): FoundDrift {
   const owners = analysis.entries.filter(isReleaseMarker);
-  const about = { class: "legacy", path: "", value: undefined, owners } as const;
+  const details = { class: "legacy", path: "", value: undefined, owners } as const;
   const moves = owners.map((entry) => ({ entry, paths: entry.fields }));
-  return { ...ownershipDrift(analysis, about), concerns: "lost", moves };
+  return { ...makeOwnershipDrift(analysis, details), concerns: "lost", moves };
 }
 
 function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonly FoundDrift[] {
@@ -107,7 +111,7 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
     });
   }
   if (role !== "other") return [];
-  const shared = intersectSets(entry.fields, analysis.own?.fields ?? EMPTY_SET);
+  const shared = intersectSets(entry.fields, analysis.ownEntry?.fields ?? EMPTY_SET);
   const foreign = filterSet(
     shared,
     (path) =>
@@ -125,30 +129,34 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
  */
 function pathsToMigrate(analysis: DriftAnalysis, entry: ManagerEntry): FieldSet {
   const isEarlierName = analysis.input.rules.renamedFrom.includes(entry.manager);
-  const kept = filterSet(entry.fields, (path) => !isUnmanaged(analysis, formatPath(path)));
-  if (isEarlierName && entry.operation === "Apply") return kept;
+  const managedPaths = filterSet(entry.fields, (path) => !isUnmanaged(analysis, formatPath(path)));
+  if (isEarlierName && entry.operation === "Apply") return managedPaths;
   const { git } = analysis;
-  return git === undefined ? EMPTY_SET : filterSet(kept, (path) => setsPath(git, path));
+  return git === undefined ? EMPTY_SET : filterSet(managedPaths, (path) => setsPath(git, path));
 }
 
 /** Reports all paths that an entry shares with Lockstep as one drift, at their common prefix. */
 function describeSharedPaths(
   analysis: DriftAnalysis,
-  found: { readonly class: DriftClass; readonly entry: ManagerEntry; readonly paths: FieldSet },
+  sharedPaths: {
+    readonly class: DriftClass;
+    readonly entry: ManagerEntry;
+    readonly paths: FieldSet;
+  },
 ): readonly FoundDrift[] {
-  if (isEmptySet(found.paths)) return [];
-  const paths = pathsOf(found.paths);
+  if (isEmptySet(sharedPaths.paths)) return [];
+  const paths = pathsOf(sharedPaths.paths);
   const path = commonPrefix(paths);
   const value = paths.length === 1 ? valueIn(analysis.input.live, path) : undefined;
   return [
     {
-      ...ownershipDrift(analysis, {
-        class: found.class,
+      ...makeOwnershipDrift(analysis, {
+        class: sharedPaths.class,
         path: formatPath(path),
         value,
-        owners: [found.entry],
+        owners: [sharedPaths.entry],
       }),
-      moves: [{ entry: found.entry, paths: found.paths }],
+      moves: [{ entry: sharedPaths.entry, paths: sharedPaths.paths }],
     },
   ];
 }
@@ -162,9 +170,9 @@ function commonPrefix(paths: readonly FieldPath[]): FieldPath {
   return length < 0 ? first : first.slice(0, length);
 }
 
-function ownershipDrift(
+function makeOwnershipDrift(
   analysis: DriftAnalysis,
-  about: {
+  details: {
     readonly class: DriftClass;
     readonly path: string;
     readonly value: Json | undefined;
@@ -174,11 +182,11 @@ function ownershipDrift(
   return {
     drift: {
       id: analysis.input.id,
-      class: about.class,
-      path: about.path,
-      desired: about.class === "added" ? undefined : about.value,
-      live: about.value,
-      ...attribute(about.owners),
+      class: details.class,
+      path: details.path,
+      desired: details.class === "added" ? undefined : details.value,
+      live: details.value,
+      ...attributeToOwners(details.owners),
     },
     location: [],
     concerns: "ownership",
@@ -204,7 +212,7 @@ export function describeRetainedPaths(
       path: formatPath(path),
       desired: undefined,
       live: valueIn(live, path),
-      ...attribute([entry]),
+      ...attributeToOwners([entry]),
     })),
   );
 }

@@ -14,7 +14,7 @@ import type { Drift } from "./drift.ts";
 import { diffJson } from "./ownership/fields/diff.ts";
 import { differenceSets, hasPath, isEmptySet } from "./ownership/fields/field-set.ts";
 import {
-  identityOf,
+  entryIdentity,
   type ManagerEntry,
   readManagerEntries,
 } from "./ownership/fields/manager-entry.ts";
@@ -60,24 +60,26 @@ const VALUE_CHARACTERS_MAX = 4096;
  * @returns `earlierEdits` itself if no compared field changed.
  */
 export function recordEdits(
-  known: readonly WatchedEdit[],
+  earlierEdits: readonly WatchedEdit[],
   before: JsonObject,
   after: JsonObject,
 ): readonly WatchedEdit[] {
-  const [left, right] = [comparedPart(before), comparedPart(after)];
-  if (isJsonEqual(left, right)) return known;
-  const [old, now] = [readManagerEntries(before), readManagerEntries(after)];
-  const shape = shapeOf([...old.entries, ...now.entries].map(({ fields }) => fields));
-  const changes = diffJson(left, right, shape);
+  const [comparedBefore, comparedAfter] = [comparedPart(before), comparedPart(after)];
+  if (isJsonEqual(comparedBefore, comparedAfter)) return earlierEdits;
+  const [ownersBefore, ownersAfter] = [readManagerEntries(before), readManagerEntries(after)];
+  const shape = shapeOf(
+    [...ownersBefore.entries, ...ownersAfter.entries].map(({ fields }) => fields),
+  );
+  const changes = diffJson(comparedBefore, comparedAfter, shape);
   const differences = changes.map((each) => ({
     ...each,
     path: formatPath(each.path),
   }));
-  const kept = known
+  const unaffectedEdits = earlierEdits
     .filter(isValueEdit)
     .filter(({ path }) => !differences.some((each) => isRelated(path, each.path)));
-  const writer = findWriter(old.entries, now.entries);
-  const recorded = differences
+  const writer = findWriter(ownersBefore.entries, ownersAfter.entries);
+  const newEdits = differences
     .filter(({ after: value }) => value === undefined || isForeignApply(writer))
     .filter(({ kind, ...values }) => kind === "value" && isSmall(values.after ?? values.before))
     .map((each) => ({
@@ -86,11 +88,17 @@ export function recordEdits(
       after: each.after,
       writer: writerOf(writer),
     }));
-  const entries = now.entries.filter((each) => each.operation === "Update" || isForeignApply(each));
-  const atomic = isBuiltInKind(after)
+  const entries = ownersAfter.entries.filter(
+    (each) => each.operation === "Update" || isForeignApply(each),
+  );
+  const atomicEdits = isBuiltInKind(after)
     ? []
-    : recordAtomicEdits(known.filter(isAtomicEdit), { differences: changes, after, entries });
-  return [...[...kept, ...recorded].slice(-EDITS_MAX), ...atomic];
+    : recordAtomicEdits(earlierEdits.filter(isAtomicEdit), {
+        differences: changes,
+        after,
+        entries,
+      });
+  return [...[...unaffectedEdits, ...newEdits].slice(-EDITS_MAX), ...atomicEdits];
 }
 
 export function isAtomicEdit(edit: WatchedEdit): edit is AtomicEdit {
@@ -134,9 +142,9 @@ function findWriter(
   before: readonly ManagerEntry[],
   after: readonly ManagerEntry[],
 ): ManagerEntry | undefined {
-  const earlier = new Map(before.map((entry) => [identityOf(entry), entry]));
+  const earlierEntries = new Map(before.map((entry) => [entryIdentity(entry), entry]));
   const [writer, ...others] = after.filter((entry) =>
-    hasGained(earlier.get(identityOf(entry)), entry),
+    hasGained(earlierEntries.get(entryIdentity(entry)), entry),
   );
   const isCertain = writer !== undefined && others.length === 0 && isAttributable(writer);
   return isCertain && writer.subresource === "" ? writer : undefined;
@@ -149,10 +157,10 @@ function hasGained(before: ManagerEntry | undefined, after: ManagerEntry): boole
 
 /** The parts of an object that Git can set. */
 function comparedPart(object: JsonObject): JsonObject {
-  const { status: _, metadata, ...rest } = object;
-  if (!isJsonObject(metadata)) return rest;
+  const { status: _, metadata, ...otherFields } = object;
+  if (!isJsonObject(metadata)) return otherFields;
   const { labels = {}, annotations = {} } = metadata;
-  return { ...rest, metadata: { labels, annotations } };
+  return { ...otherFields, metadata: { labels, annotations } };
 }
 
 /** Whether two paths are equal, or one contains the other. */
@@ -172,9 +180,9 @@ export function attributeFromWatch(
   watched: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string },
 ): Drift {
   if (!isUnattributed(drift)) return drift;
-  const found = watched.edits.filter(isValueEdit).findLast(({ path }) => path === drift.path);
-  if (found?.writer === undefined || !isCausedBy(drift, found)) return drift;
-  const { manager, operation, time = "" } = found.writer;
+  const edit = watched.edits.filter(isValueEdit).findLast(({ path }) => path === drift.path);
+  if (edit?.writer === undefined || !isCausedBy(drift, edit)) return drift;
+  const { manager, operation, time = "" } = edit.writer;
   if (manager === watched.ownManager && operation === "Apply") return drift;
   return { ...drift, manager, operation, at: time, attribution: "recorded", sharedWith: [] };
 }
@@ -191,16 +199,18 @@ function isCausedBy(drift: Drift, { before = null, after }: ValueEdit): boolean 
 }
 
 /** Whether `actual` has every desired value. It may also have defaults that the server added. */
-function isContainedIn(wanted: Json | undefined, actual: Json): boolean {
-  if (isJsonObject(wanted)) {
-    return Object.keys(wanted).every((key) => {
-      const below = valueAt(actual, key);
-      return below !== undefined && isContainedIn(valueAt(wanted, key), below);
+function isContainedIn(desired: Json | undefined, actual: Json): boolean {
+  if (isJsonObject(desired)) {
+    return Object.keys(desired).every((key) => {
+      const actualValue = valueAt(actual, key);
+      return actualValue !== undefined && isContainedIn(valueAt(desired, key), actualValue);
     });
   }
-  if (isJsonList(wanted)) {
-    const isAsLong = isJsonList(actual) && actual.length === wanted.length;
-    return isAsLong && wanted.every((item, index) => isContainedIn(item, actual[index] ?? null));
+  if (isJsonList(desired)) {
+    const hasSameLength = isJsonList(actual) && actual.length === desired.length;
+    return (
+      hasSameLength && desired.every((item, index) => isContainedIn(item, actual[index] ?? null))
+    );
   }
-  return isJsonEqual(wanted, actual);
+  return isJsonEqual(desired, actual);
 }

@@ -8,7 +8,7 @@ export type HookOperation = "install" | "upgrade";
 export interface Hook {
   readonly tool: "helm" | "argo";
   readonly phase: "pre" | "sync" | "post";
-  readonly occasions: readonly HookOperation[];
+  readonly operations: readonly HookOperation[];
   readonly weight: number;
   /**
    * Whether it runs to completion, like a Job. Any other hook is a support object, such as a
@@ -22,7 +22,7 @@ export interface Hook {
 
 const ARGO_HOOK = "argocd.argoproj.io/hook";
 const HELM_HOOK = "helm.sh/hook";
-const WAVE = "argocd.argoproj.io/sync-wave";
+const SYNC_WAVE = "argocd.argoproj.io/sync-wave";
 
 /** Kinds that run to completion. */
 export const TASK_KINDS: ReadonlySet<string> = new Set(["Job.batch", "Pod"]);
@@ -39,18 +39,20 @@ const PHASES = [
   { phase: "post", install: ["postsync", "post-install"], upgrade: ["postsync", "post-upgrade"] },
 ] as const;
 
-const OTHER_EVENT = /^(?:test(?:-success|-failure)?|(?:pre|post)-?(?:delete|rollback)|syncfail)$/;
+const NON_SYNC_EVENT =
+  /^(?:test(?:-success|-failure)?|(?:pre|post)-?(?:delete|rollback)|syncfail)$/;
 
 /** One entry for each phase in which the object is a hook, earliest first. */
 export function readHooks(body: JsonObject): readonly Hook[] {
-  const events = eventsOf(body);
+  const events = hookEventsOf(body);
   if (events.length === 0) return [];
   const policies = [ARGO_HOOK, HELM_HOOK]
-    .flatMap((key) => wordsOf(body, `${key}-delete-policy`))
+    .flatMap((key) => annotationListOf(body, `${key}-delete-policy`))
     .map((word) => word.replaceAll("-", ""));
   const common = {
     tool: hookKeyOf(body) === ARGO_HOOK ? "argo" : "helm",
-    weight: integerOf(body, WAVE) ?? integerOf(body, `${HELM_HOOK}-weight`) ?? 0,
+    weight:
+      integerAnnotationOf(body, SYNC_WAVE) ?? integerAnnotationOf(body, `${HELM_HOOK}-weight`) ?? 0,
     isTask: TASK_KINDS.has(kindKey(idOf(body))),
     deleteWhen: {
       complete: policies.includes("hooksucceeded"),
@@ -58,10 +60,10 @@ export function readHooks(body: JsonObject): readonly Hook[] {
     },
   } as const;
   return PHASES.flatMap((entry) => {
-    const occasions = (["install", "upgrade"] as const).filter((occasion) =>
-      entry[occasion].some((event) => events.includes(event)),
+    const operations = (["install", "upgrade"] as const).filter((operation) =>
+      entry[operation].some((event) => events.includes(event)),
     );
-    return occasions.length === 0 ? [] : [{ ...common, phase: entry.phase, occasions }];
+    return operations.length === 0 ? [] : [{ ...common, phase: entry.phase, operations }];
   });
 }
 
@@ -70,18 +72,18 @@ export function isHookTask(body: JsonObject): boolean {
 }
 
 export function waveOf(body: JsonObject): number {
-  return integerOf(body, WAVE) ?? 0;
+  return integerAnnotationOf(body, SYNC_WAVE) ?? 0;
 }
 
 /** Whether Argo CD's `Skip` asks that the object is neither applied nor pruned. */
 export function isSkipHook(body: JsonObject): boolean {
-  return eventsOf(body).includes("skip");
+  return hookEventsOf(body).includes("skip");
 }
 
 /** Why a test, delete, rollback or failure hook is left out; `undefined` for any other object. */
-export function findExclusion(body: JsonObject): string | undefined {
-  const isOther = eventsOf(body).some((event) => OTHER_EVENT.test(event));
-  return isOther && readHooks(body).length === 0 ? describeExclusion(body) : undefined;
+export function explainExcludedHook(body: JsonObject): string | undefined {
+  const hasNonSyncEvent = hookEventsOf(body).some((event) => NON_SYNC_EVENT.test(event));
+  return hasNonSyncEvent && readHooks(body).length === 0 ? describeExclusion(body) : undefined;
 }
 
 export function describeExclusion(body: JsonObject): string {
@@ -89,7 +91,7 @@ export function describeExclusion(body: JsonObject): string {
   const name = textAt(body, "metadata", "name") ?? textAt(body, "metadata", "generateName");
   const { kind } = idOf(body);
   // Charts often give test Pods random names, which would change the stored status on every render.
-  const isTestPod = kind === "Pod" && eventsOf(body).some((event) => event.startsWith("test"));
+  const isTestPod = kind === "Pod" && hookEventsOf(body).some((event) => event.startsWith("test"));
   const subject = isTestPod ? "A test Pod" : `${kind} ${name}`;
   return `${subject} is not applied: "${key}: ${annotationOf(body, key)}" is not part of a sync`;
 }
@@ -98,15 +100,15 @@ export function describeExclusion(body: JsonObject): string {
  * The events in the object's hook annotation, except Helm 2's `crd-install`, which marks an
  * ordinary object.
  */
-export function eventsOf(body: JsonObject): readonly string[] {
-  return wordsOf(body, hookKeyOf(body)).filter((event) => event !== "crd-install");
+export function hookEventsOf(body: JsonObject): readonly string[] {
+  return annotationListOf(body, hookKeyOf(body)).filter((event) => event !== "crd-install");
 }
 
 function hookKeyOf(body: JsonObject): string {
   return (annotationOf(body, ARGO_HOOK) ?? "") === "" ? HELM_HOOK : ARGO_HOOK;
 }
 
-function wordsOf(body: JsonObject, key: string): readonly string[] {
+function annotationListOf(body: JsonObject, key: string): readonly string[] {
   return (
     annotationOf(body, key)
       ?.toLowerCase()
@@ -114,7 +116,7 @@ function wordsOf(body: JsonObject, key: string): readonly string[] {
   );
 }
 
-function integerOf(body: JsonObject, key: string): number | undefined {
+function integerAnnotationOf(body: JsonObject, key: string): number | undefined {
   const text = annotationOf(body, key)?.trim() ?? "";
   return /^[+-]?\d{1,15}$/.test(text) ? Number(text) : undefined;
 }

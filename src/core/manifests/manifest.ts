@@ -126,5 +126,5 @@ export type ParsedFile =
        * The manifests that could still be read. They are used to find more errors, and never
        * applied.
        */
-      readonly rest: readonly ParsedManifest[];
+      readonly readableManifests: readonly ParsedManifest[];
     };

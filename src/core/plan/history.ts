@@ -115,13 +115,13 @@ function recordOutcome(
   outcome: Outcome | undefined,
   snapshot: Snapshot,
 ): ObjectHistory {
-  const lostRaces = countConflicts(plan, outcome);
+  const conflictCount = countConflicts(plan, outcome);
   const fights = countReverts(plan, outcome, snapshot);
   const transferred = recordTransferred(plan, outcome);
   const restarts = countRestarts(plan, outcome, snapshot);
   return {
     ...recordResult(plan, outcome, snapshot),
-    conflictCount: lostRaces,
+    conflictCount,
     fights,
     restarts,
     transferred,
@@ -138,8 +138,8 @@ function countRestarts(
   { rules, nowMs }: Snapshot,
 ): ObjectHistory["restarts"] {
   if (outcome?.kind !== "written" || step?.why !== "restart") return updated.restarts;
-  const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  return recordRestart(updated.restarts, step.restartsFor, at);
+  const rateLimitContext = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  return recordRestart(updated.restarts, step.restartsFor, rateLimitContext);
 }
 
 function recordTransferred(
@@ -147,15 +147,15 @@ function recordTransferred(
   outcome: StepResult | undefined,
 ): ObjectHistory["transferred"] {
   if (outcome?.kind === "written" || outcome?.kind === "deleted") return NO_HISTORY.transferred;
-  if (!isHalfDone(outcome)) return updated.transferred;
+  if (!isTransferredButNotApplied(outcome)) return updated.transferred;
   const reverted = drifts.filter(({ action }) => action === "reverted");
   return recordTransferredAdditions(reverted.map(({ drift }) => drift));
 }
 
 /** Whether the ownership transfer succeeded and the apply failed. */
-function isHalfDone(outcome: StepResult | undefined): boolean {
-  const mayBe = outcome?.kind === "conflict" || outcome?.kind === "refused";
-  return mayBe && outcome.isHalfDone === true;
+function isTransferredButNotApplied(outcome: StepResult | undefined): boolean {
+  const isFailure = outcome?.kind === "conflict" || outcome?.kind === "refused";
+  return isFailure && outcome.isHalfDone === true;
 }
 
 /**
@@ -163,19 +163,19 @@ function isHalfDone(outcome: StepResult | undefined): boolean {
  * transfer is fighting.
  */
 function countReverts(
-  { nextHistory: updated, revertedChanges: takesBack }: ObjectPlan,
+  { nextHistory: updated, revertedChanges }: ObjectPlan,
   outcome: StepResult | undefined,
   { rules, nowMs }: Snapshot,
 ): ObjectHistory["fights"] {
-  const hasWritten = outcome?.kind === "written" || isHalfDone(outcome);
+  const hasWritten = outcome?.kind === "written" || isTransferredButNotApplied(outcome);
   if (!hasWritten) return updated.fights;
-  return recordReverts(updated.fights, takesBack, { rules: rules.fights, nowMs });
+  return recordReverts(updated.fights, revertedChanges, { rules: rules.fights, nowMs });
 }
 
 function countConflicts(plan: ObjectPlan, outcome: StepResult | undefined): number {
-  const { conflictCount: lostRaces } = plan.nextHistory;
-  if (outcome?.kind === "skipped") return lostRaces;
-  return plan.isDriftUnknown || outcome?.kind === "conflict" ? lostRaces + 1 : 0;
+  const { conflictCount } = plan.nextHistory;
+  if (outcome?.kind === "skipped") return conflictCount;
+  return plan.isDriftUnknown || outcome?.kind === "conflict" ? conflictCount + 1 : 0;
 }
 
 function recordResult(
@@ -189,8 +189,8 @@ function recordResult(
   const { nextHistory: updated } = plan;
   const after = recordStep(plan, outcome, snapshot);
   // A pass can have both a rejected change and a successful revert, so both results are kept.
-  const preflighted = findNewDryRunError(plan, snapshot);
-  if (preflighted !== undefined) return { ...after, ...backOff(plan.ref, preflighted, snapshot) };
+  const dryRunError = findNewDryRunError(plan, snapshot);
+  if (dryRunError !== undefined) return { ...after, ...backOff(plan.ref, dryRunError, snapshot) };
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
   if (!isRefused) return after;
   const { desiredHash } = plan.step;
@@ -238,8 +238,11 @@ function findNewDryRunError(
   const isFresh = preflight !== snapshot.history.get(objectKey(ref.id))?.preflight;
   if (preflight === undefined || !isFresh) return undefined;
   if (typeof preflight.outcome === "string") return undefined;
-  const isKept = error?.isReplacementRejected === true;
-  return { desiredHash: preflight.desiredHash, error: isKept ? error : preflight.outcome };
+  const isReplacementRejected = error?.isReplacementRejected === true;
+  return {
+    desiredHash: preflight.desiredHash,
+    error: isReplacementRejected ? error : preflight.outcome,
+  };
 }
 
 function backOff(

@@ -72,18 +72,20 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
   };
 }
 
-type Decided = Pick<Plan, "objects" | "active" | "orphans" | "forgotten">;
+type PlanDecisions = Pick<Plan, "objects" | "active" | "orphans" | "forgotten">;
 
-const UNDECIDED: Decided = { objects: [], active: [], orphans: [], forgotten: [] };
+const UNDECIDED: PlanDecisions = { objects: [], active: [], orphans: [], forgotten: [] };
 
-function decideAll(state: PlanState): Decided {
+function decideAll(state: PlanState): PlanDecisions {
   const { context } = state;
   const { objects, active } = state.readDecisions();
   const orphans = [...decidePrune(context), ...planHookDeletes(context)].map((each) =>
     withDataLoss(each, context),
   );
-  const kept = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
-  const forgotten = [...context.select(selectStaleHistory).keys()].filter((key) => !kept.has(key));
+  const orphanKeys = new Set(orphans.map(({ ref }) => objectKey(ref.id)));
+  const forgotten = [...context.select(selectStaleHistory).keys()].filter(
+    (key) => !orphanKeys.has(key),
+  );
   const deadlocks = findDeadlocks(context, orphans);
   const capacityDeadlocks = new Map(
     orphans.flatMap(({ deadlock }) =>

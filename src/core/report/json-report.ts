@@ -40,12 +40,12 @@ const DEPTH_MAX = 64;
  */
 export function parseReport(document: unknown): DriftReport | undefined {
   // The schema recurses into values, and a stack overflow would be reported as an internal error.
-  if (isDeep(document)) return undefined;
+  if (exceedsDepth(document)) return undefined;
   const parsed = driftReportSchema.safeParse(document);
   return parsed.success ? parsed.data : undefined;
 }
 
-function isDeep(document: unknown): boolean {
+function exceedsDepth(document: unknown): boolean {
   let level: readonly unknown[] = [document];
   for (let depth = 0; depth < DEPTH_MAX && level.length > 0; depth += 1) {
     level = level.flatMap(membersOf);
@@ -67,24 +67,24 @@ const ITEMS_MAX = 1000;
 const LIST_BYTES_MAX = 256 * 1024;
 
 /** Truncates the lists other than `entries`, and records how many items were omitted. */
-export function fitReport(report: DriftReport): DriftReport {
+export function truncateReport(report: DriftReport): DriftReport {
   const omitted = new Map<string, number>();
-  function fit<Item>(name: string, items: readonly Item[]): readonly Item[] {
-    const kept = takeFitting(items.slice(0, ITEMS_MAX), LIST_BYTES_MAX, renderReportItem);
-    if (kept.length < items.length) omitted.set(name, items.length - kept.length);
-    return kept;
+  function truncateList<Item>(name: string, items: readonly Item[]): readonly Item[] {
+    const keptItems = takeFitting(items.slice(0, ITEMS_MAX), LIST_BYTES_MAX, renderReportItem);
+    if (keptItems.length < items.length) omitted.set(name, items.length - keptItems.length);
+    return keptItems;
   }
   const { skipped, overrides, orphans, restarts } = report;
-  const fitted: DriftReport = {
+  const truncated: DriftReport = {
     ...report,
-    ignored: fit("ignored", report.ignored),
-    held: fit("held", report.held),
-    ...(skipped === undefined ? {} : { skipped: fit("skipped", skipped) }),
-    ...(overrides === undefined ? {} : { overrides: fit("overrides", overrides) }),
-    fights: fit("fights", report.fights),
-    ...(orphans === undefined ? {} : { orphans: fit("orphans", orphans) }),
-    ...(restarts === undefined ? {} : { restarts: fit("restarts", restarts) }),
-    tiers: fit("tiers", report.tiers),
+    ignored: truncateList("ignored", report.ignored),
+    held: truncateList("held", report.held),
+    ...(skipped === undefined ? {} : { skipped: truncateList("skipped", skipped) }),
+    ...(overrides === undefined ? {} : { overrides: truncateList("overrides", overrides) }),
+    fights: truncateList("fights", report.fights),
+    ...(orphans === undefined ? {} : { orphans: truncateList("orphans", orphans) }),
+    ...(restarts === undefined ? {} : { restarts: truncateList("restarts", restarts) }),
+    tiers: truncateList("tiers", report.tiers),
   };
-  return omitted.size === 0 ? fitted : { ...fitted, omitted: Object.fromEntries(omitted) };
+  return omitted.size === 0 ? truncated : { ...truncated, omitted: Object.fromEntries(omitted) };
 }

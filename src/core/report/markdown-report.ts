@@ -66,11 +66,12 @@ function linesOf(section: ReportSection, rowsMax: number): readonly string[] {
 
 function summaryOf(report: DriftReport): string {
   const counts = summarizeReport(report);
-  const since = counts === "" ? "" : ` In this report: ${counts}${originText(report)}.`;
+  const countsSentence =
+    counts === "" ? "" : ` In this report: ${counts}${describeManagers(report)}.`;
   const revision =
     report.revision === "" ? "no commit yet" : `commit ${markdownCode(report.revision)}`;
   // Two spaces end a line without ending the paragraph.
-  return `${describeSyncState(report)}${since}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
+  return `${describeSyncState(report)}${countsSentence}  \nCompared with ${revision}; ${countAll(report, "held")} held, ${countAll(report, "ignored")} ignored.`;
 }
 
 /** Counts a list's items, including those that the report omits. */
@@ -84,18 +85,18 @@ const UNSUMMARIZED_ROWS_MAX = 10;
 const NAMES_MAX = 4;
 
 /** Counts the objects, and names the managers with the most changes first. */
-function originText({ entries }: DriftReport): string {
+function describeManagers({ entries }: DriftReport): string {
   if (entries.length <= UNSUMMARIZED_ROWS_MAX) return "";
-  const objects = new Set(entries.map(({ id }) => id)).size;
+  const objectCount = new Set(entries.map(({ id }) => id)).size;
   const ranked = [...groupBy(entries, ({ manager }) => manager)]
     .map(([manager, { length }]) => ({ manager, length }))
     .toSorted((a, b) => b.length - a.length || (a.manager < b.manager ? -1 : 1));
-  const named = ranked
+  const listedNames = ranked
     .slice(0, NAMES_MAX)
     .map(({ manager, length }) => `${codeOrUnknown(manager)} (${length})`);
-  const more = ranked.length - named.length;
-  const rest = more > 0 ? [`${more} more`] : [];
-  return `; on ${countText(objects, "object")}, by ${[...named, ...rest].join(", ")}`;
+  const more = ranked.length - listedNames.length;
+  const overflowText = more > 0 ? [`${more} more`] : [];
+  return `; on ${countText(objectCount, "object")}, by ${[...listedNames, ...overflowText].join(", ")}`;
 }
 
 /**
@@ -122,23 +123,23 @@ interface ReportSection extends MarkdownTable {
 function reportSections(report: DriftReport): readonly ReportSection[] {
   const { entries, fights, held, ignored, orphans = [], overrides = [], restarts = [] } = report;
   const { dropped, omitted = {}, skipped = [] } = report;
-  function listed(name: string, section: Omit<ReportSection, "omitted">): ReportSection {
+  function withOmittedCount(name: string, section: Omit<ReportSection, "omitted">): ReportSection {
     return { ...section, omitted: omitted[name] ?? 0 };
   }
   return [
     { title: "Differences", ...entriesTable(entries), omitted: dropped },
     { title: "Cannot be adopted automatically", ...unadoptableTable(entries), omitted: 0 },
-    listed("held", { title: "Held objects", ...heldTable(held) }),
+    withOmittedCount("held", { title: "Held objects", ...heldTable(held) }),
     { title: "Deadlocks", rows: deadlockLines(held), omitted: 0 },
-    listed("skipped", { title: "Skipped objects", ...skippedTable(skipped) }),
-    listed("overrides", {
+    withOmittedCount("skipped", { title: "Skipped objects", ...skippedTable(skipped) }),
+    withOmittedCount("overrides", {
       title: "Allowed with an unknown version",
       rows: overrides.map(({ id, message }) => `- ${markdownCode(id)}: ${markdownCode(message)}`),
     }),
-    listed("fights", { title: "Fights", rows: fights.map(fightLine) }),
-    listed("orphans", { title: "Orphans", ...orphansTable(orphans) }),
-    listed("restarts", { title: "Restarts", rows: restarts.map(restartLine) }),
-    listed("ignored", { title: "Ignored differences", ...ignoredTable(ignored) }),
+    withOmittedCount("fights", { title: "Fights", rows: fights.map(fightLine) }),
+    withOmittedCount("orphans", { title: "Orphans", ...orphansTable(orphans) }),
+    withOmittedCount("restarts", { title: "Restarts", rows: restarts.map(restartLine) }),
+    withOmittedCount("ignored", { title: "Ignored differences", ...ignoredTable(ignored) }),
   ];
 }
 
@@ -183,7 +184,7 @@ function driftCells(drift: DriftStatus): readonly string[] {
   const live = drift.class === "missing" ? "missing" : codeOfValue(drift.live);
   return [
     `${objectFieldText(drift)}: ${desiredValueText(drift)} → ${live}`,
-    `${whoText(drift)}, ${whenText(drift)}`,
+    `${managerText(drift)}, ${timeText(drift)}`,
   ];
 }
 
@@ -207,7 +208,7 @@ function desiredValueText({ class: driftClass, path, desired }: DriftStatus): st
  * Formats the time of a drift. If the cluster recorded none, as for a removal, it shows when the
  * agent saw the drift.
  */
-function whenText(drift: DriftStatus): string {
+function timeText(drift: DriftStatus): string {
   const when = findDriftTime(drift);
   if (when === undefined) return "time unknown";
   return when.kind === "seen" ? `seen ${markdownCode(when.time)}` : markdownCode(when.time);
@@ -240,18 +241,18 @@ const CONSUMERS_MAX = 10;
 
 function restartLine({ at, consumers, source }: RestartStatus): string {
   const more = consumers.length - CONSUMERS_MAX;
-  const rest = more > 0 ? ` and ${more} more` : "";
-  const named = consumers.slice(0, CONSUMERS_MAX).map(markdownCode).join(", ");
-  return `- ${markdownCode(at)}: ${markdownCode(source)} changed, restarted ${named}${rest}`;
+  const overflowText = more > 0 ? ` and ${more} more` : "";
+  const listedNames = consumers.slice(0, CONSUMERS_MAX).map(markdownCode).join(", ");
+  return `- ${markdownCode(at)}: ${markdownCode(source)} changed, restarted ${listedNames}${overflowText}`;
 }
 
 function stateText({ state, action, class: driftClass, rollsPods }: ReportEntry): string {
-  const done = action === state ? "" : ` (${markdownCode(action)})`;
-  const rolled = rollsPods === true ? ", which restarted its pods" : "";
-  return `${state}${done}${rolled}, ${markdownCode(driftClass)}`;
+  const actionSuffix = action === state ? "" : ` (${markdownCode(action)})`;
+  const restartSuffix = rollsPods === true ? ", which restarted its pods" : "";
+  return `${state}${actionSuffix}${restartSuffix}, ${markdownCode(driftClass)}`;
 }
 
-function whoText({ manager, operation, attribution, sharedWith = [] }: DriftStatus): string {
+function managerText({ manager, operation, attribution, sharedWith = [] }: DriftStatus): string {
   if (manager === "") return "unknown";
   const shared = sharedWith.length === 0 ? "" : ` with ${sharedWith.map(markdownCode).join(", ")}`;
   return `${markdownCode(manager)} (${markdownCode([operation, attribution].filter((word) => word !== "").join(", "))})${shared}`;

@@ -13,7 +13,7 @@ import {
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
 import { maskBlocker } from "./documents/redaction.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./documents/status-document.ts";
-import { fitReport, renderReportItem, renderReportJson } from "./json-report.ts";
+import { truncateReport, renderReportItem, renderReportJson } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
 import { commitText } from "./messages/markdown.ts";
 import { enqueueDrift, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";
@@ -84,13 +84,13 @@ export function planReport(input: ReportInput): ReportDecision {
       ? input.queue
       : enqueueDrift(input.queue, { drifts: input.drifts, nowMs: input.nowMs });
   const { previous } = input;
-  const chosen = chooseEntries(queue, previous);
-  const dueAtMs = findCommitTime(chosen, previous, { ...input, queue });
+  const selection = chooseEntries(queue, previous);
+  const dueAtMs = findCommitTime(selection, previous, { ...input, queue });
   if (dueAtMs === undefined) return { kind: "keep", queue };
   if (dueAtMs > input.nowMs) {
-    return { kind: "wait", untilMs: dueAtMs, hasChanges: chosen.hasChanges, queue };
+    return { kind: "wait", untilMs: dueAtMs, hasChanges: selection.hasChanges, queue };
   }
-  const report = buildReport(input, queue, chosen);
+  const report = buildReport(input, queue, selection);
   return {
     kind: "commit",
     files: renderFiles(report, input),
@@ -102,15 +102,15 @@ export function planReport(input: ReportInput): ReportDecision {
 
 /** When a commit is due, in epoch milliseconds; `undefined` if there is nothing to report. */
 function findCommitTime(
-  chosen: ChosenEntries,
+  selection: ChosenEntries,
   previous: DriftReport | undefined,
   { queue, ...input }: ReportInput,
 ): number | undefined {
   // Before the first pass, an empty queue does not mean that the drift is gone.
   if (queue.present === undefined) return undefined;
-  if (input.status.suspended !== undefined && isReopened(chosen, previous)) return input.nowMs;
+  if (input.status.suspended !== undefined && isReopened(selection, previous)) return input.nowMs;
   const afterCommitMs = afterInterval(input.lastCommitAtMs, input);
-  if (chosen.hasChanges) return afterCommitMs;
+  if (selection.hasChanges) return afterCommitMs;
   const isClosing = queue.present.length === 0 && previous?.drift === "found";
   return isClosing ? Math.max(afterCommitMs, afterInterval(queue.lastFoundAtMs, input)) : undefined;
 }
@@ -120,9 +120,10 @@ function findCommitTime(
  * after a suspension.
  */
 function isReopened({ entries }: ChosenEntries, previous: DriftReport | undefined): boolean {
-  const listed = byIdentity(previous?.entries ?? []);
+  const previousEntries = byIdentity(previous?.entries ?? []);
   return entries.some(
-    (entry) => entry.state === "open" && listed.get(driftIdentity(entry))?.state === "reverted",
+    (entry) =>
+      entry.state === "open" && previousEntries.get(driftIdentity(entry))?.state === "reverted",
   );
 }
 
@@ -134,18 +135,18 @@ function afterInterval(
 }
 
 function buildReport(
-  { location: place, status, graph }: ReportInput,
+  { location, status, graph }: ReportInput,
   queue: ReportQueue,
-  chosen: ChosenEntries,
+  selection: ChosenEntries,
 ): DriftReport {
-  return fitReport({
+  return truncateReport({
     version: 1,
-    cluster: place.cluster,
-    stack: place.stack,
+    cluster: location.cluster,
+    stack: location.stack,
     revision: status.revision,
     drift: queue.present?.length === 0 ? "none" : "found",
-    entries: chosen.entries,
-    dropped: chosen.dropped,
+    entries: selection.entries,
+    dropped: selection.dropped,
     ignored: queue.ignored.toSorted(compareDrift),
     held: heldOf(status),
     ...skippedOf(status),
@@ -166,12 +167,12 @@ function skippedOf({ objects }: ReportInput["status"]): Pick<DriftReport, "skipp
 function orphansOf(status: ReportInput["status"]): Pick<DriftReport, "orphans"> {
   const orphans = status.orphans.filter(({ hook }) => hook !== true);
   if (orphans.length === 0) return {};
-  const shown = orphans.map(({ id, action, reason }) => ({
+  const maskedOrphans = orphans.map(({ id, action, reason }) => ({
     id,
     action,
     reason: maskCredentials(reason),
   }));
-  return { orphans: shown.toSorted((a, b) => (a.id < b.id ? -1 : 1)) };
+  return { orphans: maskedOrphans.toSorted((a, b) => (a.id < b.id ? -1 : 1)) };
 }
 
 function overridesOf({ objects }: ReportInput["status"]): Pick<DriftReport, "overrides"> {
@@ -199,15 +200,15 @@ function heldOf({ objects }: ReportInput["status"]): readonly HeldObject[] {
 }
 
 function deadlockOf(conditions: ObjectStatus["conditions"]): Pick<HeldObject, "deadlock"> {
-  const found = conditions.find(({ type }) => type === "Deadlock");
-  return found === undefined ? {} : { deadlock: maskCredentials(found.message) };
+  const deadlock = conditions.find(({ type }) => type === "Deadlock");
+  return deadlock === undefined ? {} : { deadlock: maskCredentials(deadlock.message) };
 }
 
 function renderFiles(
   report: DriftReport,
-  { location: place, graph }: ReportInput,
+  { location, graph }: ReportInput,
 ): ReadonlyMap<string, string> {
-  const paths = reportPaths(place);
+  const paths = reportPaths(location);
   return new Map([
     [paths.markdown, renderReportMarkdown(report, renderDiagram(graph))],
     [paths.json, renderReportJson(report)],
@@ -228,15 +229,15 @@ function renderDiagram(graph: Graph): string {
 function commitMessage(report: DriftReport): string {
   const { cluster, stack, entries } = report;
   const counts = summarizeReport(report);
-  const ofStackText = `of ${stack} on ${cluster}`;
-  const isOver = report.drift === "none";
+  const stackText = `of ${stack} on ${cluster}`;
+  const isClosingReport = report.drift === "none";
   const newest = entries.toSorted(compareNewest);
-  const subject = isOver
-    ? `No drift ${ofStackText}${counts === "" ? "" : `: ${counts}`}`
-    : `Drift ${ofStackText}: ${newestText(newest)}`;
-  const isInSubject = !isOver && entries.length < 2;
+  const subject = isClosingReport
+    ? `No drift ${stackText}${counts === "" ? "" : `: ${counts}`}`
+    : `Drift ${stackText}: ${newestText(newest)}`;
+  const isInSubject = !isClosingReport && entries.length < 2;
   const body = [
-    isOver ? "" : counts,
+    isClosingReport ? "" : counts,
     isInSubject ? "" : entryLines(newest),
     `Lockstep-Report: ${cluster}/${stack}`,
   ];
@@ -259,8 +260,8 @@ function newestText([newest, ...more]: readonly ReportEntry[]): string {
 }
 
 function entryText({ id, path, manager }: ReportEntry): string {
-  const place = path === "" ? "" : ` ${commitText(readablePath(path))}`;
-  return `${commitText(id)}${place} by ${manager === "" ? "unknown" : commitText(manager)}`;
+  const location = path === "" ? "" : ` ${commitText(readablePath(path))}`;
+  return `${commitText(id)}${location} by ${manager === "" ? "unknown" : commitText(manager)}`;
 }
 
 /**
@@ -285,23 +286,31 @@ interface ChosenEntries {
  */
 function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): ChosenEntries {
   // After a closing report, the same drift counts as new.
-  const listed = byIdentity(previous?.drift === "found" ? previous.entries : []);
-  const present = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
-  const passed = queue.passed.map((drift) => entryOf(drift, "gone"));
-  const seen = byIdentity([...present, ...passed]);
-  const vanished = [...listed]
-    .filter(([identity, entry]) => entry.state === "open" && !seen.has(identity))
+  const previousEntries = byIdentity(previous?.drift === "found" ? previous.entries : []);
+  const currentEntries = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
+  const endedEntries = queue.ended.map((drift) => entryOf(drift, "gone"));
+  const currentByIdentity = byIdentity([...currentEntries, ...endedEntries]);
+  const goneEntries = [...previousEntries]
+    .filter(([identity, entry]) => entry.state === "open" && !currentByIdentity.has(identity))
     .map(([, entry]): ReportEntry => ({ ...entry, state: "gone" }));
-  const ended = [...vanished, ...passed].filter((entry) => isUnreported(entry, listed));
-  const repeated = present.length === 0 ? [...listed.values()] : [];
+  const newlyEndedEntries = [...goneEntries, ...endedEntries].filter((entry) =>
+    isUnreported(entry, previousEntries),
+  );
+  const carriedOverEntries = currentEntries.length === 0 ? [...previousEntries.values()] : [];
   // The most important entries come last, because truncation keeps the end.
-  const all = [...byIdentity([...repeated, ...ended, ...present.toSorted(compareOldest)]).values()];
+  const all = [
+    ...byIdentity([
+      ...carriedOverEntries,
+      ...newlyEndedEntries,
+      ...currentEntries.toSorted(compareOldest),
+    ]).values(),
+  ];
   const newest = all.slice(-REPORT_ENTRIES_MAX).toReversed();
   const entries = takeFitting(newest, ENTRIES_BYTES_MAX, renderReportItem);
   return {
     entries: entries.toSorted(compareDrift),
     dropped: queue.dropped + all.length - entries.length,
-    hasChanges: entries.some((entry) => isUnreported(entry, listed)),
+    hasChanges: entries.some((entry) => isUnreported(entry, previousEntries)),
   };
 }
 
@@ -313,8 +322,11 @@ function entryOf(drift: DriftStatus, state: "open" | "gone"): ReportEntry {
  * Whether the previous report lacks the entry in this state. Times are not compared, so recurring
  * drift is reported once.
  */
-function isUnreported(entry: ReportEntry, listed: ReadonlyMap<string, ReportEntry>): boolean {
-  const before = listed.get(driftIdentity(entry));
+function isUnreported(
+  entry: ReportEntry,
+  previousEntries: ReadonlyMap<string, ReportEntry>,
+): boolean {
+  const before = previousEntries.get(driftIdentity(entry));
   return before === undefined || before.state !== entry.state || before.action !== entry.action;
 }
 
@@ -328,10 +340,10 @@ function compareOldest(a: ReportEntry, b: ReportEntry): number {
 }
 
 /** The paths of a stack's report on the report branch. */
-export function reportPaths(place: ReportInput["location"]): {
+export function reportPaths(location: ReportInput["location"]): {
   readonly markdown: string;
   readonly json: string;
 } {
-  const base = `${place.path}/${place.cluster}/${place.stack}`;
+  const base = `${location.path}/${location.cluster}/${location.stack}`;
   return { markdown: `${base}.md`, json: `${base}.json` };
 }

@@ -15,7 +15,7 @@ export interface ReportQueue {
    * Drift that was found since the last commit and has ended, newest last. At most
    * `REPORT_ENTRIES_MAX`.
    */
-  readonly passed: readonly DriftStatus[];
+  readonly ended: readonly DriftStatus[];
   /** How many ended drifts were dropped to keep that limit. */
   readonly dropped: number;
   /** The differences that a rule ignored in the last pass. */
@@ -26,7 +26,7 @@ export interface ReportQueue {
 
 export const EMPTY_QUEUE: ReportQueue = {
   present: undefined,
-  passed: [],
+  ended: [],
   dropped: 0,
   ignored: [],
   lastFoundAtMs: undefined,
@@ -40,27 +40,27 @@ export const REPORT_ENTRIES_MAX = 1000;
  */
 export function enqueueDrift(
   queue: ReportQueue,
-  scan: { readonly drifts: readonly DriftStatus[]; readonly nowMs: number },
+  pass: { readonly drifts: readonly DriftStatus[]; readonly nowMs: number },
 ): ReportQueue {
   const present = new Map(
-    scan.drifts
+    pass.drifts
       .filter(({ action }) => action !== "ignored")
       .map((drift) => [driftIdentity(drift), drift] as const),
   );
   // Deleting first moves a repeated drift to the end.
-  const passed = new Map<string, DriftStatus>();
-  for (const drift of [...queue.passed, ...(queue.present ?? [])]) {
+  const ended = new Map<string, DriftStatus>();
+  for (const drift of [...queue.ended, ...(queue.present ?? [])]) {
     const identity = driftIdentity(drift);
-    passed.delete(identity);
-    if (!present.has(identity)) passed.set(identity, drift);
+    ended.delete(identity);
+    if (!present.has(identity)) ended.set(identity, drift);
   }
-  const kept = [...passed.values()].slice(-REPORT_ENTRIES_MAX);
+  const kept = [...ended.values()].slice(-REPORT_ENTRIES_MAX);
   return {
     present: [...present.values()],
-    passed: kept,
-    dropped: queue.dropped + passed.size - kept.length,
-    ignored: scan.drifts.filter(({ action }) => action === "ignored"),
-    lastFoundAtMs: present.size > 0 ? scan.nowMs : queue.lastFoundAtMs,
+    ended: kept,
+    dropped: queue.dropped + ended.size - kept.length,
+    ignored: pass.drifts.filter(({ action }) => action === "ignored"),
+    lastFoundAtMs: present.size > 0 ? pass.nowMs : queue.lastFoundAtMs,
   };
 }
 
@@ -70,12 +70,12 @@ export function enqueueDrift(
  * @param committed The queue that the commit was made from. Drift that was found during the push
  * stays.
  */
-export function forgetCommitted(queue: ReportQueue, committed: ReportQueue): ReportQueue {
+export function removeCommitted(queue: ReportQueue, committed: ReportQueue): ReportQueue {
   // Compare by reference, so that a later occurrence of the same drift stays in the queue.
-  const published = new Set(committed.passed);
+  const published = new Set(committed.ended);
   return {
     ...queue,
-    passed: queue.passed.filter((drift) => !published.has(drift)),
+    ended: queue.ended.filter((drift) => !published.has(drift)),
     dropped: Math.max(0, queue.dropped - committed.dropped),
   };
 }
@@ -83,20 +83,20 @@ export function forgetCommitted(queue: ReportQueue, committed: ReportQueue): Rep
 /**
  * The size limit of the queue in the state ConfigMap, in UTF-16 units. The newest entries are kept.
  */
-const TEXT_MAX = 100_000;
+const STORED_LENGTH_MAX = 100_000;
 
 /**
  * Serializes the unpublished drift for the state ConfigMap; empty if there is none. Present drift
  * is included, because it may end before the next process starts.
  */
-export function serializeQueue({ passed, present = [] }: ReportQueue): string {
-  const drifts = [...passed, ...present].toReversed();
+export function serializeQueue({ ended, present = [] }: ReportQueue): string {
+  const drifts = [...ended, ...present].toReversed();
   const kept: string[] = [];
   let length = 2;
   for (const drift of drifts) {
     const text = JSON.stringify(drift);
     length += text.length + 1;
-    if (length > TEXT_MAX) break;
+    if (length > STORED_LENGTH_MAX) break;
     kept.push(text);
   }
   return kept.length === 0 ? "" : `[${kept.toReversed().join(",")}]`;
@@ -108,9 +108,9 @@ const queuedDriftsSchema = z.array(driftSchema).max(10_000);
  * Parses a stored queue. Users can edit the ConfigMap, so malformed text counts as an empty queue.
  */
 export function readQueue(text: string): ReportQueue {
-  if (text === "" || text.length > TEXT_MAX) return EMPTY_QUEUE;
+  if (text === "" || text.length > STORED_LENGTH_MAX) return EMPTY_QUEUE;
   const { data } = queuedDriftsSchema.safeParse(parseJsonText(text)?.value);
   return data === undefined
     ? EMPTY_QUEUE
-    : { ...EMPTY_QUEUE, passed: data.slice(-REPORT_ENTRIES_MAX).map(redactEntry) };
+    : { ...EMPTY_QUEUE, ended: data.slice(-REPORT_ENTRIES_MAX).map(redactEntry) };
 }

@@ -37,14 +37,14 @@ export interface EdgeEndpoint {
   /**
    * A Job that completed with Git's current spec and was then deleted. It no longer has to exist.
    */
-  readonly isDone?: boolean | undefined;
+  readonly isFinishedJob?: boolean | undefined;
   /** Why a hook has not completed its current run. This overrides its live status. */
   readonly hookVerdict?: Verdict | undefined;
   /**
    * Set while its operator has not yet reacted to a recent change. The object then waits even if it
    * looks ready.
    */
-  readonly lag?: Verdict | undefined;
+  readonly operatorLag?: Verdict | undefined;
   /** Any failure that it reports is too recent to count, because its operator may still retry. */
   readonly mayRecover?: boolean | undefined;
   /** Its uid has changed since Lockstep last applied it. */

@@ -25,7 +25,7 @@ export function isObserved(rollout: RolloutStatus): boolean {
   if (setting === "ignored") return true;
   const isRequired =
     setting === undefined ? requiresObservedGeneration(rollout) : setting === "required";
-  const observed = observedIn(valueAt(object, "status"));
+  const observed = observedGenerationOf(valueAt(object, "status"));
   const isAbsent = (valueAt(object, "status", "observedGeneration") ?? "") === "";
   const isCurrent = observed === undefined ? isAbsent && !isRequired : observed >= generation;
   return isCurrent && areConditionsCurrent(object, generation);
@@ -75,24 +75,26 @@ const NESTED_LISTS = ["parents", "ancestors", "listeners"];
 function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   if (workloadFamilyOf(body) === "Pod") return true;
   // If Ready is current, an older condition only records a past step, such as Initialized.
-  const isReadyCurrent = (observedIn(conditionOf(body, "Ready")) ?? -1) >= generation;
-  const own = isReadyCurrent ? [] : listAt(body, "status", "conditions");
+  const isReadyCurrent = (observedGenerationOf(conditionOf(body, "Ready")) ?? -1) >= generation;
+  const topLevel = isReadyCurrent ? [] : listAt(body, "status", "conditions");
   const nested = NESTED_LISTS.flatMap((key) => listAt(body, "status", key)).flatMap((each) =>
     listAt(each, "conditions"),
   );
-  return [...own, ...nested].every((each) => (observedIn(each) ?? generation) >= generation);
+  return [...topLevel, ...nested].every(
+    (each) => (observedGenerationOf(each) ?? generation) >= generation,
+  );
 }
 
 /** Reads `observedGeneration`. Some kinds, such as Argo's Rollout, write it as a string. */
-function observedIn(value: Json | undefined): number | undefined {
+function observedGenerationOf(value: Json | undefined): number | undefined {
   const observed = valueAt(value, "observedGeneration");
   if (typeof observed === "number") return observed;
   return typeof observed === "string" && /^\d+$/.test(observed) ? Number(observed) : undefined;
 }
 
 /** Describes a generation that is not observed yet: `generation 3 of the Kibana, observed 2`. */
-export function notObservedText(body: JsonObject): string {
-  const observed = observedIn(valueAt(body, "status")) ?? "none";
+export function describeUnobservedGeneration(body: JsonObject): string {
+  const observed = observedGenerationOf(valueAt(body, "status")) ?? "none";
   const stale = observed === generationOf(body) ? ", with older conditions" : "";
   const kind = textAt(body, "kind") ?? "object";
   return `generation ${generationOf(body)} of the ${kind}, observed ${observed}${stale}`;

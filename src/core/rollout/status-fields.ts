@@ -21,7 +21,7 @@ export function conditionStatus(body: JsonObject, type: string): string | undefi
 }
 
 /** Formats a condition as `Ready is False: NoEndpoints: message`. */
-export function conditionText(body: JsonObject, type: string): string {
+export function formatCondition(body: JsonObject, type: string): string {
   return describeCondition(type, conditionOf(body, type));
 }
 
@@ -39,14 +39,14 @@ export function hasStatus(body: JsonObject): boolean {
 }
 
 /** `ok` if the condition is true, and otherwise `waiting` with the condition's text. */
-export function awaitCondition(body: JsonObject, type: string): Verdict {
+export function requireCondition(body: JsonObject, type: string): Verdict {
   return conditionStatus(body, type) === "True"
     ? OK
-    : waiting("NotReady", conditionText(body, type));
+    : waiting("NotReady", formatCondition(body, type));
 }
 
 /** Each condition as `Type=Status`. */
-export function conditionsOf(body: JsonObject): readonly string[] {
+export function summarizeConditions(body: JsonObject): readonly string[] {
   return listAt(body, "status", "conditions").map(
     (each) => `${textAt(each, "type")}=${textAt(each, "status")}`,
   );

@@ -51,40 +51,40 @@ export function openFrameSeries(read: () => PageDocument, startedAtMs: number): 
  * Reduces a frame for a client that has the previous one. An element with an `id` is replaced by a
  * reference if its content and parent are unchanged.
  */
-export function shrinkFrame(before: PageNode, next: PageNode): PageNode {
-  const known = new Map<string, PageNode>();
-  indexById(before, { known, parent: "" });
-  return shrinkNode(next, { known, parent: "" });
+export function diffFrame(before: PageNode, next: PageNode): PageNode {
+  const previousElements = new Map<string, PageNode>();
+  indexById(before, { previousElements, parent: "" });
+  return diffNode(next, { previousElements, parent: "" });
 }
 
-interface ShrinkContext {
+interface DiffContext {
   /** The elements of the previous frame, by parent id and id. */
-  readonly known: Map<string, PageNode>;
+  readonly previousElements: Map<string, PageNode>;
   /** The `id` of the nearest ancestor that has one. */
   readonly parent: string;
 }
 
-function indexById(node: PageNode, context: ShrinkContext): void {
-  const { known, parent } = context;
+function indexById(node: PageNode, context: DiffContext): void {
+  const { previousElements, parent } = context;
   const { id } = node.attributes;
-  if (id !== undefined) known.set(nodeKey(parent, id), node);
+  if (id !== undefined) previousElements.set(nodeKey(parent, id), node);
   for (const child of node.children) {
-    if (isNode(child)) indexById(child, { known, parent: id ?? parent });
+    if (isNode(child)) indexById(child, { previousElements, parent: id ?? parent });
   }
 }
 
-function shrinkNode(node: PageNode, { known, parent }: ShrinkContext): PageNode {
-  const below = { known, parent: node.attributes["id"] ?? parent };
-  return { ...node, children: node.children.map((child) => shrinkChild(child, below)) };
+function diffNode(node: PageNode, { previousElements, parent }: DiffContext): PageNode {
+  const childContext = { previousElements, parent: node.attributes["id"] ?? parent };
+  return { ...node, children: node.children.map((child) => diffChild(child, childContext)) };
 }
 
-function shrinkChild(child: PageChild, context: ShrinkContext): PageChild {
+function diffChild(child: PageChild, context: DiffContext): PageChild {
   if (!isNode(child)) return child;
   const { id } = child.attributes;
-  const { known, parent } = context;
-  if (id === undefined) return shrinkNode(child, context);
-  const before = known.get(nodeKey(parent, id));
-  if (before === undefined || !dequal(before, child)) return shrinkNode(child, context);
+  const { previousElements, parent } = context;
+  if (id === undefined) return diffNode(child, context);
+  const before = previousElements.get(nodeKey(parent, id));
+  if (before === undefined || !dequal(before, child)) return diffNode(child, context);
   return { kept: id };
 }
 

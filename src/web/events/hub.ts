@@ -1,7 +1,7 @@
 import type { Writable } from "node:stream";
 import { once } from "../../core/model/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
-import { type Frame, type FrameSeries, shrinkFrame } from "./frames.ts";
+import { type Frame, type FrameSeries, diffFrame } from "./frames.ts";
 
 const TIMING = {
   /** Changes within this time are sent as one frame. */
@@ -34,14 +34,14 @@ export class EventHub {
   readonly #series: FrameSeries;
   readonly #now: () => number;
   readonly #timing: HubTiming;
-  readonly #readers = new Set<EventReader>();
+  readonly #clients = new Set<EventClient>();
   readonly #stopWatching: () => void;
   /** Neither timer keeps the process alive. */
   #frameTimer: NodeJS.Timeout | undefined;
   #heartbeatTimer: NodeJS.Timeout | undefined;
   #isStale = false;
   /** How long the last frame took to render and send, in milliseconds. */
-  #costMs = 0;
+  #lastFrameMs = 0;
 
   constructor({ series, watch, now, timing }: HubOptions) {
     this.#series = series;
@@ -49,7 +49,7 @@ export class EventHub {
     this.#timing = { ...TIMING, ...timing };
     this.#stopWatching = watch(() => {
       this.#isStale = true;
-      if (this.#readers.size > 0) this.#refreshSoon();
+      if (this.#clients.size > 0) this.#refreshSoon();
     });
   }
 
@@ -60,39 +60,39 @@ export class EventHub {
   }
 
   isFull(): boolean {
-    return this.#readers.size >= this.#timing.readersMax;
+    return this.#clients.size >= this.#timing.readersMax;
   }
 
   /**
-   * Sends events to `body` until either side closes it. `knownId` is the frame that the client
+   * Sends events to `body` until either side closes it. `clientFrameId` is the frame that the client
    * already has.
    */
-  attach(body: Writable, knownId: string): void {
+  attach(body: Writable, clientFrameId: string): void {
     const { id } = this.current();
-    const reader = openEventReader({
+    const client = openEventClient({
       body,
       endsAtMs: this.#now() + this.#timing.streamLifetimeMs,
-      knownId,
+      clientFrameId,
       newest: () => frameEvents(this.#series.frame(), undefined, this.#now()),
     });
-    this.#readers.add(reader);
+    this.#clients.add(client);
     body.on("close", () => {
-      this.#readers.delete(reader);
-      if (this.#readers.size === 0) this.#stopTimers();
+      this.#clients.delete(client);
+      if (this.#clients.size === 0) this.#stopTimers();
     });
     this.#heartbeatTimer ??= setInterval(
       () => this.#sendHeartbeats(),
       this.#timing.heartbeatMs,
     ).unref();
-    if (knownId === id) reader.beat(heartbeatEvent(this.#now()), 0);
-    else reader.tell(frameEvents(this.#series.frame(), undefined, this.#now()));
+    if (clientFrameId === id) client.sendHeartbeat(heartbeatEvent(this.#now()), 0);
+    else client.sendFrame(frameEvents(this.#series.frame(), undefined, this.#now()));
   }
 
   /** Ends all streams and stops watching. */
   close(): void {
     this.#stopWatching();
     this.#stopTimers();
-    for (const reader of this.#readers) reader.end();
+    for (const client of this.#clients) client.end();
   }
 
   #stopTimers(): void {
@@ -105,7 +105,7 @@ export class EventHub {
   #refreshSoon(): void {
     const { coalesceMs } = this.#timing;
     // Rendering a large page may use at most a tenth of the time, so that it does not delay passes.
-    const delayMs = Math.min(this.#costMs * 9, FRAME_DELAY_MS_MAX);
+    const delayMs = Math.min(this.#lastFrameMs * 9, FRAME_DELAY_MS_MAX);
     this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, delayMs)).unref();
   }
 
@@ -116,29 +116,29 @@ export class EventHub {
     this.#isStale = false;
     const startedAtMs = this.#now();
     const before = this.#series.advance();
-    if (before !== undefined && this.#readers.size > 0) this.#broadcast(before);
-    this.#costMs = Math.max(0, this.#now() - startedAtMs);
+    if (before !== undefined && this.#clients.size > 0) this.#broadcast(before);
+    this.#lastFrameMs = Math.max(0, this.#now() - startedAtMs);
   }
 
   #broadcast(before: Frame): void {
     const events = frameEvents(this.#series.frame(), before, this.#now());
-    for (const reader of this.#readers) reader.tell(events);
+    for (const client of this.#clients) client.sendFrame(events);
   }
 
   #sendHeartbeats(): void {
     const nowMs = this.#now();
-    for (const reader of this.#readers) reader.beat(heartbeatEvent(nowMs), nowMs);
+    for (const client of this.#clients) client.sendHeartbeat(heartbeatEvent(nowMs), nowMs);
   }
 }
 
 /** Prepares both forms of a frame's event. Each is serialized only when a client first needs it. */
 function frameEvents(frame: Frame, before: Frame | undefined, nowMs: number): FrameEvents {
-  const whole = once(() => frameEvent(frame, frame.main, nowMs));
-  const shrunk = once(() => {
-    const main = before === undefined ? frame.main : shrinkFrame(before.main, frame.main);
+  const full = once(() => frameEvent(frame, frame.main, nowMs));
+  const delta = once(() => {
+    const main = before === undefined ? frame.main : diffFrame(before.main, frame.main);
     return frameEvent(frame, main, nowMs);
   });
-  return { id: frame.id, whole, shrunk, beforeId: before?.id ?? "" };
+  return { id: frame.id, full, delta, beforeId: before?.id ?? "" };
 }
 
 /** @see https://html.spec.whatwg.org/multipage/server-sent-events.html */
@@ -154,25 +154,25 @@ function heartbeatEvent(nowMs: number): string {
 export interface FrameEvents {
   readonly id: string;
   /** The full frame. */
-  readonly whole: () => string;
+  readonly full: () => string;
   /** The difference, for a client that has the frame `beforeId`. */
-  readonly shrunk: () => string;
+  readonly delta: () => string;
   readonly beforeId: string;
 }
 
 /** The connection of one open page. */
-interface EventReader {
+interface EventClient {
   /**
    * Sends a frame. Under backpressure it is skipped, and the newest frame is sent when the stream
    * drains.
    */
-  readonly tell: (events: FrameEvents) => void;
+  readonly sendFrame: (events: FrameEvents) => void;
   /** Sends a heartbeat. Ends the stream if it has expired or the client has stopped reading. */
-  readonly beat: (event: string, nowMs: number) => void;
+  readonly sendHeartbeat: (event: string, nowMs: number) => void;
   readonly end: () => void;
 }
 
-interface ReaderOptions {
+interface ClientOptions {
   readonly body: Writable;
   /**
    * When the stream ends, in epoch milliseconds. Active clients reconnect, so this drops dead
@@ -180,40 +180,45 @@ interface ReaderOptions {
    */
   readonly endsAtMs: number;
   /** The frame that the client already has. */
-  readonly knownId: string;
+  readonly clientFrameId: string;
   readonly newest: () => FrameEvents;
 }
 
 /** A client that stays under backpressure for more heartbeats than this is dropped. */
 const MISSED_HEARTBEATS_MAX = 3;
 
-export function openEventReader({ body, endsAtMs, knownId, newest }: ReaderOptions): EventReader {
-  let frameId = knownId;
+export function openEventClient({
+  body,
+  endsAtMs,
+  clientFrameId,
+  newest,
+}: ClientOptions): EventClient {
+  let frameId = clientFrameId;
   let missedHeartbeats = 0;
-  let isBehind = false;
+  let hasBackpressure = false;
   function write(event: string): void {
     if (body.writableEnded || body.destroyed) return;
-    if (!body.write(event)) isBehind = true;
+    if (!body.write(event)) hasBackpressure = true;
   }
-  function tell(events: FrameEvents): void {
-    if (isBehind || events.id === frameId) return;
-    const event = events.beforeId === frameId ? events.shrunk() : events.whole();
+  function sendFrame(events: FrameEvents): void {
+    if (hasBackpressure || events.id === frameId) return;
+    const event = events.beforeId === frameId ? events.delta() : events.full();
     frameId = events.id;
     write(event);
   }
   body.on("drain", () => {
-    isBehind = false;
+    hasBackpressure = false;
     missedHeartbeats = 0;
-    tell(newest());
+    sendFrame(newest());
   });
-  write(RETRY);
+  write(RETRY_FIELD);
   return {
-    tell,
-    beat(event, nowMs) {
-      if (isBehind) missedHeartbeats += 1;
+    sendFrame,
+    sendHeartbeat(event, nowMs) {
+      if (hasBackpressure) missedHeartbeats += 1;
       if (missedHeartbeats > MISSED_HEARTBEATS_MAX) body.destroy();
       else if (nowMs >= endsAtMs) body.end();
-      else if (!isBehind) write(event);
+      else if (!hasBackpressure) write(event);
     },
     end() {
       body.end();
@@ -222,4 +227,4 @@ export function openEventReader({ body, endsAtMs, knownId, newest }: ReaderOptio
 }
 
 /** Sets the client's reconnection delay, in milliseconds. */
-const RETRY = "retry: 2000\n\n";
+const RETRY_FIELD = "retry: 2000\n\n";

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { type IconName, icon } from "./icon.ts";
-import { type Content, element, type PageNode, spaced } from "./node.ts";
+import { type Content, element, type PageNode, joinWithSpaces } from "./node.ts";
 
 /** A short, stable element `id` derived from arbitrary text. */
-export function anchor(kind: string, ...texts: readonly string[]): string {
+export function elementId(kind: string, ...texts: readonly string[]): string {
   const digest = createHash("sha256").update(JSON.stringify(texts)).digest("base64url");
   return `${kind}-${digest.slice(0, 16)}`;
 }
@@ -42,16 +42,16 @@ export function statusLink(): PageNode {
 export function entryElement(
   {
     id,
-    drawing,
+    iconName,
     tone,
-  }: { readonly id?: string; readonly drawing: IconName; readonly tone: string },
+  }: { readonly id?: string; readonly iconName: IconName; readonly tone: string },
   ...paragraphs: readonly Content[]
 ): PageNode {
   const text = element("div", { class: "entry-text" }, paragraphs);
-  return element("li", { id, "data-tone": tone }, icon(drawing), text);
+  return element("li", { id, "data-tone": tone }, icon(iconName), text);
 }
 
 /** The line of secondary details below an entry. */
-export function entryFacts(...facts: readonly Content[]): PageNode {
-  return element("p", { class: "entry-facts" }, spaced(...facts));
+export function entryDetails(...facts: readonly Content[]): PageNode {
+  return element("p", { class: "entry-facts" }, joinWithSpaces(...facts));
 }

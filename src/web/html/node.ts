@@ -11,12 +11,12 @@ export interface PageNode {
 }
 
 /** A reference to an element that is unchanged since the previous frame. */
-export interface KeptNode {
+export interface UnchangedNode {
   /** The element's `id`. */
   readonly kept: string;
 }
 
-export type PageChild = string | PageNode | KeptNode;
+export type PageChild = string | PageNode | UnchangedNode;
 
 /** The content of an element. `undefined` is skipped and lists are flattened. */
 export type Content = string | PageNode | undefined | readonly Content[];
@@ -36,11 +36,12 @@ export function element(
   attributes: Readonly<Record<string, string | undefined>>,
   ...content: readonly Content[]
 ): PageNode {
-  const given = Object.entries(attributes).flatMap(([name, value]): [string, string][] =>
-    value === undefined ? [] : [[name, boundedText(value, ATTRIBUTE_MAX)]],
+  const definedAttributes = Object.entries(attributes).flatMap(
+    ([name, value]): [string, string][] =>
+      value === undefined ? [] : [[name, boundedText(value, ATTRIBUTE_MAX)]],
   );
   const children = joinTexts(content.flatMap(childrenOf));
-  return { tag, attributes: Object.fromEntries(given), children };
+  return { tag, attributes: Object.fromEntries(definedAttributes), children };
 }
 
 /** Merges adjacent texts, as an HTML parser does. */
@@ -55,12 +56,12 @@ function joinTexts(children: readonly PageChild[]): readonly PageChild[] {
 }
 
 /** Joins parts with spaces, so that they stay apart without the style sheet. */
-export function spaced(...parts: readonly Content[]): Content {
-  return separated(" ", parts);
+export function joinWithSpaces(...parts: readonly Content[]): Content {
+  return joinWith(" ", parts);
 }
 
 /** Joins the defined parts with a separator. */
-export function separated(separator: Content, parts: readonly Content[]): Content {
+export function joinWith(separator: Content, parts: readonly Content[]): Content {
   return parts
     .filter((part) => part !== undefined)
     .flatMap((part, index) => (index === 0 ? [part] : [separator, part]));

@@ -53,37 +53,39 @@ export async function startListener(options: ListenerOptions): Promise<RunningSe
   return { port: portOf(server.address()), close: async () => closeServer(server) };
 }
 
-const CODES: ReadonlyMap<unknown, { readonly code: ListenErrorCode; readonly why: string }> =
-  new Map([
-    ["EADDRINUSE", { code: "port-in-use", why: "the address is already in use" }],
-    [
-      "EACCES",
-      {
-        code: "port-forbidden",
-        why: "permission denied (ports below 1024 are privileged)",
-      },
-    ],
-    [
-      "EADDRNOTAVAIL",
-      { code: "no-such-address", why: "the address is not available on this machine" },
-    ],
-    ["ENOTFOUND", { code: "no-such-address", why: "the host name does not resolve" }],
-    ["EAI_AGAIN", { code: "no-such-address", why: "the host name does not resolve" }],
-  ]);
+const LISTEN_ERRORS: ReadonlyMap<
+  unknown,
+  { readonly code: ListenErrorCode; readonly why: string }
+> = new Map([
+  ["EADDRINUSE", { code: "port-in-use", why: "the address is already in use" }],
+  [
+    "EACCES",
+    {
+      code: "port-forbidden",
+      why: "permission denied (ports below 1024 are privileged)",
+    },
+  ],
+  [
+    "EADDRNOTAVAIL",
+    { code: "no-such-address", why: "the address is not available on this machine" },
+  ],
+  ["ENOTFOUND", { code: "no-such-address", why: "the host name does not resolve" }],
+  ["EAI_AGAIN", { code: "no-such-address", why: "the host name does not resolve" }],
+]);
 
 function toListenError(error: Error, { listen, key }: ListenerOptions): Error {
-  const known = CODES.get("code" in error ? error.code : undefined);
-  if (known === undefined) return error;
+  const listenError = LISTEN_ERRORS.get("code" in error ? error.code : undefined);
+  if (listenError === undefined) return error;
   const host = listen.host.includes(":") ? `[${listen.host}]` : listen.host;
-  const message = `Cannot listen on ${host}:${listen.port}: ${known.why}; change ${key} in the configuration.`;
-  return new ListenError(known.code, message, error);
+  const message = `Cannot listen on ${host}:${listen.port}: ${listenError.why}; change ${key} in the configuration.`;
+  return new ListenError(listenError.code, message, error);
 }
 
 async function closeServer(server: Server): Promise<void> {
   await new Promise<void>((resolve) => {
-    const cut = setTimeout(() => server.closeAllConnections(), LIMITS.closeMs);
+    const forceCloseTimer = setTimeout(() => server.closeAllConnections(), LIMITS.closeMs);
     server.close(() => {
-      clearTimeout(cut);
+      clearTimeout(forceCloseTimer);
       resolve();
     });
     server.closeIdleConnections();
@@ -101,7 +103,7 @@ function portOf(address: AddressInfo | string | null): number {
  */
 function limitConnections(server: Server, connectionsMax: number): void {
   /** The sockets that have not sent a complete request yet, oldest first. */
-  const waiting = new Set<Socket>();
+  const waitingSockets = new Set<Socket>();
   /** The number of unanswered requests per socket. A client may pipeline several. */
   const inFlight = new WeakMap<Socket, number>();
   let count = 0;
@@ -109,26 +111,26 @@ function limitConnections(server: Server, connectionsMax: number): void {
     count += 1;
     socket.on("close", () => {
       count -= 1;
-      waiting.delete(socket);
+      waitingSockets.delete(socket);
     });
-    waiting.add(socket);
+    waitingSockets.add(socket);
     if (count <= connectionsMax) return;
-    const [longest = socket] = waiting;
-    waiting.delete(longest);
-    longest.destroy();
+    const [oldestSocket = socket] = waitingSockets;
+    waitingSockets.delete(oldestSocket);
+    oldestSocket.destroy();
   });
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const { socket } = request;
-    waiting.delete(socket);
+    waitingSockets.delete(socket);
     if (hasBody(request)) {
-      waiting.add(socket);
-      request.once("end", () => waiting.delete(socket));
+      waitingSockets.add(socket);
+      request.once("end", () => waitingSockets.delete(socket));
     }
     inFlight.set(socket, (inFlight.get(socket) ?? 0) + 1);
     response.on("close", () => {
-      const left = (inFlight.get(socket) ?? 1) - 1;
-      inFlight.set(socket, left);
-      if (left === 0 && !socket.destroyed) waiting.add(socket);
+      const remainingCount = (inFlight.get(socket) ?? 1) - 1;
+      inFlight.set(socket, remainingCount);
+      if (remainingCount === 0 && !socket.destroyed) waitingSockets.add(socket);
     });
   });
 }

@@ -28,9 +28,9 @@ export interface ServerOptions extends Pick<ListenerOptions, "listen" | "key"> {
 }
 
 /** Listens for GET and HEAD requests. Throws `ListenError`. */
-export async function startServer({ handle, ...at }: ServerOptions): Promise<RunningServer> {
+export async function startServer({ handle, ...address }: ServerOptions): Promise<RunningServer> {
   return startListener({
-    ...at,
+    ...address,
     respond: async (request, response) => respond(request, response, handle),
   });
 }

@@ -17,22 +17,22 @@ export function startFilters(main: Element): () => void {
 }
 
 function applyFilter(stack: Element): void {
-  const box = stack.querySelector<HTMLInputElement>('input[type="search"]');
-  const matches = stack.querySelector(".matches");
-  if (box === null || matches === null) return;
-  const words = box.value
+  const searchBox = stack.querySelector<HTMLInputElement>('input[type="search"]');
+  const matchCounter = stack.querySelector(".matches");
+  if (searchBox === null || matchCounter === null) return;
+  const words = searchBox.value
     .toLowerCase()
     .split(/\s+/)
     .filter((word) => word !== "");
   const isFiltering = words.length > 0;
   const cards = [...stack.querySelectorAll<HTMLElement>(".card")];
-  const found = cards.filter((card) => {
+  const matchingCards = cards.filter((card) => {
     const text = card.dataset["text"] ?? "";
     const isMatch = words.every((word) => text.includes(word));
     card.toggleAttribute("data-script-out", !isMatch);
     return isMatch;
   });
   stack.toggleAttribute("data-script-filtering", isFiltering);
-  const count = isFiltering ? `${found.length} of ${cards.length}` : "";
-  if (matches.textContent !== count) matches.textContent = count;
+  const count = isFiltering ? `${matchingCards.length} of ${cards.length}` : "";
+  if (matchCounter.textContent !== count) matchCounter.textContent = count;
 }

@@ -10,11 +10,11 @@ interface FrameMessage {
 
 export interface EventOptions {
   /** The frame that the page was loaded with. */
-  readonly knownId: string;
+  readonly initialFrameId: string;
   /** The element that shows the connection state. */
   readonly connection: HTMLElement;
   readonly onFrame: (frame: FrameMessage) => void;
-  readonly onBeat: (nowMs: number) => void;
+  readonly onHeartbeat: (nowMs: number) => void;
 }
 
 /**
@@ -29,15 +29,20 @@ const RETRY_MS = 5_000;
 /**
  * Subscribes to the server's events until the user leaves the page, and shows the connection state.
  */
-export function watchEvents({ knownId, connection, onFrame, onBeat }: EventOptions): void {
-  let lastId = knownId;
+export function watchEvents({
+  initialFrameId,
+  connection,
+  onFrame,
+  onHeartbeat,
+}: EventOptions): void {
+  let lastId = initialFrameId;
   let lastEventAtMs = Date.now();
   let source: EventSource | undefined;
   let retry: ReturnType<typeof setTimeout> | undefined;
 
   function markAlive(nowMs: number): void {
     lastEventAtMs = Date.now();
-    onBeat(nowMs);
+    onHeartbeat(nowMs);
     showConnection(connection, { state: "live", text: "Live" });
   }
   function open(): void {
@@ -57,19 +62,19 @@ export function watchEvents({ knownId, connection, onFrame, onBeat }: EventOptio
       if (source?.readyState === EventSource.CLOSED) retry = setTimeout(open, RETRY_MS);
     });
   }
-  function check(): void {
+  function checkConnection(): void {
     const silentMs = Date.now() - lastEventAtMs;
-    const isBroken = source?.readyState !== EventSource.OPEN;
-    if (silentMs < (isBroken ? RECONNECT_GRACE_MS : SILENCE_MS)) return;
+    const isDisconnected = source?.readyState !== EventSource.OPEN;
+    if (silentMs < (isDisconnected ? RECONNECT_GRACE_MS : SILENCE_MS)) return;
     showConnection(connection, {
       state: "lost",
-      text: `Connection lost; showing the status as of ${clock(lastEventAtMs)}. Reconnecting.`,
+      text: `Connection lost; showing the status as of ${formatTime(lastEventAtMs)}. Reconnecting.`,
     });
     // The browser never times out an open but silent connection.
-    if (!isBroken && silentMs > SILENCE_MS * 2) open();
+    if (!isDisconnected && silentMs > SILENCE_MS * 2) open();
   }
   open();
-  setInterval(check, 1000);
+  setInterval(checkConnection, 1000);
   addEventListener("pagehide", () => {
     clearTimeout(retry);
     source?.close();
@@ -93,7 +98,7 @@ function showConnection(
   document.body.toggleAttribute("data-lost", next.state === "lost");
 }
 
-function clock(atMs: number): string {
+function formatTime(atMs: number): string {
   return new Date(atMs).toLocaleTimeString();
 }
 

@@ -4,23 +4,23 @@ import { durationText } from "../../core/model/base/text.ts";
 const TICK_MS = 1000;
 
 /** Updates the text of the `time` elements that show an age. */
-export interface Ages {
+export interface AgeUpdater {
   /** Sets the server's time, in epoch milliseconds. The browser's clock may be wrong. */
   readonly setNow: (nowMs: number) => void;
   readonly tick: () => void;
 }
 
 /** Keeps ages current. An element is written only when its text changes. */
-export function keepAges(firstNowMs: number): Ages {
-  let aheadMs = 0;
+export function startAgeUpdates(firstNowMs: number): AgeUpdater {
+  let clockOffsetMs = 0;
   function setNow(nowMs: number): void {
-    aheadMs = nowMs - Date.now();
+    clockOffsetMs = nowMs - Date.now();
   }
   function tick(): void {
-    const nowMs = Date.now() + aheadMs;
+    const nowMs = Date.now() + clockOffsetMs;
     for (const time of document.querySelectorAll<HTMLTimeElement>("time[data-age]")) {
-      const words = durationText(nowMs - Date.parse(time.dateTime));
-      if (time.textContent !== words) time.textContent = words;
+      const ageText = durationText(nowMs - Date.parse(time.dateTime));
+      if (time.textContent !== ageText) time.textContent = ageText;
     }
   }
   setNow(firstNowMs);

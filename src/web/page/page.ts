@@ -1,20 +1,20 @@
 import { startFilters } from "./filter-objects.ts";
 import { watchEvents } from "./follow-events.ts";
-import { keepAges } from "./keep-ages.ts";
+import { startAgeUpdates } from "./keep-ages.ts";
 import { patchMain } from "./patch-element.ts";
-import { startEdges } from "./show-edges.ts";
+import { startEdgeHighlighting } from "./show-edges.ts";
 
 function start(): void {
   const main = document.querySelector("main");
   const connection = document.getElementById("connection");
   if (main === null || connection === null) return;
-  const ages = keepAges(Number(document.body.dataset["now"]));
-  const redrawEdges = startEdges(main);
+  const ages = startAgeUpdates(Number(document.body.dataset["now"]));
+  const redrawEdges = startEdgeHighlighting(main);
   const applyFilters = startFilters(main);
   watchEvents({
-    knownId: document.body.dataset["frame"] ?? "",
+    initialFrameId: document.body.dataset["frame"] ?? "",
     connection,
-    onBeat: (nowMs) => {
+    onHeartbeat: (nowMs) => {
       ages.setNow(nowMs);
     },
     onFrame: ({ title, main: next, nowMs }) => {

@@ -1,4 +1,4 @@
-import type { KeptNode, PageChild, PageNode } from "../html/node.ts";
+import type { UnchangedNode, PageChild, PageNode } from "../html/node.ts";
 
 const SVG = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);
@@ -30,8 +30,8 @@ function patchElement(target: Element, node: PageNode): void {
 
 function patchAttributes(target: Element, wanted: PageNode["attributes"]): void {
   for (const { name } of Array.from(target.attributes)) {
-    const isOurs = USER_ATTRIBUTES.has(name) || name.startsWith(SCRIPT_ATTRIBUTE);
-    if (!isOurs && !(name in wanted)) target.removeAttribute(name);
+    const isClientControlled = USER_ATTRIBUTES.has(name) || name.startsWith(SCRIPT_ATTRIBUTE);
+    if (!isClientControlled && !(name in wanted)) target.removeAttribute(name);
   }
   for (const [name, value] of Object.entries(wanted)) {
     if (USER_ATTRIBUTES.has(name)) continue;
@@ -41,15 +41,15 @@ function patchAttributes(target: Element, wanted: PageNode["attributes"]): void 
 
 /** Patches an element's children, matching them by id, or else by position. */
 function patchChildren(target: Element, children: readonly PageChild[]): void {
-  removeOthers(target, children);
+  removeObsoleteChildren(target, children);
   let cursor = target.firstChild;
   for (const child of children) {
-    const found = findMatch(target, cursor, child);
-    const next = found ?? buildChild(child);
+    const existing = findMatch(target, cursor, child);
+    const next = existing ?? buildChild(child);
     if (next === undefined) continue;
     if (next === cursor) cursor = cursor.nextSibling;
     else placeBefore(target, next, cursor);
-    if (found !== undefined) patchChild(found, child);
+    if (existing !== undefined) patchChild(existing, child);
   }
   while (cursor !== null) {
     const after: ChildNode | null = cursor.nextSibling;
@@ -58,14 +58,14 @@ function patchChildren(target: Element, children: readonly PageChild[]): void {
   }
 }
 
-function removeOthers(target: Element, children: readonly PageChild[]): void {
-  const named = new Set(children.flatMap((child) => nameOf(child) ?? []));
+function removeObsoleteChildren(target: Element, children: readonly PageChild[]): void {
+  const wantedIds = new Set(children.flatMap((child) => idOf(child) ?? []));
   for (const child of Array.from(target.children)) {
-    if (child.id !== "" && !named.has(child.id)) child.remove();
+    if (child.id !== "" && !wantedIds.has(child.id)) child.remove();
   }
 }
 
-function nameOf(child: PageChild): string | undefined {
+function idOf(child: PageChild): string | undefined {
   if (typeof child === "string") return undefined;
   return "kept" in child ? child.kept : child.attributes["id"];
 }
@@ -75,27 +75,27 @@ function findMatch(
   cursor: ChildNode | null,
   child: PageChild,
 ): ChildNode | undefined {
-  const name = nameOf(child);
+  const name = idOf(child);
   if (name !== undefined) {
-    const found = document.getElementById(name);
-    return found !== null && found.parentNode === target ? found : undefined;
+    const existing = document.getElementById(name);
+    return existing !== null && existing.parentNode === target ? existing : undefined;
   }
   if (cursor === null) return undefined;
   if (typeof child === "string") return cursor instanceof Text ? cursor : undefined;
-  return isAlike(cursor, child) ? cursor : undefined;
+  return hasSameTag(cursor, child) ? cursor : undefined;
 }
 
 /** Whether an element has no id and the same tag. */
-function isAlike(cursor: ChildNode, child: PageNode | KeptNode): boolean {
+function hasSameTag(cursor: ChildNode, child: PageNode | UnchangedNode): boolean {
   if ("kept" in child || !(cursor instanceof Element)) return false;
   return cursor.id === "" && cursor.localName === child.tag;
 }
 
-function patchChild(found: ChildNode, child: PageChild): void {
+function patchChild(existing: ChildNode, child: PageChild): void {
   if (typeof child === "string") {
-    if (found.nodeValue !== child) found.nodeValue = child;
-  } else if (!("kept" in child) && found instanceof Element) {
-    patchElement(found, child);
+    if (existing.nodeValue !== child) existing.nodeValue = child;
+  } else if (!("kept" in child) && existing instanceof Element) {
+    patchElement(existing, child);
   }
 }
 
@@ -118,13 +118,13 @@ function buildChild(child: PageChild): ChildNode | undefined {
 }
 
 function buildElement(node: PageNode): Element {
-  const built = SVG_TAGS.has(node.tag)
+  const created = SVG_TAGS.has(node.tag)
     ? document.createElementNS(SVG, node.tag)
     : document.createElement(node.tag);
-  for (const [name, value] of Object.entries(node.attributes)) built.setAttribute(name, value);
+  for (const [name, value] of Object.entries(node.attributes)) created.setAttribute(name, value);
   for (const child of node.children) {
     const next = buildChild(child);
-    if (next !== undefined) built.append(next);
+    if (next !== undefined) created.append(next);
   }
-  return built;
+  return created;
 }

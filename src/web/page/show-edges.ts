@@ -5,27 +5,27 @@ const SVG = "http://www.w3.org/2000/svg";
  *
  * @returns a function that draws them again, after objects moved.
  */
-export function startEdges(main: Element): () => void {
-  let pointed: Element | null = null;
-  let shown: Element | null = null;
+export function startEdgeHighlighting(main: Element): () => void {
+  let hoveredCard: Element | null = null;
+  let highlightedCard: Element | null = null;
   function redraw(): void {
     const focused = main.querySelector(".card:has(:focus-visible)");
-    const next = [pointed, focused].find((each) => each?.isConnected === true) ?? null;
-    if (shown !== null) hideEdges();
-    shown = next;
-    if (next !== null) drawEdges(next, next === pointed ? "pointed" : "focused");
+    const next = [hoveredCard, focused].find((each) => each?.isConnected === true) ?? null;
+    if (highlightedCard !== null) hideEdges();
+    highlightedCard = next;
+    if (next !== null) drawEdges(next, next === hoveredCard ? "pointed" : "focused");
   }
   function trackPointer(event: Event): void {
     const card = event.target instanceof Element ? event.target.closest(".card") : null;
-    if (card === pointed) return;
-    pointed = card;
+    if (card === hoveredCard) return;
+    hoveredCard = card;
     redraw();
   }
   main.addEventListener("pointerover", (event) => {
     if (event instanceof PointerEvent && event.pointerType === "mouse") trackPointer(event);
   });
   main.addEventListener("pointerleave", () => {
-    pointed = null;
+    hoveredCard = null;
     redraw();
   });
   for (const type of ["focusin", "focusout", "toggle", "change"]) {
@@ -43,13 +43,13 @@ function hideEdges(): void {
   for (const lines of document.querySelectorAll(".lines")) lines.remove();
 }
 
-function drawEdges(card: Element, how: "pointed" | "focused"): void {
+function drawEdges(card: Element, trigger: "pointed" | "focused"): void {
   const board = card.closest(".board");
   if (board === null) return;
   const targets = targetsOf(card).flatMap((id) => document.getElementById(id) ?? []);
   const dependents = [...board.querySelectorAll(`.card[data-targets~="${card.id}"]`)];
   if (targets.length + dependents.length === 0) return;
-  board.setAttribute("data-script-edges", how);
+  board.setAttribute("data-script-edges", trigger);
   card.setAttribute("data-script-edge", "self");
   for (const each of targets) each.setAttribute("data-script-edge", "target");
   for (const each of dependents) each.setAttribute("data-script-edge", "dependent");

@@ -6,27 +6,27 @@ import type { IconName } from "../html/icon.ts";
 export type ObjectGroup = "stalled" | "held" | "moving" | "ready";
 
 export interface Appearance {
-  readonly word: string;
+  readonly label: string;
   readonly icon: IconName;
   readonly group: ObjectGroup;
 }
 
 const APPEARANCES: Readonly<Record<Phase, Appearance>> = {
-  Pending: { word: PHASE_NAMES.Pending, icon: "clock", group: "moving" },
-  DelayingChanges: { word: PHASE_NAMES.DelayingChanges, icon: "pause", group: "held" },
-  ApplyingChanges: { word: PHASE_NAMES.ApplyingChanges, icon: "rolling", group: "moving" },
-  Ready: { word: PHASE_NAMES.Ready, icon: "ready", group: "ready" },
-  Stalled: { word: PHASE_NAMES.Stalled, icon: "cross", group: "stalled" },
-  Done: { word: PHASE_NAMES.Done, icon: "ready", group: "ready" },
-  Skipped: { word: PHASE_NAMES.Skipped, icon: "dash", group: "ready" },
-  Pruning: { word: PHASE_NAMES.Pruning, icon: "trash", group: "moving" },
+  Pending: { label: PHASE_NAMES.Pending, icon: "clock", group: "moving" },
+  DelayingChanges: { label: PHASE_NAMES.DelayingChanges, icon: "pause", group: "held" },
+  ApplyingChanges: { label: PHASE_NAMES.ApplyingChanges, icon: "rolling", group: "moving" },
+  Ready: { label: PHASE_NAMES.Ready, icon: "ready", group: "ready" },
+  Stalled: { label: PHASE_NAMES.Stalled, icon: "cross", group: "stalled" },
+  Done: { label: PHASE_NAMES.Done, icon: "ready", group: "ready" },
+  Skipped: { label: PHASE_NAMES.Skipped, icon: "dash", group: "ready" },
+  Pruning: { label: PHASE_NAMES.Pruning, icon: "trash", group: "moving" },
 };
 
 /** The names of the phases in a group. */
 export function phasesOf(group: ObjectGroup): string {
   return Object.values(APPEARANCES)
     .filter((appearance) => appearance.group === group)
-    .map(({ word }) => word)
+    .map(({ label }) => label)
     .join(", ");
 }
 

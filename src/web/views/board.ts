@@ -2,9 +2,9 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { groupByTier } from "../../core/report/messages/objects.ts";
-import { anchor, statusLink } from "../html/elements.ts";
+import { elementId, statusLink } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { type Content, element, type PageNode, joinWithSpaces } from "../html/node.ts";
 import { appearanceOf, type ObjectGroup, phasesOf } from "./appearance.ts";
 import { renderCard } from "./card.ts";
 import type { StackContext } from "./stack-context.ts";
@@ -26,8 +26,8 @@ const GROUPS: readonly {
 /** The objects of a stack: tiers from left to right, with a filter and a switch for each group. */
 export function renderBoard(context: StackContext): PageNode {
   const { name, objects } = context.stack.status;
-  const shown = objects.filter(({ id }) => context.cardOf(id) !== undefined);
-  const rest = objects.length - shown.length;
+  const visibleObjects = objects.filter(({ id }) => context.cardOf(id) !== undefined);
+  const hiddenCount = objects.length - visibleObjects.length;
   return element(
     "section",
     { class: "objects" },
@@ -35,13 +35,13 @@ export function renderBoard(context: StackContext): PageNode {
       "div",
       { class: "toolbar" },
       element("h3", {}, "Objects"),
-      renderSwitches(name, objects),
+      renderGroupToggles(name, objects),
       renderFilter(name),
     ),
     element(
       "div",
       {
-        id: anchor("board", name),
+        id: elementId("board", name),
         class: "board",
         role: "region",
         tabindex: "0",
@@ -50,30 +50,30 @@ export function renderBoard(context: StackContext): PageNode {
       element(
         "ol",
         { class: "tiers" },
-        groupByTier(shown).map(([tier, members]) => renderTier(tier, members, context)),
+        groupByTier(visibleObjects).map(([tier, members]) => renderTier(tier, members, context)),
       ),
     ),
-    rest === 0
+    hiddenCount === 0
       ? undefined
       : element(
           "p",
           { class: "hint" },
-          `${countText(rest, "object")} not shown; see `,
+          `${countText(hiddenCount, "object")} not shown; see `,
           statusLink(),
         ),
   );
 }
 
-function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNode {
+function renderGroupToggles(name: string, objects: readonly ObjectStatus[]): PageNode {
   const groups = groupBy(objects, (object) => appearanceOf(object).group);
   function countOf(group: ObjectGroup): number {
     return groups.get(group)?.length ?? 0;
   }
   return element(
     "fieldset",
-    { id: anchor("switches", name), class: "switches" },
+    { id: elementId("switches", name), class: "switches" },
     element("legend", { class: "unseen" }, "Show objects that are"),
-    GROUPS.map(({ group, word, icon: drawing }) =>
+    GROUPS.map(({ group, word, icon: iconName }) =>
       element(
         "label",
         {
@@ -87,8 +87,8 @@ function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNod
           class: `show-${group}`,
           checked: group !== "ready" || countOf(group) <= READY_MAX ? "" : undefined,
         }),
-        icon(drawing),
-        spaced(element("span", {}, word), element("b", {}, String(countOf(group)))),
+        icon(iconName),
+        joinWithSpaces(element("span", {}, word), element("b", {}, String(countOf(group)))),
       ),
     ),
   );
@@ -98,7 +98,7 @@ function renderSwitches(name: string, objects: readonly ObjectStatus[]): PageNod
 function renderFilter(name: string): PageNode {
   return element(
     "div",
-    { id: anchor("filter", name), class: "filter" },
+    { id: elementId("filter", name), class: "filter" },
     element(
       "label",
       {},
@@ -120,15 +120,15 @@ function renderTier(
   context: StackContext,
 ): PageNode {
   const { name } = context.stack.status;
-  const heading = anchor("tier-name", name, String(tier));
+  const heading = elementId("tier-name", name, String(tier));
   const ready = members.filter((each) => appearanceOf(each).group === "ready").length;
   return element(
     "li",
-    { id: anchor("tier", name, String(tier)), class: "tier" },
+    { id: elementId("tier", name, String(tier)), class: "tier" },
     element(
       "div",
       { class: "tier-head" },
-      spaced(
+      joinWithSpaces(
         element("h4", { id: heading }, `Tier ${tier}`),
         element("span", { class: "tier-count" }, `${ready} of ${members.length} ready`),
       ),

@@ -11,13 +11,13 @@ import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
+import { type Content, element, type PageNode, joinWith, joinWithSpaces } from "../html/node.ts";
 import { appearanceOf } from "./appearance.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most edges of one object that are listed, and the most that are drawn. */
-const LISTED_MAX = 12;
-const DRAWN_MAX = 150;
+const LISTED_EDGES_MAX = 12;
+const DRAWN_EDGES_MAX = 150;
 const BLOCKERS_MAX = 8;
 
 const DIFF_LINES_MAX = 40;
@@ -33,7 +33,7 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
       id: context.cardOf(object.id),
       class: "card",
       "data-group": appearance.group,
-      "data-text": `${object.id} ${appearance.word} ${object.phase} ${version}`.toLowerCase(),
+      "data-text": `${object.id} ${appearance.label} ${object.phase} ${version}`.toLowerCase(),
       "data-targets": targetsText(object, context),
     },
     element(
@@ -43,19 +43,19 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
         "summary",
         {},
         element("span", { class: "card-icon" }, icon(appearance.icon)),
-        spaced(
+        joinWithSpaces(
           element(
             "span",
             { class: "card-line" },
-            spaced(
+            joinWithSpaces(
               element("span", { class: "card-name" }, name),
-              element("span", { class: "card-phase" }, appearance.word),
+              element("span", { class: "card-phase" }, appearance.label),
             ),
           ),
           element(
             "span",
             { class: "card-line card-facts" },
-            spaced(
+            joinWithSpaces(
               element("span", {}, namespace === "" ? kind : `${kind} in ${namespace}`),
               version === "" ? undefined : element("span", { class: "card-version" }, version),
             ),
@@ -83,14 +83,14 @@ function partsOf(
 function targetsText({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
   const ids = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
   const cards = new Set(ids.flatMap((each) => context.cardOf(each.id) ?? []));
-  return cards.size === 0 ? undefined : [...cards].slice(0, DRAWN_MAX).join(" ");
+  return cards.size === 0 ? undefined : [...cards].slice(0, DRAWN_EDGES_MAX).join(" ");
 }
 
 /** The notes that are visible while the card is collapsed. */
 function renderNotes(object: ObjectStatus, context: StackContext): Content {
   const { blockers, conditions, cause, takesOver = [] } = object;
   const mode = explainMode(object);
-  const releases = explainUnmanagedPaths(object);
+  const unmanagedPathsText = explainUnmanagedPaths(object);
   const notes = [
     ...(cause === undefined ? [] : [note("cross", "bad", explainCause(cause))]),
     ...blockers.slice(0, BLOCKERS_MAX).map((each) => renderBlocker(each, context)),
@@ -100,7 +100,7 @@ function renderNotes(object: ObjectStatus, context: StackContext): Content {
     ...(takesOver.length === 0
       ? []
       : [note("drift", "drift", `taken over from ${takesOver.join(", ")}`)]),
-    ...(releases === "" ? [] : [note("drift", "drift", releases)]),
+    ...(unmanagedPathsText === "" ? [] : [note("drift", "drift", unmanagedPathsText)]),
   ];
   return notes.length === 0 ? undefined : element("ul", { class: "notes" }, notes);
 }
@@ -108,14 +108,14 @@ function renderNotes(object: ObjectStatus, context: StackContext): Content {
 function renderBlocker(blocker: BlockerStatus, context: StackContext): PageNode {
   const { reason, since } = blocker;
   const sentence = heldSentence(blocker, (id) => objectLink(context, id));
-  return note("pause", "held", [...sentence, aside([reason, ...ageOf(since)])]);
+  return note("pause", "held", [...sentence, smallDetails([reason, ...ageOf(since)])]);
 }
 
 function renderCondition({ type, since, message }: ConditionStatus): PageNode {
   const what = message === "" ? type : `${type}: ${message}`;
   const isDrift = type === "Drifted" || type === "Contested";
   const appearance: readonly [IconName, string] = isDrift ? ["drift", "drift"] : ["alert", "quiet"];
-  return note(appearance[0], appearance[1], [what, aside(ageOf(since))]);
+  return note(appearance[0], appearance[1], [what, smallDetails(ageOf(since))]);
 }
 
 function ageOf(since: string): readonly Content[] {
@@ -136,9 +136,9 @@ function moreNote(count: number, what: string): readonly PageNode[] {
 }
 
 /** Secondary details after a sentence, separated by dots. */
-function aside(parts: readonly Content[]): Content {
+function smallDetails(parts: readonly Content[]): Content {
   if (parts.length === 0) return undefined;
-  return [" ", element("small", {}, separated(" · ", parts))];
+  return [" ", element("small", {}, joinWith(" · ", parts))];
 }
 
 function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
@@ -146,16 +146,16 @@ function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
   return element(
     "dl",
     { class: "more" },
-    term("Object", element("code", {}, id)),
-    term("Phase", appearanceOf(object).word),
-    term("Applied commit", appliedRevision === "" ? "never" : commitElement(appliedRevision)),
-    diffTerm(object),
-    edgeTerm("Depends on", context.targetsOf(id), context),
-    edgeTerm("Required by", context.dependentsOf(id), context),
+    definition("Object", element("code", {}, id)),
+    definition("Phase", appearanceOf(object).label),
+    definition("Applied commit", appliedRevision === "" ? "never" : commitElement(appliedRevision)),
+    diffDefinition(object),
+    edgesDefinition("Depends on", context.targetsOf(id), context),
+    edgesDefinition("Required by", context.dependentsOf(id), context),
   );
 }
 
-function diffTerm({ diff }: ObjectStatus): Content {
+function diffDefinition({ diff }: ObjectStatus): Content {
   if (diff === undefined || diff.fields.length === 0) return undefined;
   const lines = diffLines(diff.fields, DIFF_LINES_MAX).map((line) =>
     element("code", { "data-sign": line.charAt(0) }, line),
@@ -166,20 +166,20 @@ function diffTerm({ diff }: ObjectStatus): Content {
   ];
 }
 
-function term(name: string, ...content: readonly Content[]): Content {
+function definition(name: string, ...content: readonly Content[]): Content {
   return [element("dt", {}, name), element("dd", {}, content)];
 }
 
 /** A full-width entry of the details list, which shows edges with their gate and origin. */
-function edgeTerm(name: string, edges: readonly EdgeView[], context: StackContext): Content {
-  if (edges.length === 0) return term(name, "nothing");
+function edgesDefinition(name: string, edges: readonly EdgeView[], context: StackContext): Content {
+  if (edges.length === 0) return definition(name, "nothing");
   const items = edges
-    .slice(0, LISTED_MAX)
+    .slice(0, LISTED_EDGES_MAX)
     .map(({ id, gate, origin }) =>
-      element("li", {}, objectLink(context, id), aside([gate, origin])),
+      element("li", {}, objectLink(context, id), smallDetails([gate, origin])),
     );
-  const rest = edges.length - LISTED_MAX;
-  const more = rest <= 0 ? undefined : element("li", {}, `and ${rest} more`);
+  const omittedCount = edges.length - LISTED_EDGES_MAX;
+  const more = omittedCount <= 0 ? undefined : element("li", {}, `and ${omittedCount} more`);
   return [
     element("dt", { class: "wide" }, name),
     element("dd", { class: "wide" }, element("ul", {}, items, more)),

@@ -9,7 +9,7 @@ import {
   type RestartStatus,
   type StackStatus,
 } from "../../core/report/documents/status-document.ts";
-import { isOpen } from "../../core/report/documents/status-predicates.ts";
+import { isOpenDrift } from "../../core/report/documents/status-predicates.ts";
 import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
 import {
   ALLOW_HINT,
@@ -19,9 +19,15 @@ import {
 } from "../../core/report/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
-import { anchor, entryElement, entryFacts, statusLink, timeElement } from "../html/elements.ts";
+import {
+  elementId,
+  entryElement,
+  entryDetails,
+  statusLink,
+  timeElement,
+} from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
-import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
+import { type Content, element, type PageNode, joinWith, joinWithSpaces } from "../html/node.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most entries that one list shows. `/status.json` has all of them. */
@@ -77,21 +83,21 @@ export function renderFindings(context: StackContext): readonly PageNode[] {
 
 function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
   if (promotion === undefined) return [];
-  const drawing = promotion.state === "promoted" ? "ready" : "alert";
+  const iconName = promotion.state === "promoted" ? "ready" : "alert";
   const tone = promotion.state === "failed" ? "bad" : "quiet";
-  return [entry(drawing, tone, [explainPromotion(promotion)])];
+  return [entry(iconName, tone, [explainPromotion(promotion)])];
 }
 
 /** Shows present and recently reverted drift. Older reverts are collapsed. */
 function renderDrifts(context: StackContext): PageNode | undefined {
   const { drift, objects } = context.stack.status;
   const reverted = drift.filter(({ action }) => action === "reverted");
-  const older = new Set(reverted.slice(REVERTED_MAX));
-  const shown = drift.filter((each) => !older.has(each));
+  const collapsedDrift = new Set(reverted.slice(REVERTED_MAX));
+  const expandedDrift = drift.filter((each) => !collapsedDrift.has(each));
   return renderList(context, "Drift", {
-    entries: shown.map((each) => renderDrift(each, context)),
-    none: objects.length === 0 ? "" : "No drift detected.",
-    folded: [...older].map((each) => renderDrift(each, context)),
+    entries: expandedDrift.map((each) => renderDrift(each, context)),
+    emptyText: objects.length === 0 ? "" : "No drift detected.",
+    collapsed: [...collapsedDrift].map((each) => renderDrift(each, context)),
     note:
       reverted.length === 0
         ? ""
@@ -102,42 +108,42 @@ function renderDrifts(context: StackContext): PageNode | undefined {
 interface FindingList {
   readonly entries: readonly PageNode[];
   /** The text for an empty list. If absent, an empty list is omitted. */
-  readonly none?: string;
+  readonly emptyText?: string;
   /** Further entries, collapsed at first. */
-  readonly folded?: readonly PageNode[];
+  readonly collapsed?: readonly PageNode[];
   readonly note?: string;
 }
 
 function renderList(
   { stack }: StackContext,
   title: string,
-  { entries, none = "", folded = [], note = "" }: FindingList,
+  { entries, emptyText = "", collapsed = [], note = "" }: FindingList,
 ): PageNode | undefined {
-  if (entries.length === 0 && none === "") return undefined;
-  const heading = anchor("list", stack.status.name, title);
+  if (entries.length === 0 && emptyText === "") return undefined;
+  const heading = elementId("list", stack.status.name, title);
   return element(
     "section",
     { id: `${heading}-section`, class: "findings" },
     element(
       "h3",
       { id: heading },
-      spaced(
+      joinWithSpaces(
         title,
         entries.length === 0
           ? undefined
-          : element("span", { class: "count" }, String(entries.length + folded.length)),
+          : element("span", { class: "count" }, String(entries.length + collapsed.length)),
       ),
     ),
     entries.length === 0
-      ? element("p", { class: "hint" }, none)
+      ? element("p", { class: "hint" }, emptyText)
       : element("ul", { class: "entries" }, entries.slice(0, ENTRIES_MAX)),
-    renderFolded(folded, `${heading}-older`),
+    renderCollapsed(collapsed, `${heading}-older`),
     note === "" ? undefined : element("p", { class: "hint" }, note),
-    renderRest(entries.length - ENTRIES_MAX),
+    renderOmittedCount(entries.length - ENTRIES_MAX),
   );
 }
 
-function renderFolded(entries: readonly PageNode[], id: string): PageNode | undefined {
+function renderCollapsed(entries: readonly PageNode[], id: string): PageNode | undefined {
   if (entries.length === 0) return undefined;
   return element(
     "details",
@@ -147,7 +153,7 @@ function renderFolded(entries: readonly PageNode[], id: string): PageNode | unde
   );
 }
 
-function renderRest(count: number): PageNode | undefined {
+function renderOmittedCount(count: number): PageNode | undefined {
   if (count <= 0) return undefined;
   return element("p", { class: "hint" }, `${count} more in `, statusLink());
 }
@@ -157,14 +163,14 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
   const tone = driftTone(drift);
   return entryElement(
     {
-      id: anchor("drift", context.stack.status.name, id, path, manager, at, seenAt ?? ""),
-      drawing: tone === "good" ? "ready" : "drift",
+      id: elementId("drift", context.stack.status.name, id, path, manager, at, seenAt ?? ""),
+      iconName: tone === "good" ? "ready" : "drift",
       tone,
     },
     element("p", {}, objectLink(context, id), ": ", explainChange(drift)),
-    entryFacts(
+    entryDetails(
       element("span", { class: "tag" }, explainAction(drift)),
-      whenElement(drift),
+      driftTimeElement(drift),
       operation === "" ? undefined : element("span", {}, operation),
       element("span", {}, attributionText(attribution)),
     ),
@@ -172,7 +178,7 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
 }
 
 /** Shows when the cluster recorded the drift, or else when the agent saw it. */
-function whenElement(drift: DriftStatus): Content {
+function driftTimeElement(drift: DriftStatus): Content {
   const when = findDriftTime(drift);
   if (when === undefined) return undefined;
   return element("span", {}, when.kind === "seen" ? "seen " : "", timeElement(when.time), " ago");
@@ -180,7 +186,7 @@ function whenElement(drift: DriftStatus): Content {
 
 function driftTone(drift: DriftStatus): string {
   if (drift.action === "failed" || drift.action === "contested") return "bad";
-  if (isOpen(drift)) return "drift";
+  if (isOpenDrift(drift)) return "drift";
   return drift.action === "reverted" ? "good" : "quiet";
 }
 
@@ -202,7 +208,7 @@ function renderFight(fight: FightStatus, context: StackContext): PageNode {
   const { id, path, managers, count, first, last, contested, nextRevertAt } = fight;
   const tone = contested ? "bad" : "quiet";
   return entryElement(
-    { id: anchor("fight", context.stack.status.name, id, path), drawing: "fight", tone },
+    { id: elementId("fight", context.stack.status.name, id, path), iconName: "fight", tone },
     element(
       "p",
       {},
@@ -213,7 +219,7 @@ function renderFight(fight: FightStatus, context: StackContext): PageNode {
       ` ${countText(count, "time")}`,
     ),
     (fight.allow ?? []).map((rule) => element("p", {}, ALLOW_HINT, element("code", {}, rule))),
-    entryFacts(
+    entryDetails(
       element(
         "span",
         { class: "tag" },
@@ -236,7 +242,7 @@ function renderRestart(restart: RestartStatus, context: StackContext): PageNode 
     `${explainRestart(restart)}, `,
     timeElement(at),
     " ago: ",
-    separated(", ", links),
+    joinWith(", ", links),
     more > 0 ? ` and ${more} more` : "",
   ]);
 }
@@ -245,6 +251,6 @@ function renderOrphan(orphan: OrphanStatus, context: StackContext): PageNode {
   return entry("trash", "quiet", [objectLink(context, orphan.id), `: ${explainOrphan(orphan)}`]);
 }
 
-function entry(drawing: IconName, tone: string, content: Content): PageNode {
-  return entryElement({ drawing, tone }, element("p", {}, content));
+function entry(iconName: IconName, tone: string, content: Content): PageNode {
+  return entryElement({ iconName, tone }, element("p", {}, content));
 }

@@ -1,7 +1,7 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { PageDocument } from "../../core/report/page-document.ts";
-import { anchor } from "../html/elements.ts";
-import { type Content, element, type PageNode, spaced } from "../html/node.ts";
+import { elementId } from "../html/elements.ts";
+import { type Content, element, type PageNode, joinWithSpaces } from "../html/node.ts";
 import { renderStack, stackState, stateLine } from "./stack.ts";
 
 /**
@@ -22,13 +22,13 @@ export function renderPage(document: PageDocument): PageNode {
 
 /** The page's state in a sentence, for its title and for screen readers: `shop: in sync at 1a2b3c4 (9 objects)`. */
 export function summarizePage({ stacks }: PageDocument): string {
-  const [only] = stacks;
-  if (only === undefined) return "No stacks";
-  if (stacks.length === 1) return `${only.status.name}: ${stackState(only).text}`;
+  const [firstStack] = stacks;
+  if (firstStack === undefined) return "No stacks";
+  if (stacks.length === 1) return `${firstStack.status.name}: ${stackState(firstStack).text}`;
   const inSync = stacks.filter(({ status }) => status.inSync).length;
-  const bad = stacks.filter((each) => stackState(each).tone === "bad").length;
-  const trouble = bad === 0 ? "" : `, ${bad} failing`;
-  return `${inSync} of ${countText(stacks.length, "stack")} in sync${trouble}`;
+  const failingCount = stacks.filter((each) => stackState(each).tone === "bad").length;
+  const failingText = failingCount === 0 ? "" : `, ${failingCount} failing`;
+  return `${inSync} of ${countText(stacks.length, "stack")} in sync${failingText}`;
 }
 
 function renderOverview({ stacks }: PageDocument): Content {
@@ -45,8 +45,8 @@ function renderOverview({ stacks }: PageDocument): Content {
           {},
           element(
             "a",
-            { href: `#${anchor("stack", stack.status.name)}` },
-            spaced(element("strong", {}, stack.status.name), stateLine(stack)),
+            { href: `#${elementId("stack", stack.status.name)}` },
+            joinWithSpaces(element("strong", {}, stack.status.name), stateLine(stack)),
           ),
         ),
       ),

@@ -1,6 +1,12 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../../core/report/page-document.ts";
-import { anchor, commitElement, entryElement, entryFacts, timeElement } from "../html/elements.ts";
+import {
+  elementId,
+  commitElement,
+  entryElement,
+  entryDetails,
+  timeElement,
+} from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
 import { type Content, element, type PageNode } from "../html/node.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
@@ -12,7 +18,7 @@ const STEPS_MAX = 20;
 export function renderPasses(context: StackContext): PageNode | undefined {
   const { passes, status } = context.stack;
   if (passes.length === 0) return undefined;
-  const heading = anchor("passes", status.name);
+  const heading = elementId("passes", status.name);
   return element(
     "section",
     { id: `${heading}-section`, class: "passes" },
@@ -39,15 +45,15 @@ function renderPass(pass: PassRecord, context: StackContext): PageNode {
   const { at, durationMs, revision, quietPasses, steps, counts, inSync } = pass;
   const tone = toneOf(pass);
   return entryElement(
-    { id: anchor("pass", context.stack.status.name, at), drawing: ICONS[tone], tone },
+    { id: elementId("pass", context.stack.status.name, at), iconName: ICONS[tone], tone },
     element("p", {}, countsText(counts, inSync)),
-    entryFacts(
+    entryDetails(
       element("span", {}, timeElement(at), " ago"),
       commitElement(revision),
       element("span", {}, `took ${elapsedText(durationMs)}`),
       quietPasses === 0
         ? undefined
-        : element("span", {}, `then ${quietText(quietPasses)} without changes`),
+        : element("span", {}, `then ${passCountText(quietPasses)} without changes`),
     ),
     steps.length === 0 ? undefined : renderSteps(steps, context),
   );
@@ -81,7 +87,7 @@ function countsText(counts: PassRecord["counts"], inSync: boolean): string {
 }
 
 function renderSteps(steps: readonly PassStepRecord[], context: StackContext): Content {
-  const rest = steps.length - STEPS_MAX;
+  const omittedCount = steps.length - STEPS_MAX;
   return element(
     "details",
     {},
@@ -92,7 +98,7 @@ function renderSteps(steps: readonly PassStepRecord[], context: StackContext): C
       steps
         .slice(0, STEPS_MAX)
         .map(({ id, done }) => element("li", {}, objectLink(context, id), ` ${STEP_TEXTS[done]}`)),
-      rest <= 0 ? undefined : element("li", {}, `and ${rest} more`),
+      omittedCount <= 0 ? undefined : element("li", {}, `and ${omittedCount} more`),
     ),
   );
 }
@@ -114,6 +120,6 @@ function elapsedText(durationMs: number): string {
   return durationMs < 1000 ? `${Math.round(durationMs)} ms` : `${(durationMs / 1000).toFixed(1)} s`;
 }
 
-function quietText(quietPasses: number): string {
+function passCountText(quietPasses: number): string {
   return quietPasses === 1 ? "1 pass" : `${quietPasses} passes`;
 }

@@ -2,8 +2,8 @@ import { addTo } from "../../core/model/base/group-by.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { anchor } from "../html/elements.ts";
-import { type Content, element, separated } from "../html/node.ts";
+import { elementId } from "../html/elements.ts";
+import { type Content, element, joinWith } from "../html/node.ts";
 
 /** An edge as seen from one of its ends. */
 export interface EdgeView {
@@ -27,8 +27,8 @@ const CARDS_MAX = 2000;
 export function createStackContext(stack: PageStack): StackContext {
   const { status, edges } = stack;
   const cards = new Map(
-    chooseShown(status.notEnforcing === undefined ? status.objects : []).map(
-      ({ id }) => [id, anchor("object", status.name, id)] as const,
+    chooseVisibleObjects(status.notEnforcing === undefined ? status.objects : []).map(
+      ({ id }) => [id, elementId("object", status.name, id)] as const,
     ),
   );
   const targets = new Map<string, EdgeView[]>();
@@ -50,7 +50,7 @@ export function createStackContext(stack: PageStack): StackContext {
 export function objectLink({ cardOf, name }: StackContext, id: string): Content {
   const card = cardOf(id);
   // Long names wrap after a slash.
-  const parts = separated(element("wbr", {}), name(id).split(/(?<=\/)/));
+  const parts = joinWith(element("wbr", {}), name(id).split(/(?<=\/)/));
   return card === undefined
     ? element("span", { class: "object-name" }, parts)
     : element("a", { class: "object-name", href: `#${card}` }, parts);
@@ -59,7 +59,7 @@ export function objectLink({ cardOf, name }: StackContext, id: string): Content 
 /**
  * Chooses the objects that get a card. If there are too many, those that are not ready come first.
  */
-function chooseShown(objects: readonly ObjectStatus[]): readonly ObjectStatus[] {
+function chooseVisibleObjects(objects: readonly ObjectStatus[]): readonly ObjectStatus[] {
   if (objects.length <= CARDS_MAX) return objects;
   return objects
     .toSorted((a, b) => Number(a.phase === "Ready") - Number(b.phase === "Ready"))

@@ -3,9 +3,9 @@ import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { anchor, commitElement, timeElement } from "../html/elements.ts";
+import { elementId, commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, separated, spaced } from "../html/node.ts";
+import { type Content, element, type PageNode, joinWith, joinWithSpaces } from "../html/node.ts";
 import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
 import { renderPasses } from "./passes.ts";
@@ -21,8 +21,8 @@ const ICONS: Readonly<Record<StateSummary["tone"], IconName>> = {
  * The state in a stack's heading and in the overview. Before the first pass, it shows that the
  * stack is loading.
  */
-export function stackState({ status, lastPassAt: lookedAt }: PageStack): StateSummary {
-  return lookedAt === "" && status.notEnforcing === undefined
+export function stackState({ status, lastPassAt }: PageStack): StateSummary {
+  return lastPassAt === "" && status.notEnforcing === undefined
     ? { text: "reading the repository and the cluster", tone: "wait" }
     : describeState(status);
 }
@@ -40,11 +40,11 @@ export function stateLine(stack: PageStack): Content {
 
 export function renderStack(stack: PageStack): PageNode {
   const { name } = stack.status;
-  const heading = anchor("stack-name", name);
+  const heading = elementId("stack-name", name);
   const context = createStackContext(stack);
   return element(
     "section",
-    { id: anchor("stack", name), class: "stack", "aria-labelledby": heading },
+    { id: elementId("stack", name), class: "stack", "aria-labelledby": heading },
     element(
       "header",
       { class: "stack-head" },
@@ -74,7 +74,7 @@ function renderObjects(context: StackContext): PageNode {
   return objects.length === 0 ? renderEmpty(context.stack) : renderBoard(context);
 }
 
-function renderFacts({ status, source, mode, lastPassAt: lookedAt }: PageStack): PageNode {
+function renderFacts({ status, source, mode, lastPassAt }: PageStack): PageNode {
   const { revision, tip, writes } = status;
   return element(
     "dl",
@@ -89,24 +89,24 @@ function renderFacts({ status, source, mode, lastPassAt: lookedAt }: PageStack):
     ),
     mode === "enforce" ? undefined : fact("Mode", mode, ...modeNote(mode, status)),
     fact("Writes since startup", String(writes)),
-    fact("Last checked", ...(lookedAt === "" ? ["not yet"] : [timeElement(lookedAt), " ago"])),
+    fact("Last checked", ...(lastPassAt === "" ? ["not yet"] : [timeElement(lastPassAt), " ago"])),
   );
 }
 
 function modeNote(mode: PageStack["mode"], { objects }: PageStack["status"]): readonly string[] {
   if (mode !== "observe") return [];
-  const hasOthers = objects.some((each) => each.mode !== undefined && each.mode !== mode);
-  return [hasOthers ? " (except for objects with another mode)" : " (nothing is written)"];
+  const hasOtherModes = objects.some((each) => each.mode !== undefined && each.mode !== mode);
+  return [hasOtherModes ? " (except for objects with another mode)" : " (nothing is written)"];
 }
 
 function fact(name: string, ...content: readonly Content[]): PageNode {
-  return element("div", {}, spaced(element("dt", {}, name), element("dd", {}, content)));
+  return element("div", {}, joinWithSpaces(element("dt", {}, name), element("dd", {}, content)));
 }
 
 /** Explains why the stack has no objects, and what to do. */
-function renderEmpty({ status, source, lastPassAt: lookedAt }: PageStack): PageNode {
-  const place = source.path === "." ? "" : ` under ${source.path}`;
-  if (lookedAt === "") {
+function renderEmpty({ status, source, lastPassAt }: PageStack): PageNode {
+  const pathText = source.path === "." ? "" : ` under ${source.path}`;
+  if (lastPassAt === "") {
     return emptyNote(
       "Loading",
       `Lockstep is fetching ${describeRef(source)} of ${source.url} and listing the objects in the cluster. They appear here when both are done.`,
@@ -125,7 +125,7 @@ function renderEmpty({ status, source, lastPassAt: lookedAt }: PageStack): PageN
     : "Check source.path in the configuration.";
   return emptyNote(
     "No objects",
-    `Commit ${shortCommit(status.revision)} has no manifests${place}. ${advice}`,
+    `Commit ${shortCommit(status.revision)} has no manifests${pathText}. ${advice}`,
   );
 }
 
@@ -145,8 +145,8 @@ function renderErrors(context: StackContext): PageNode | undefined {
     ...cycles.map((ids) => ["Cycle", cycleText(ids, context)] as const),
   ];
   if (errors.length === 0) return undefined;
-  const heading = anchor("faults", name);
-  const rest = errors.length - ERRORS_MAX;
+  const heading = elementId("faults", name);
+  const omittedCount = errors.length - ERRORS_MAX;
   return element(
     "section",
     { id: `${heading}-section`, class: "faults" },
@@ -157,14 +157,18 @@ function renderErrors(context: StackContext): PageNode | undefined {
       errors
         .slice(0, ERRORS_MAX)
         .map(([label, content]) =>
-          element("li", {}, spaced(element("strong", {}, label), element("span", {}, content))),
+          element(
+            "li",
+            {},
+            joinWithSpaces(element("strong", {}, label), element("span", {}, content)),
+          ),
         ),
     ),
-    rest <= 0 ? undefined : element("p", { class: "hint" }, `and ${rest} more`),
+    omittedCount <= 0 ? undefined : element("p", { class: "hint" }, `and ${omittedCount} more`),
   );
 }
 
 function cycleText(ids: readonly string[], context: StackContext): Content {
   const links = [...ids, ...ids.slice(0, 1)].map((id) => objectLink(context, id));
-  return separated(" waits for ", links);
+  return joinWith(" waits for ", links);
 }

@@ -46,9 +46,9 @@ const REQUEST_MS = 5_000;
  * How long, and up to how many bytes, the body of a rejected request is drained, so that the client
  * receives the response.
  */
-const LINGER_MS = 500;
-const LINGER_BYTES_MAX = 32 * 1024 * 1024;
-const LOGGED_MAX = 200;
+const DRAIN_MS = 500;
+const DRAIN_BYTES_MAX = 32 * 1024 * 1024;
+const LOGGED_URL_LENGTH_MAX = 200;
 
 /** The outcome of a request, with fields for the log. */
 interface WebhookResult {
@@ -142,28 +142,28 @@ async function readSecret({ readSecret: read }: WebhookOptions): Promise<string 
 function triggerStacks(repositories: readonly string[], options: WebhookOptions): WebhookResult {
   if (options.triggerFetch(repositories) > 0) return { outcome: "rung" };
   const [repository = ""] = repositories;
-  const shown = visibleText(maskCredentials(repository)).slice(0, LOGGED_MAX);
-  return { outcome: "no-stack", fields: { repository: shown } };
+  const maskedRepository = visibleText(maskCredentials(repository)).slice(0, LOGGED_URL_LENGTH_MAX);
+  return { outcome: "no-stack", fields: { repository: maskedRepository } };
 }
 
 /**
  * Sends the response. An unread request body is drained briefly, because closing the connection
  * immediately could discard the response.
  */
-function send(request: IncomingMessage, response: ServerResponse, answer: HttpResponse): void {
+function send(request: IncomingMessage, response: ServerResponse, reply: HttpResponse): void {
   if (request.complete) {
-    writeHead(response, answer);
-    response.end(answer.body);
+    writeHead(response, reply);
+    response.end(reply.body);
     return;
   }
-  writeHead(response, { ...answer, headers: { ...answer.headers, Connection: "close" } });
-  response.write(answer.body);
-  const timer = setTimeout(() => response.end(), LINGER_MS);
+  writeHead(response, { ...reply, headers: { ...reply.headers, Connection: "close" } });
+  response.write(reply.body);
+  const timer = setTimeout(() => response.end(), DRAIN_MS);
   response.on("close", () => clearTimeout(timer));
-  let left = LINGER_BYTES_MAX;
+  let remainingBytes = DRAIN_BYTES_MAX;
   request.on("data", ({ length }: Buffer) => {
-    left -= length;
-    if (left < 0) response.end();
+    remainingBytes -= length;
+    if (remainingBytes < 0) response.end();
   });
   request.on("end", () => response.end());
   request.resume();
@@ -194,23 +194,23 @@ function createWebhookLog(
   log: LogPort,
   now: () => number,
 ): (outcome: WebhookOutcome, fields: LogFields) => void {
-  const logged = new Map<WebhookOutcome, { readonly atMs: number; more: number }>();
+  const lastLogged = new Map<WebhookOutcome, { readonly atMs: number; more: number }>();
   return (outcome, fields) => {
     if (outcome === "rung") return;
-    const last = logged.get(outcome);
+    const last = lastLogged.get(outcome);
     if (last !== undefined && now() < last.atMs + LOG_INTERVAL_MS) {
       last.more += 1;
       return;
     }
-    logged.set(outcome, { atMs: now(), more: 0 });
+    lastLogged.set(outcome, { atMs: now(), more: 0 });
     const more = last === undefined || last.more === 0 ? {} : { moreSinceTheLast: last.more };
     log.warn(MESSAGES[outcome], { ...fields, ...more });
   };
 }
 
 /** The payload fields in which GitHub, Gitea, Forgejo and GitLab put the repository's URLs. */
-const SECTIONS = ["repository", "project"] as const;
-const KEYS = [
+const REPOSITORY_SECTIONS = ["repository", "project"] as const;
+const URL_KEYS = [
   "clone_url",
   "ssh_url",
   "git_url",
@@ -230,9 +230,9 @@ function findNamedRepositories(body: string, contentType: string): readonly stri
     isForm(contentType) ? (new URLSearchParams(body).get("payload") ?? "") : body,
   );
   if (!isJsonObject(payload)) return [];
-  return SECTIONS.flatMap((name) => {
+  return REPOSITORY_SECTIONS.flatMap((name) => {
     const section = payload[name];
-    return isJsonObject(section) ? KEYS.map((key) => section[key]) : [];
+    return isJsonObject(section) ? URL_KEYS.map((key) => section[key]) : [];
   }).filter((url) => typeof url === "string");
 }
 
@@ -245,7 +245,7 @@ function isForm(contentType: string): boolean {
   return /^application\/x-www-form-urlencoded\s*(?:;|$)/i.test(contentType);
 }
 
-const FIRST_BYTES = 16 * 1024;
+const INITIAL_BUFFER_BYTES = 16 * 1024;
 
 interface BodyOptions {
   readonly bytesMax: number;
@@ -261,13 +261,13 @@ async function readBody(
 ): Promise<Buffer | "too-large" | "cut"> {
   if (Number(request.headers["content-length"] ?? 0) > bytesMax) return "too-large";
   // A single growing buffer keeps memory bounded, even if the body arrives in one-byte chunks.
-  let body: Buffer = Buffer.alloc(FIRST_BYTES);
+  let body: Buffer = Buffer.alloc(INITIAL_BUFFER_BYTES);
   let size = 0;
   return new Promise((resolve) => {
-    function take(chunk: Buffer): void {
+    function onData(chunk: Buffer): void {
       const next = size + chunk.length;
       if (next > bytesMax) {
-        request.off("data", take);
+        request.off("data", onData);
         request.pause();
         resolve("too-large");
         return;
@@ -281,7 +281,7 @@ async function readBody(
       }
       size = next;
     }
-    request.on("data", take);
+    request.on("data", onData);
     request.on("end", () => resolve(body.subarray(0, size > keptBytesMax ? 0 : size)));
     request.on("error", () => resolve("cut"));
     request.on("close", () => resolve("cut"));

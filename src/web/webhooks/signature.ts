@@ -28,8 +28,8 @@ const TOKEN_HEADER = "x-gitlab-token";
 
 /** Extracts the well-formed signatures, without verifying them. */
 export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly WebhookSignature[] {
-  const signatures: WebhookSignature[] = HMAC_HEADERS.flatMap(({ name, form }) => {
-    const [, hex] = form.exec(textOf(headers[name])) ?? [];
+  const signatures: WebhookSignature[] = HMAC_HEADERS.flatMap(({ name, form: pattern }) => {
+    const [, hex] = pattern.exec(textOf(headers[name])) ?? [];
     return hex === undefined ? [] : [{ kind: "hmac", digest: Buffer.from(hex, "hex") }];
   });
   const token = textOf(headers[TOKEN_HEADER]);
@@ -45,11 +45,11 @@ export function isSigned(
   signatures: readonly WebhookSignature[],
   { secret, hmac }: { readonly secret: string; readonly hmac: Buffer },
 ): boolean {
-  const wanted = {
+  const expectedDigests = {
     hmac,
     token: sha256(Buffer.from(secret, "utf8")),
   };
-  return signatures.some(({ kind, digest }) => timingSafeEqual(digest, wanted[kind]));
+  return signatures.some(({ kind, digest }) => timingSafeEqual(digest, expectedDigests[kind]));
 }
 
 function sha256(bytes: Buffer): Buffer {

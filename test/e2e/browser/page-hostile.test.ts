@@ -18,13 +18,13 @@ describe("names and values that look like markup", () => {
     ["rendered by the server", hostilePage()],
     ["added by a live update", emptyPage()],
     ["replacing other text in a live update", inSyncPage()],
-  ])("%s: no script runs, and no text is hidden or reversed", async (_, first) => {
-    const tab = await openPage(browser, first);
+  ])("%s: no script runs, and no text is hidden or reversed", async (_, initialPage) => {
+    const tab = await openPage(browser, initialPage);
     await tab.page.setViewportSize(PHONE);
     tab.show(hostilePage());
     await expect.poll(async () => tab.page.locator(".stack").count()).toBe(8);
-    await tab.page.evaluate(OPEN_ALL);
-    expect(await tab.page.evaluate(FINDINGS)).toEqual({
+    await tab.page.evaluate(EXPAND_ALL_SCRIPT);
+    expect(await tab.page.evaluate(FINDINGS_SCRIPT)).toEqual({
       hacked: "undefined",
       foreignElements: 0,
       handlers: 0,
@@ -32,7 +32,7 @@ describe("names and values that look like markup", () => {
       hiddenCharacters: false,
       overflow: 0,
     });
-    expect(tab.complaints).toEqual([]);
+    expect(tab.consoleErrors).toEqual([]);
     await tab.close();
   });
 
@@ -45,14 +45,14 @@ describe("names and values that look like markup", () => {
       try { image.setAttribute("onerror", "window.hacked = 1"); image.src = "data:,"; document.body.append(image) } catch {}
       new Promise((resolve) => setTimeout(resolve, 200))`);
     expect(await tab.page.evaluate("typeof window.hacked")).toBe("undefined");
-    expect(tab.complaints.join("\n")).toMatch(/requires 'TrustedScript'/);
+    expect(tab.consoleErrors.join("\n")).toMatch(/requires 'TrustedScript'/);
     await tab.close();
   });
 });
 
-const OPEN_ALL = `for (const summary of document.querySelectorAll("summary")) summary.click()`;
+const EXPAND_ALL_SCRIPT = `for (const summary of document.querySelectorAll("summary")) summary.click()`;
 
-const FINDINGS = `({
+const FINDINGS_SCRIPT = `({
   hacked: typeof window.hacked,
   foreignElements: document.querySelectorAll("main :is(img, script, iframe, style)").length,
   handlers: [...document.querySelectorAll("*")].filter((each) => each.getAttributeNames().some((name) => name.startsWith("on"))).length,

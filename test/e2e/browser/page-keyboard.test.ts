@@ -18,7 +18,7 @@ describe("keyboard use of the status page", () => {
     const visited: string[] = [];
     for (let step = 0; step < 30; step += 1) {
       await tab.page.keyboard.press("Tab");
-      const focused = String(await tab.page.evaluate(FOCUSED));
+      const focused = String(await tab.page.evaluate(FOCUSED_NAME_SCRIPT));
       visited.push(focused);
       if (focused.startsWith("status.json")) break;
     }
@@ -110,7 +110,7 @@ async function press(page: Page, key: string, times: number): Promise<void> {
 }
 
 /** The name of the focused element, with a note if its focus is not visible. */
-const FOCUSED = `(() => {
+const FOCUSED_NAME_SCRIPT = `(() => {
   const focused = document.activeElement;
   const name = focused.getAttribute("aria-label")
     ?? focused.querySelector(".card-name")?.textContent

@@ -24,35 +24,35 @@ describe("live updates of the page", () => {
 
   test("a change from held to in sync reuses the existing elements", async () => {
     const tab = await open(heldPage());
-    await tab.page.evaluate(MARK_ALL);
+    await tab.page.evaluate(MARK_CARDS_SCRIPT);
     tab.show(inSyncPage());
     await until(tab.page, "document.title.includes('in sync')");
     expect(await tab.page.locator(".state").innerText()).toBe("in sync at 1a2b3c4 (8 objects)");
     // Every card still has its mark, so none was replaced.
     expect(await tab.page.evaluate("cards().filter((card) => !card.mark).length")).toBe(0);
     expect(await tab.page.locator(".notes").count()).toBe(0);
-    expect(tab.complaints).toEqual([]);
+    expect(tab.consoleErrors).toEqual([]);
     await tab.close();
   });
 
   test("the focus, an expanded object, a selection, scroll positions and a filter survive an update", async () => {
-    const tab = await open(large(0));
+    const tab = await open(largePageRollingOut(0));
     const { page } = tab;
     await page.locator("label.switch", { hasText: "Ready" }).click();
     const card = page.locator(".card", { hasText: "part-300" }).first();
     await card.locator("summary").click();
     await page.evaluate("document.querySelector('.board').scrollLeft = 60");
     await page.evaluate("getSelection().selectAllChildren(document.querySelector('.facts'))");
-    const before = await page.evaluate(POSITION);
-    tab.show(large(7));
+    const before = await page.evaluate(POSITION_SCRIPT);
+    tab.show(largePageRollingOut(7));
     await until(page, "document.querySelectorAll('[data-group=moving].card').length === 7");
-    expect(await page.evaluate(POSITION)).toEqual(before);
+    expect(await page.evaluate(POSITION_SCRIPT)).toEqual(before);
     expect(await page.evaluate("document.activeElement.closest('.card').textContent")).toContain(
       "part-300",
     );
     expect(await card.locator("details").getAttribute("open")).toBe("");
     await page.locator("input[type=search]").fill("part-00 configmap");
-    tab.show(large(9));
+    tab.show(largePageRollingOut(9));
     await until(page, "document.querySelectorAll('[data-group=moving].card').length === 9");
     expect(await page.locator(".card:visible").count()).toBe(2);
     expect(await page.locator(".matches").innerText()).toBe("2 of 500");
@@ -61,10 +61,10 @@ describe("live updates of the page", () => {
   });
 
   test("adding an object moves no other, and removing the focused one returns the focus to the page", async () => {
-    const tab = await open(small("a", "c"));
-    await tab.page.evaluate(MARK_ALL);
+    const tab = await open(pageWithConfigMaps("a", "c"));
+    await tab.page.evaluate(MARK_CARDS_SCRIPT);
     await tab.page.locator("summary", { hasText: /^c/ }).focus();
-    tab.show(small("a", "b", "c"));
+    tab.show(pageWithConfigMaps("a", "b", "c"));
     await until(tab.page, "cards().length === 3");
     expect(await tab.page.evaluate("cards().map((card) => Boolean(card.mark))")).toEqual([
       true,
@@ -72,14 +72,14 @@ describe("live updates of the page", () => {
       true,
     ]);
     expect(await focusedText(tab.page)).toContain("c");
-    tab.show(small("a", "b"));
+    tab.show(pageWithConfigMaps("a", "b"));
     await until(tab.page, "cards().length === 2");
     expect(await tab.page.evaluate("document.activeElement.id")).toBe("main");
     await tab.close();
   });
 
   test("an object keeps the focus when it moves to another tier", async () => {
-    const tab = await open(small("a", "c"));
+    const tab = await open(pageWithConfigMaps("a", "c"));
     await tab.page.locator("summary", { hasText: /^c/ }).focus();
     const moved = [objectStatus("ConfigMap/shop/a"), objectStatus("ConfigMap/shop/c", { tier: 1 })];
     tab.show(pageOf(pageStack(stackStatus({ objects: moved }))));
@@ -90,19 +90,19 @@ describe("live updates of the page", () => {
   });
 
   test("only changes are sent, and nothing is sent without a change", async () => {
-    const tab = await open(large(0));
+    const tab = await open(largePageRollingOut(0));
     await tab.page.evaluate(`
       window.sizes = [];
       const events = new EventSource("/events?frame=" + document.body.dataset.frame);
       events.addEventListener("frame", (event) => sizes.push(event.data.length));
       new Promise((resolve) => events.addEventListener("beat", resolve, { once: true }))`);
-    tab.show(large(0));
-    tab.show(large(1));
+    tab.show(largePageRollingOut(0));
+    tab.show(largePageRollingOut(1));
     await until(tab.page, "sizes.length > 0");
-    const whole = JSON.stringify(await (await fetch(tab.address)).text()).length;
+    const fullPageSize = JSON.stringify(await (await fetch(tab.address)).text()).length;
     const sizes: unknown = await tab.page.evaluate("sizes");
     expect(sizes).toEqual([expect.any(Number)]);
-    expect(Number(Array.isArray(sizes) && sizes[0])).toBeLessThan(whole / 10);
+    expect(Number(Array.isArray(sizes) && sizes[0])).toBeLessThan(fullPageSize / 10);
     await tab.close();
   });
 
@@ -145,7 +145,7 @@ describe("live updates of the page", () => {
       await expect.poll(async () => outline(tab.page)).toEqual(await outline(reloaded.page));
     }
     await reloaded.close();
-    expect(tab.complaints).toEqual([]);
+    expect(tab.consoleErrors).toEqual([]);
     await tab.close();
   });
 
@@ -154,7 +154,7 @@ describe("live updates of the page", () => {
     await tab.page
       .locator(".card", { has: tab.page.locator(".card-name", { hasText: /^kb$/ }) })
       .hover();
-    expect(await edges(tab.page)).toEqual([
+    expect(await highlightedCards(tab.page)).toEqual([
       "elastic: target",
       "main: target",
       "kb: self",
@@ -163,7 +163,7 @@ describe("live updates of the page", () => {
     ]);
     expect(await tab.page.locator(".lines path").count()).toBe(4);
     await tab.page.mouse.move(2, 2);
-    expect(await edges(tab.page)).toEqual([]);
+    expect(await highlightedCards(tab.page)).toEqual([]);
     await tab.page.setViewportSize(PHONE);
     await tab.page.locator("summary", { hasText: "fleet" }).focus();
     await tab.page.keyboard.press("Shift+Tab");
@@ -172,16 +172,20 @@ describe("live updates of the page", () => {
       tab.page,
       "document.querySelector('[data-script-edge=self] .card-name')?.textContent === 'fleet'",
     );
-    expect(await edges(tab.page)).toEqual(["elastic: target", "main: target", "fleet: self"]);
+    expect(await highlightedCards(tab.page)).toEqual([
+      "elastic: target",
+      "main: target",
+      "fleet: self",
+    ]);
     await tab.close();
   });
 });
 
-const MARK_ALL = `
+const MARK_CARDS_SCRIPT = `
   window.cards = () => [...document.querySelectorAll(".card")];
   for (const card of cards()) card.mark = true`;
 
-const POSITION = `({
+const POSITION_SCRIPT = `({
   top: scrollY,
   left: document.querySelector(".board").scrollLeft,
   selected: String(getSelection()).slice(0, 14),
@@ -213,13 +217,13 @@ async function focusedText(page: Page): Promise<string> {
   return String(await page.evaluate("document.activeElement.textContent"));
 }
 
-async function edges(page: Page): Promise<unknown> {
+async function highlightedCards(page: Page): Promise<unknown> {
   return page.evaluate(
     "[...document.querySelectorAll('[data-script-edge]')].map((card) => card.querySelector('.card-name').textContent + ': ' + card.dataset.scriptEdge)",
   );
 }
 
-function small(...names: readonly string[]): PageDocument {
+function pageWithConfigMaps(...names: readonly string[]): PageDocument {
   return pageOf(
     pageStack(
       stackStatus({ objects: names.map((name) => objectStatus(`ConfigMap/shop/${name}`)) }),
@@ -228,11 +232,11 @@ function small(...names: readonly string[]): PageDocument {
 }
 
 /** A page with 500 objects, of which `rollingOutCount` are rolling out. */
-function large(moving: number): PageDocument {
+function largePageRollingOut(rollingOutCount: number): PageDocument {
   const { stacks } = largePage();
   const [stack] = stacks;
   const objects = (stack?.status.objects ?? []).map(({ id, tier }, index) =>
-    objectStatus(id, { tier, phase: index < moving ? "ApplyingChanges" : "Ready" }),
+    objectStatus(id, { tier, phase: index < rollingOutCount ? "ApplyingChanges" : "Ready" }),
   );
   return pageOf(
     pageStack(stackStatus({ name: "platform", objects }), { edges: stack?.edges ?? [] }),

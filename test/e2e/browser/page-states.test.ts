@@ -65,11 +65,11 @@ describe("the status page", () => {
         await tab.page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
         const body = await tab.page.locator("body").innerText();
         expect(body.replaceAll(/\s+/g, " ")).toContain(text);
-        expect(await tab.page.evaluate(OVERFLOW)).toBe(0);
+        expect(await tab.page.evaluate(OVERFLOW_SCRIPT)).toBe(0);
         // axe-core takes longer on 500 objects than on all other states together.
         const skipsAxe = name === "500 objects" && !IS_SOAK;
         expect(skipsAxe ? [] : await findViolations(tab.page)).toEqual([]);
-        expect(tab.complaints).toEqual([]);
+        expect(tab.consoleErrors).toEqual([]);
       },
     );
   });
@@ -93,4 +93,5 @@ describe("the status page", () => {
 });
 
 /** A script that returns how many pixels the page is wider than its window. */
-const OVERFLOW = "document.documentElement.scrollWidth - document.documentElement.clientWidth";
+const OVERFLOW_SCRIPT =
+  "document.documentElement.scrollWidth - document.documentElement.clientWidth";

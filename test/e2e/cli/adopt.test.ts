@@ -8,7 +8,7 @@ import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 
 const FILE = "shop/sky.yaml";
-const TEXT = `# The sky.
+const MANIFESTS = `# The sky.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -26,10 +26,10 @@ describeReal("lockstep adopt", () => {
   let workspace: Workspace;
   beforeEach(async () => {
     workspace = await openWorkspace();
-    await workspace.commit({ [FILE]: TEXT });
+    await workspace.commit({ [FILE]: MANIFESTS });
     await run("sync");
     await mkdir(join(workspace.folder, "tree/shop"), { recursive: true });
-    await writeFile(join(workspace.folder, "tree", FILE), TEXT);
+    await writeFile(join(workspace.folder, "tree", FILE), MANIFESTS);
   });
   afterEach(async () => workspace.close());
 
@@ -49,10 +49,10 @@ describeReal("lockstep adopt", () => {
   test("previews an edit, refuses a Secret, a conflicting value or a missing file, and edits only the value", async () => {
     await patch("configmap/sky", { data: { colour: "grey" } });
 
-    const shown = await run("adopt", "--folder", "tree", "--dry-run");
+    const dryRun = await run("adopt", "--folder", "tree", "--dry-run");
 
     const id = `ConfigMap/${workspace.namespace}/sky`;
-    expect([shown.code, shown.stdout.split("\n")]).toEqual([
+    expect([dryRun.code, dryRun.stdout.split("\n")]).toEqual([
       0,
       [
         "shop: 1 difference would be written to 1 file in tree",
@@ -65,10 +65,10 @@ describeReal("lockstep adopt", () => {
         "",
       ],
     ]);
-    expect(await readWorkTreeFile()).toBe(TEXT);
+    expect(await readWorkTreeFile()).toBe(MANIFESTS);
 
     await patch("secret/key", { stringData: { token: "hidden-two" } });
-    await writeFile(join(workspace.folder, "tree", FILE), TEXT.replace("blue", "red"));
+    await writeFile(join(workspace.folder, "tree", FILE), MANIFESTS.replace("blue", "red"));
 
     const { code, stdout } = await run("adopt", "--folder", "tree", "--output", "json");
 
@@ -79,17 +79,20 @@ describeReal("lockstep adopt", () => {
       `/data/colour git-moved ${FILE}:7`,
       `/data/token secret ${FILE}:9`,
     ]);
-    expect(await readWorkTreeFile()).toBe(TEXT.replace("blue", "red"));
-    const elsewhere = await run("adopt", `ConfigMap/sky`);
-    expect([elsewhere.code, elsewhere.stdout.includes("its file is missing")]).toEqual([1, true]);
+    expect(await readWorkTreeFile()).toBe(MANIFESTS.replace("blue", "red"));
+    const wrongFolderResult = await run("adopt", `ConfigMap/sky`);
+    expect([
+      wrongFolderResult.code,
+      wrongFolderResult.stdout.includes("its file is missing"),
+    ]).toEqual([1, true]);
 
-    await writeFile(join(workspace.folder, "tree", FILE), TEXT);
+    await writeFile(join(workspace.folder, "tree", FILE), MANIFESTS);
     const adopted = await run("adopt", id, "--folder", "tree");
     expect([adopted.code, adopted.stdout.split("\n")[1]]).toEqual([
       0,
       `  edited: ${FILE}:7: ${id} /data/colour`,
     ]);
-    expect(await readWorkTreeFile()).toBe(TEXT.replace('"blue"', '"grey"'));
+    expect(await readWorkTreeFile()).toBe(MANIFESTS.replace('"blue"', '"grey"'));
 
     await workspace.commit({ [FILE]: await readWorkTreeFile() });
     expect((await run("sync")).code).toBe(0);

@@ -33,7 +33,7 @@ describeReal("The agent as a process", () => {
     return agent;
   }
 
-  async function holder(): Promise<string | undefined> {
+  async function leaseHolder(): Promise<string | undefined> {
     const lease = await admin().get({
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
@@ -43,7 +43,7 @@ describeReal("The agent as a process", () => {
     return textAt(lease, "spec", "holderIdentity");
   }
 
-  async function sky(): Promise<string | undefined> {
+  async function liveSkyColour(): Promise<string | undefined> {
     return textAt(await admin().get(targetIn(workspace.namespace, COLOURS)), "data", "sky");
   }
 
@@ -55,10 +55,10 @@ describeReal("The agent as a process", () => {
       /^lockstep_\w+\{[^}]*stack="shop"[^}]*\} \d/m,
     );
     expect((await get(`${workspace.page}/`)).text).toContain("colours");
-    expect(await holder()).not.toBe("");
+    expect(await leaseHolder()).not.toBe("");
 
     const commit = await workspace.commit(manifestFiles(settings("colours", { sky: "grey" })));
-    const held = await holder();
+    const holderBefore = await leaseHolder();
     const { code, stdout, stderr } = await lockstep(["sync", "--output", "json"], {
       folder: workspace.folder,
     });
@@ -67,11 +67,11 @@ describeReal("The agent as a process", () => {
       { revision: commit, inSync: true },
     ]);
     expect(stderr).toContain("a running agent holds the stack");
-    expect([await sky(), await holder()]).toEqual(["grey", held]);
+    expect([await liveSkyColour(), await leaseHolder()]).toEqual(["grey", holderBefore]);
     agent.signal("SIGTERM");
-    expect(await agent.ended).toMatchObject({ code: 0, stdout: "" });
-    expect(await holder()).toBe("");
-    expect(agent.said()).not.toContain("\u001B");
+    expect(await agent.exited).toMatchObject({ code: 0, stdout: "" });
+    expect(await leaseHolder()).toBe("");
+    expect(agent.output()).not.toContain("\u001B");
   });
 
   test.runIf(IS_SOAK)(
@@ -79,7 +79,7 @@ describeReal("The agent as a process", () => {
     async () => {
       const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
       agent.signal("SIGKILL");
-      await agent.ended;
+      await agent.exited;
       const commit = await workspace.commit(manifestFiles(settings("colours", { sky: "red" })));
       const { code, stdout } = await lockstep(["sync", "--output", "json"], {
         folder: workspace.folder,
@@ -88,7 +88,7 @@ describeReal("The agent as a process", () => {
       expect(listAt(checkSchema("status-document", stdout), "stacks")).toMatchObject([
         { revision: commit, inSync: true },
       ]);
-      expect([await sky(), await holder()]).toEqual(["red", ""]);
+      expect([await liveSkyColour(), await leaseHolder()]).toEqual(["red", ""]);
     },
   );
 
@@ -99,29 +99,29 @@ describeReal("The agent as a process", () => {
     await workspace.configure({ source });
     const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
     server.intercept = (request) => request.url?.includes("receive-pack") === true;
-    const painted = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), painted, { as: "painter" });
+    const driftPatch = { merge: { data: { sky: "green" } } };
+    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
     await eventually("the report is pushed", () =>
       server.requests.some((each) => each.includes("receive-pack")),
     );
-    expect(await sky()).toBe("blue");
+    expect(await liveSkyColour()).toBe("blue");
 
     agent.signal("SIGTERM");
-    const { code } = await agent.ended;
+    const { code } = await agent.exited;
 
     expect(code).toBe(0);
-    expect(await holder()).toBe("");
+    expect(await leaseHolder()).toBe("");
     await workspace.configure();
   });
 
   test("a `sync` after the agent was killed does not report its stale status as current", async () => {
     const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
     agent.signal("SIGKILL");
-    await agent.ended;
-    const painted = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), painted, { as: "painter" });
+    await agent.exited;
+    const driftPatch = { merge: { data: { sky: "green" } } };
+    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
     const { code } = await lockstep(["sync"], { folder: workspace.folder });
-    expect([code, await sky(), await holder()]).toEqual([0, "blue", ""]);
+    expect([code, await liveSkyColour(), await leaseHolder()]).toEqual([0, "blue", ""]);
   });
 });
 
@@ -133,6 +133,6 @@ async function statusOf({ page }: Workspace): Promise<JsonObject> {
 }
 
 async function get(url: string): Promise<{ readonly status: number; readonly text: string }> {
-  const answer = await fetch(url);
-  return { status: answer.status, text: await answer.text() };
+  const response = await fetch(url);
+  return { status: response.status, text: await response.text() };
 }

@@ -7,20 +7,20 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
-import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { manifestFiles, settings, targetIn } from "../../support/manifests/kube-manifests.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
-const NEXT = manifestFiles(settings("colours", { sky: "grey" }));
+const CHANGED_FILES = manifestFiles(settings("colours", { sky: "grey" }));
 
 describeReal("Bad input", () => {
   let workspace: Workspace;
-  let good = "";
+  let goodCommit = "";
   beforeAll(async () => {
     workspace = await openWorkspace();
-    good = await workspace.commit(manifestFiles(COLOURS));
+    goodCommit = await workspace.commit(manifestFiles(COLOURS));
     await run("sync");
   });
   afterAll(async () => workspace.close());
@@ -32,50 +32,52 @@ describeReal("Bad input", () => {
   /** The agent's writes in the stack's namespace. */
   async function writesSince(mark: number): Promise<readonly string[]> {
     const { namespace, user } = workspace;
-    return (await auditSince(mark, { user: user.name, namespace, isWrite: true })).map(briefEntry);
+    return (await auditSince(mark, { user: user.name, namespace, isWrite: true })).map(
+      summarizeEntry,
+    );
   }
 
-  async function sky(): Promise<string | undefined> {
+  async function liveSkyColour(): Promise<string | undefined> {
     return textAt(await admin().get(targetIn(workspace.namespace, COLOURS)), "data", "sky");
   }
 
   test("broken YAML: exit code 2, nothing of the commit is applied, and the last good revision is still enforced", async () => {
     const file = { "broken.yaml": "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: b\n" };
-    const bad = await workspace.commit({ ...NEXT, ...file }, good);
+    const badCommit = await workspace.commit({ ...CHANGED_FILES, ...file }, goodCommit);
     const mark = await auditMark();
 
     const { code, stdout } = await run("sync");
 
     const stack = stackIn(stdout);
     expect(code).toBe(2);
-    expect(stack).toMatchObject({ revision: good, tip: bad, inSync: false });
+    expect(stack).toMatchObject({ revision: goodCommit, tip: badCommit, inSync: false });
     expect(listAt(stack, "problems")[0]).toMatchObject({
       where: expect.stringMatching(/^broken\.yaml:\d+:\d+$/),
       what: expect.stringContaining("not valid YAML"),
       expected: expect.stringContaining("YAML or JSON"),
     });
     expect(await writesSince(mark)).toEqual([]);
-    expect(await sky()).toBe("blue");
-    const painted = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), painted, { as: "painter" });
+    expect(await liveSkyColour()).toBe("blue");
+    const driftPatch = { merge: { data: { sky: "green" } } };
+    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
     expect(await run("sync")).toMatchObject({ code: 2 });
-    expect(await sky()).toBe("blue");
-    await workspace.reset(good);
+    expect(await liveSkyColour()).toBe("blue");
+    await workspace.reset(goodCommit);
   });
 
   test("an unknown kind: exit code 1, the object is held with advice, the rest is applied, and a rollback recovers", async () => {
-    const unknown = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "w" } };
-    await workspace.commit({ ...NEXT, ...manifestFiles(unknown) }, good);
+    const widget = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "w" } };
+    await workspace.commit({ ...CHANGED_FILES, ...manifestFiles(widget) }, goodCommit);
     const { code, stdout } = await run("sync");
     const stack = stackIn(stdout);
     expect(code).toBe(1);
     const blockers = listAt(stack, "objects").flatMap((each) => listAt(each, "blockers"));
     expect(blockers).toMatchObject([{ reason: "NotServed" }]);
     expect(textAt(blockers[0] ?? null, "have")).toContain("install its CRD");
-    expect(await sky()).toBe("grey");
-    await workspace.reset(good);
+    expect(await liveSkyColour()).toBe("grey");
+    await workspace.reset(goodCommit);
     expect(await run("sync")).toMatchObject({ code: 0 });
-    expect(await sky()).toBe("blue");
+    expect(await liveSkyColour()).toBe("blue");
   });
 });
 

@@ -109,22 +109,30 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
 
     const mark = await auditMark();
     const agent = startLockstep(["run"], options);
-    await expect.poll(() => agent.said(), { timeout: 20_000 }).toContain("in sync");
+    await expect.poll(() => agent.output(), { timeout: 20_000 }).toContain("in sync");
     const commit = await workspace.commit({ "values.yaml": "tag: 2.0.0\n" });
-    await eventually("upgraded", () => agent.said().includes(`in sync at ${commit.slice(0, 7)}`), {
-      timeoutMs: 40_000,
-    });
+    await eventually(
+      "upgraded",
+      () => agent.output().includes(`in sync at ${commit.slice(0, 7)}`),
+      {
+        timeoutMs: 40_000,
+      },
+    );
     const job = await admin().get({
       apiVersion: "batch/v1",
       kind: "Job",
       namespace,
       name: "migrate",
     });
-    const sets = await admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
-    const upgraded = sets.find((set) => JSON.stringify(set).includes("web:2.0.0"));
+    const replicaSets = await admin().list({
+      apiVersion: "apps/v1",
+      kind: "ReplicaSet",
+      namespace,
+    });
+    const newReplicaSet = replicaSets.find((set) => JSON.stringify(set).includes("web:2.0.0"));
     expect(JSON.stringify(job)).toContain("tools:2.0.0");
     expect(
-      Date.parse(textAt(upgraded, "metadata", "creationTimestamp") ?? ""),
+      Date.parse(textAt(newReplicaSet, "metadata", "creationTimestamp") ?? ""),
     ).toBeGreaterThanOrEqual(Date.parse(textAt(job, "status", "completionTime") ?? ""));
 
     await kubectl(["-n", namespace, "edit", "deployment/web"], {
@@ -148,7 +156,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
     expect(numberAt(web, "spec", "replicas")).toBe(1);
     const page = await (await fetch(`${workspace.page}/status.json`)).text();
     agent.signal("SIGTERM");
-    await agent.ended;
+    await agent.exited;
     const jobWrites = await auditSince(mark, {
       user: workspace.user.name,
       resource: "jobs",
@@ -166,7 +174,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
     const outputs = {
       reports,
       page,
-      log: agent.said(),
+      log: agent.output(),
       commands: JSON.stringify([blame, adopt]),
       state: (
         await kubectl(["-n", workspace.agentNamespace, "get", "configmaps,secrets", "-o", "json"])

@@ -15,14 +15,14 @@ import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
 } from "../../support/manifests/kube-manifests.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
-const KEPT = settings("kept", { a: "1" });
+const UNCHANGED = settings("kept", { a: "1" });
 const DB = deployment("db");
-const WEB = marked(deployment("web"), {
+const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
 const IN_SYNC = {
@@ -57,7 +57,7 @@ describeReal("The commands on a cluster", () => {
   }
 
   test("`plan` writes nothing and lists exactly the objects that the next `sync` writes", async () => {
-    await workspace.commit(manifestFiles(COLOURS, KEPT, DB, WEB));
+    await workspace.commit(manifestFiles(COLOURS, UNCHANGED, DB, WEB));
     const rounds = [
       {
         files: {},
@@ -74,7 +74,7 @@ describeReal("The commands on a cluster", () => {
       const plan = await run("plan --output json");
       const { user } = workspace;
       expect(await auditSince(mark, { user: user.name, isWrite: true })).toEqual([]);
-      expect(plannedIn(plan.stdout)).toEqual(written);
+      expect(plannedWritesIn(plan.stdout)).toEqual(written);
       expect(summaryOf(await run("sync --output json"))).toMatchObject(IN_SYNC);
       expect(await writtenSince(mark)).toEqual(written);
     }
@@ -115,8 +115,8 @@ describeReal("The commands on a cluster", () => {
 
   test("a terminal gets colours, and none with NO_COLOR", async () => {
     await workspace.commit(manifestFiles(COLOURS, DB, WEB));
-    expect(await onTerminal(workspace, "status", {})).toMatch(COLOUR);
-    expect(await onTerminal(workspace, "sync", { NO_COLOR: "1" })).not.toMatch(COLOUR);
+    expect(await runOnTerminal(workspace, "status", {})).toMatch(COLOUR);
+    expect(await runOnTerminal(workspace, "sync", { NO_COLOR: "1" })).not.toMatch(COLOUR);
   });
 });
 
@@ -132,12 +132,12 @@ function stackIn(text: string): JsonObject {
 
 /** Converts `Deployment.apps/shop/web` to the audit log's form, `deployments/web`. */
 function resourceOf(id: string): string {
-  const [kind = "", ...rest] = id.split("/");
-  return `${(kind.split(".")[0] ?? "").toLowerCase()}s/${rest.at(-1) ?? ""}`;
+  const [kind = "", ...segments] = id.split("/");
+  return `${(kind.split(".")[0] ?? "").toLowerCase()}s/${segments.at(-1) ?? ""}`;
 }
 
 /** Runs the command in a pseudo-terminal, and returns stdout and stderr together. */
-async function onTerminal(
+async function runOnTerminal(
   { folder }: Workspace,
   command: string,
   env: Readonly<Record<string, string>>,
@@ -153,7 +153,7 @@ async function onTerminal(
 }
 
 /** The objects that a plan would write, now or when their gates open. */
-function plannedIn(text: string): readonly string[] {
+function plannedWritesIn(text: string): readonly string[] {
   const objects = listAt(stackIn(text), "objects");
   const ids = objects.flatMap((each) =>
     ["apply", "revert", "hold"].includes(textAt(each, "action") ?? "")

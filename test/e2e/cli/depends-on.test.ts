@@ -8,7 +8,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 const SLOW = { "test.lockstep.dev/ready-after": "2s" };
 
 /** Opens a workspace with two stacks in one repository. `shop` depends on `infra`. */
-async function open({ onTestFinished }: TestContext) {
+async function openTwoStacks({ onTestFinished }: TestContext) {
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());
   const { namespace } = workspace;
@@ -28,7 +28,7 @@ async function open({ onTestFinished }: TestContext) {
 describeReal("stacks[].dependsOn", () => {
   test.concurrent("one sync installs a CRD and a Namespace, then the stack that needs them", async (context) => {
     const { expect } = context;
-    const { workspace, run } = await open(context);
+    const { workspace, run } = await openTwoStacks(context);
     const [group, namespace] = [`${workspace.namespace}.example.com`, `${workspace.namespace}-new`];
     await workspace.commit({
       "infra/namespace.yaml": `{ apiVersion: v1, kind: Namespace, metadata: { name: ${namespace} } }`,
@@ -65,7 +65,7 @@ describeReal("stacks[].dependsOn", () => {
 
   test.concurrent("a commit to both stacks waits for the agent that syncs the dependency", async (context) => {
     const { expect } = context;
-    const { workspace, run, deployment } = await open(context);
+    const { workspace, run, deployment } = await openTwoStacks(context);
     async function commit(version: string): Promise<string> {
       return workspace.commit({
         "infra/db.yaml": versionedDeployment("db", version, { pod: SLOW }),
@@ -76,7 +76,7 @@ describeReal("stacks[].dependsOn", () => {
     const agent = spawnLockstep(["run", "infra"], workspace);
     context.onTestFinished(async () => {
       agent.signal("SIGKILL");
-      await agent.ended;
+      await agent.exited;
     });
     expect(await run("wait", "infra", "--commit", first)).toMatchObject({ code: 0 });
 
@@ -85,24 +85,24 @@ describeReal("stacks[].dependsOn", () => {
     await commit("1.1.0");
     const sync = spawnLockstep(["sync", "shop"], workspace);
     context.onTestFinished(() => sync.signal("SIGKILL"));
-    await eventually("shop is held", () => sync.said().includes("Stack/infra"));
+    await eventually("shop is held", () => sync.output().includes("Stack/infra"));
     agent.signal("SIGCONT");
     await eventually("web is created", async () => deployment("web"));
     expect(await deployment("db")).toMatchObject({
       metadata: { labels: { "app.kubernetes.io/version": "1.1.0" } },
       status: { replicas: 1, updatedReplicas: 1, readyReplicas: 1 },
     });
-    expect(await sync.ended).toMatchObject({ code: 0 });
+    expect(await sync.exited).toMatchObject({ code: 0 });
   });
 
   test.concurrent("a downgrade across an `@lockstep` gate runs in reverse order instead of blocking both stacks", async (context) => {
-    const { workspace, run } = await open(context);
+    const { workspace, run } = await openTwoStacks(context);
     const { expect } = context;
     for (const version of ["2.0.0", "1.0.0"]) {
       await workspace.commit({
         "infra/db.yaml": versionedDeployment("db", version),
         "shop/web.yaml": versionedDeployment("web", version, {
-          own: { "lockstep.dev/after": "Deployment.apps/db@lockstep" },
+          deployment: { "lockstep.dev/after": "Deployment.apps/db@lockstep" },
         }),
       });
       const sync = await run("sync", "--timeout", "20s");

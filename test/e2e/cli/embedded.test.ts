@@ -16,7 +16,7 @@ const SIGNALS = ["SIGINT", "SIGKILL"] as const;
 /** Starts `run` and waits until it prints that everything is in sync. */
 async function startInSync({ folder }: EmbeddedWorkspace): Promise<RunningLockstep> {
   const agent = startLockstep(["run"], { folder });
-  await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
+  await eventually("all is in sync", () => agent.output().includes("Everything is in sync"));
   return agent;
 }
 
@@ -43,7 +43,7 @@ describe("`run` with the embedded cluster", () => {
   test("syncs from an empty folder, prints commands that work, and exits with 0 on SIGINT", async () => {
     const workspace = await openEmbeddedWorkspace();
     const agent = await startInSync(workspace);
-    const log = agent.said();
+    const log = agent.output();
     expect(log).toContain("created the example repository .lockstep/repository");
     expect(log).toContain("the embedded cluster runs in this process");
     expect(log).toContain(`status page at ${workspace.page}`);
@@ -55,16 +55,18 @@ describe("`run` with the embedded cluster", () => {
     await eventually("the edit is undone", async () =>
       (await imageOfWeb(workspace)).endsWith("shop-web:1.4.0"),
     );
-    await eventually("the edit is reported", () => agent.said().includes("report committed"));
+    await eventually("the edit is reported", () => agent.output().includes("report committed"));
     expect(await runInShell(report, workspace.folder)).toContain("`kubectl-set`");
     await runInShell(revert, workspace.folder);
     await eventually("web is rolled back", async () =>
       (await imageOfWeb(workspace)).endsWith("shop-web:1.3.0"),
     );
-    expect(agent.said()).toMatch(/drift: Deployment\/shop\/web: kubectl-set changed .*: reverted/);
+    expect(agent.output()).toMatch(
+      /drift: Deployment\/shop\/web: kubectl-set changed .*: reverted/,
+    );
 
     agent.signal("SIGINT");
-    const { code, stdout, stderr } = await agent.ended;
+    const { code, stdout, stderr } = await agent.exited;
     expect({ code, stdout }).toEqual({ code: 0, stdout: "" });
     expect(stderr).not.toMatch(/\n {4}at |internal error/);
   });
@@ -75,19 +77,19 @@ describe("`run` with the embedded cluster", () => {
     async (signal) => {
       const workspace = await openEmbeddedWorkspace();
       const agent = await startInSync(workspace);
-      await expectCommandsToJoin(workspace);
+      await expectCommandsToConnect(workspace);
       const before = await generations(workspace);
       agent.signal(signal);
-      await agent.ended;
+      await agent.exited;
 
-      const again = await startInSync(workspace);
+      const restartedAgent = await startInSync(workspace);
 
       expect(await generations(workspace)).toBe(before);
       const metrics = await (await fetch(`${workspace.probes}/metrics`)).text();
       expect(metrics).not.toMatch(/^lockstep_writes_total\{/m);
-      expect(again.said()).not.toContain("is applied");
-      again.signal("SIGINT");
-      expect(await again.ended).toMatchObject({ code: 0 });
+      expect(restartedAgent.output()).not.toContain("is applied");
+      restartedAgent.signal("SIGINT");
+      expect(await restartedAgent.exited).toMatchObject({ code: 0 });
     },
   );
 });
@@ -97,18 +99,21 @@ describe("`cluster`", () => {
     const { folder } = await openEmbeddedWorkspace();
     const cluster = startLockstep(["cluster"], { folder });
     await eventually("the cluster prints its usage hint", () =>
-      cluster.said().includes("broken-3.0.0"),
+      cluster.output().includes("broken-3.0.0"),
     );
-    const [exported = "", create = ""] = cluster
-      .said()
+    const [exportCommand = "", create = ""] = cluster
+      .output()
       .split("\n")
       .filter((line) => line.startsWith("  "));
-    expect(await runInShell(`${exported}; cd /; ${create}`, folder)).toBe(
+    expect(await runInShell(`${exportCommand}; cd /; ${create}`, folder)).toBe(
       "deployment.apps/web created\n",
     );
-    await runInShell(`${exported}; kubectl rollout status deployment/web --timeout=20s`, folder);
+    await runInShell(
+      `${exportCommand}; kubectl rollout status deployment/web --timeout=20s`,
+      folder,
+    );
     cluster.signal("SIGINT");
-    expect(await cluster.ended).toMatchObject({ code: 0, stderr: "" });
+    expect(await cluster.exited).toMatchObject({ code: 0, stderr: "" });
   });
 });
 
@@ -119,7 +124,7 @@ async function generations({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
   return (await kubectl(["get", "deployments", "-A", "-o", path], { kubeconfig })).stdout;
 }
 
-async function expectCommandsToJoin({ folder }: EmbeddedWorkspace): Promise<void> {
+async function expectCommandsToConnect({ folder }: EmbeddedWorkspace): Promise<void> {
   const [status, plan, sync, cluster] = await Promise.all(
     ["status", "plan", "sync", "cluster"].map(async (command) => lockstep([command], { folder })),
   );

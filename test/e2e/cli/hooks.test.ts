@@ -5,7 +5,7 @@ import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { eventually } from "../../support/runner/eventually.ts";
-import { gitlabHeaders, sendHook } from "../../support/web/send-hook.ts";
+import { gitlabHeaders, sendWebhook } from "../../support/web/send-hook.ts";
 
 const SECRET = "a-secret-of-hooks";
 const COLOURS = settings("colours", { sky: "blue" });
@@ -19,18 +19,23 @@ describeReal("webhooks in a running agent", () => {
   afterAll(async () => workspace.close());
 
   test("logs the address, counts webhooks, follows a configuration change, and never shows the secret", async () => {
-    const [first = 0, second = 0] = await freePorts(2);
-    await workspace.configure({ agent: hooksAt(first) });
+    const [firstPort = 0, secondPort = 0] = await freePorts(2);
+    await workspace.configure({ agent: hooksAt(firstPort) });
     const agent = startLockstep(["run"], {
       folder: workspace.folder,
       env: { HOOK_SECRET: SECRET },
     });
     await eventually("it is ready", async () => (await fetch(`${workspace.probes}/readyz`)).ok);
-    expect(agent.said()).toContain(`listening for webhooks at http://127.0.0.1:${first}/hooks/git`);
+    expect(agent.output()).toContain(
+      `listening for webhooks at http://127.0.0.1:${firstPort}/hooks/git`,
+    );
 
     const headers = gitlabHeaders(SECRET);
-    expect(await sendHook(first, { body: "{}", headers })).toMatchObject({ status: 202 });
-    const forged = await sendHook(first, { body: "{}", headers: gitlabHeaders(`${SECRET}!`) });
+    expect(await sendWebhook(firstPort, { body: "{}", headers })).toMatchObject({ status: 202 });
+    const forged = await sendWebhook(firstPort, {
+      body: "{}",
+      headers: gitlabHeaders(`${SECRET}!`),
+    });
     expect(forged.status).toBe(401);
     const metrics = await (await fetch(`${workspace.probes}/metrics`)).text();
     expect(metrics.split("\n").filter((line) => line.startsWith("lockstep_hooks_total"))).toEqual([
@@ -38,17 +43,17 @@ describeReal("webhooks in a running agent", () => {
       'lockstep_hooks_total{outcome="forged"} 1',
     ]);
 
-    await workspace.configure({ agent: hooksAt(second) });
+    await workspace.configure({ agent: hooksAt(secondPort) });
     await eventually("the next address answers", async () => {
-      const answer = await sendHook(second, { body: "{}", headers });
-      return answer.status === 202;
+      const response = await sendWebhook(secondPort, { body: "{}", headers });
+      return response.status === 202;
     });
-    await expect(sendHook(first, { body: "{}", headers })).rejects.toThrow(/ECONNREFUSED/);
+    await expect(sendWebhook(firstPort, { body: "{}", headers })).rejects.toThrow(/ECONNREFUSED/);
 
     agent.signal("SIGTERM");
-    expect((await agent.ended).code).toBe(0);
-    expect(agent.said()).toContain("its signature does not match the secret in agent.hooks");
-    expect(agent.said()).not.toContain(SECRET);
+    expect((await agent.exited).code).toBe(0);
+    expect(agent.output()).toContain("its signature does not match the secret in agent.hooks");
+    expect(agent.output()).not.toContain(SECRET);
   });
 });
 

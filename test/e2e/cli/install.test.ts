@@ -4,19 +4,19 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
-import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { manifestFiles, service, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../support/plan/restart-fixture.ts";
+import { secretConsumer, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
 const TOKEN = "git-t0ken-of-the-test";
 const RBAC = "rbac.authorization.k8s.io/v1";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 const NEW_WEB = JSON.parse(JSON.stringify(WEB).replace("web:1.0.0", "web:2.0.0"));
 const INGRESS = {
   apiVersion: "networking.k8s.io/v1",
@@ -56,7 +56,7 @@ async function apply(items) {
 describeReal("init, check and install", () => {
   let workspace;
   let git;
-  let installed = [];
+  let installedObjects = [];
   let account = "";
 
   beforeAll(async () => {
@@ -114,7 +114,7 @@ describeReal("init, check and install", () => {
     await writeFile(join(folder, "token"), token.stdout);
     await writeFile(join(folder, "ca.crt"), realCluster().ca);
     const config = parse(
-      installed.find(({ kind }) => kind === "ConfigMap").data["agent.config.yaml"],
+      installedObjects.find(({ kind }) => kind === "ConfigMap").data["agent.config.yaml"],
     );
     expect(config.cluster.connect).toBe("in-cluster");
     Object.assign(config.agent, {
@@ -123,7 +123,7 @@ describeReal("init, check and install", () => {
       probes: new URL(workspace.probes).host,
     });
     await writeFile(join(folder, "agent.config.yaml"), stringify(config));
-    const [container] = installed.at(-1).spec.template.spec.containers;
+    const [container] = installedObjects.at(-1).spec.template.spec.containers;
     const { hostname, port } = new URL(realCluster().url);
     const env = {
       [container.env[0].name]: TOKEN,
@@ -143,7 +143,7 @@ describeReal("init, check and install", () => {
    * Waits until the agent is in sync at the revision. The timeout is long because the autoscaler
    * controller takes 15 seconds to write its first status.
    */
-  async function inSyncAt(revision) {
+  async function waitUntilInSyncAt(revision) {
     await eventually(
       "the agent is in sync",
       async () => {
@@ -183,8 +183,8 @@ describeReal("init, check and install", () => {
       code: 0,
       stderr: "",
     });
-    installed = parseAllDocuments(stdout).map((each) => each.toJS());
-    expect(installed.filter(({ kind }) => kind === "Namespace")).toMatchObject([
+    installedObjects = parseAllDocuments(stdout).map((each) => each.toJS());
+    expect(installedObjects.filter(({ kind }) => kind === "Namespace")).toMatchObject([
       { metadata: { name: workspace.agentNamespace } },
     ]);
     for (const denied of [
@@ -202,14 +202,14 @@ describeReal("init, check and install", () => {
     const pod = await preparePod();
     const mark = await auditMark();
     const agent = startLockstep(pod.args, pod);
-    await inSyncAt(expect.any(String));
+    await waitUntilInSyncAt(expect.any(String));
     for (const each of [secret("db", {}), INGRESS, AUTOSCALER, ROLE, BINDING]) {
       expect(await admin().get(targetIn(workspace.namespace, each))).toMatchObject({
         kind: each.kind,
       });
     }
     const [ingressFile] = Object.keys(manifestFiles(INGRESS));
-    await inSyncAt(
+    await waitUntilInSyncAt(
       await workspace.commit({
         ...manifestFiles(secret("db", { password: "two" })),
         [ingressFile]: null,
@@ -220,33 +220,36 @@ describeReal("init, check and install", () => {
       return metadata.annotations["deployment.kubernetes.io/revision"] === "2";
     });
     expect((await kubectl(["-n", workspace.namespace, "get", "ingress"])).stdout).toBe("");
-    await inSyncAt(await workspace.commit(manifestFiles(NEW_WEB)));
-    await inSyncAt(await workspace.commit(manifestFiles(WEB)));
+    await waitUntilInSyncAt(await workspace.commit(manifestFiles(NEW_WEB)));
+    await waitUntilInSyncAt(await workspace.commit(manifestFiles(WEB)));
     const { stacks } = await (await fetch(`${workspace.page}/status.json`)).json();
     expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
-    expect((await agent.ended).stderr).not.toMatch(/"level":"(?:warn|error)"/);
+    expect((await agent.exited).stderr).not.toMatch(/"level":"(?:warn|error)"/);
     // Some denied lists are expected: the agent tries each list in all namespaces first, and
     // searches by label for its own objects and for other stacks.
     const denied = (await auditSince(mark, { user: account })).filter(
       ({ code, namespace, verb, uri }) =>
         code === 403 && !(verb === "list" && (namespace === "" || /part-of|applyset/.test(uri))),
     );
-    expect(denied.map(briefEntry)).toEqual([]);
+    expect(denied.map(summarizeEntry)).toEqual([]);
     await workspace.commit(manifestFiles(INGRESS));
   });
 
   test.each(suiteSize({ sample: [0], soak: [0, 1] }))(
     "check names exactly the rules that were removed (every second rule, from index %i)",
-    async (half) => {
-      const roles = installed.filter(({ rules }) => rules !== undefined);
-      function split(role, isRemoved) {
-        return role.rules.filter((_, index) => (index % 2 === half) === isRemoved);
+    async (parity) => {
+      const roles = installedObjects.filter(({ rules }) => rules !== undefined);
+      function selectRules(role, isRemoved) {
+        return role.rules.filter((_, index) => (index % 2 === parity) === isRemoved);
       }
-      await apply(roles.map((role) => ({ ...role, rules: split(role, false) })));
+      await apply(roles.map((role) => ({ ...role, rules: selectRules(role, false) })));
       const missing = roles
-        .map((role) => ({ namespace: role.metadata.namespace ?? "", rules: split(role, true) }))
+        .map((role) => ({
+          namespace: role.metadata.namespace ?? "",
+          rules: selectRules(role, true),
+        }))
         .filter(({ rules }) => rules.length > 0);
       const { code, stdout } = await run("check -o json");
       expect(JSON.parse(stdout).checks.at(-1)).toMatchObject({ result: "failed", missing });
@@ -256,12 +259,12 @@ describeReal("init, check and install", () => {
   );
 
   test("check fails without the escalate verb, unless the account already has the rights that a Role in Git grants", async () => {
-    const roles = installed.filter(({ rules }) => rules !== undefined);
-    async function checkWith(more) {
+    const roles = installedObjects.filter(({ rules }) => rules !== undefined);
+    async function checkWith(extraRules) {
       await apply(
         roles.map((role) => ({
           ...role,
-          rules: [...role.rules.filter(({ verbs }) => !verbs.includes("escalate")), ...more],
+          rules: [...role.rules.filter(({ verbs }) => !verbs.includes("escalate")), ...extraRules],
         })),
       );
       return JSON.parse((await run("check -o json")).stdout).checks.at(-1);

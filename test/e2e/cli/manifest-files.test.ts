@@ -52,7 +52,7 @@ describeReal("files of a repository", () => {
     return lockstep(line.split(" "), { folder, env: { PATH: pathWith("kustomize", "helm") } });
   }
 
-  async function live(): Promise<readonly string[]> {
+  async function liveConfigMapNames(): Promise<readonly string[]> {
     const found = await admin().list(
       { apiVersion: "v1", kind: "ConfigMap", namespace: workspace.namespace },
       "lockstep.dev/stack",
@@ -73,18 +73,18 @@ describeReal("files of a repository", () => {
     await workspace.commit({ "common/b.yaml": null, "common/main.jsonnet": "import 'b'" });
     const held = await run("sync --one-pass");
     expect(held.stdout).toContain("common/main.jsonnet was not read");
-    expect([held.code, await live()]).toEqual([1, ["a", "b"]]);
+    expect([held.code, await liveConfigMapNames()]).toEqual([1, ["a", "b"]]);
     await workspace.commit({ "prod/.lockstepignore": "*.jsonnet" });
-    expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
+    expect([(await run("sync")).code, await liveConfigMapNames()]).toEqual([0, ["a"]]);
   });
 
   test.each(suiteSize({ sample: SHRINKING_BUILDS.slice(0, 1), soak: SHRINKING_BUILDS }))(
     "an object that a $tool no longer outputs is pruned, although its file stays",
     async ({ before, after }) => {
       await workspace.commit(before);
-      expect([(await run("sync")).code, await live()]).toEqual([0, ["a", "b"]]);
+      expect([(await run("sync")).code, await liveConfigMapNames()]).toEqual([0, ["a", "b"]]);
       await workspace.commit(after);
-      expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
+      expect([(await run("sync")).code, await liveConfigMapNames()]).toEqual([0, ["a"]]);
     },
   );
 
@@ -122,7 +122,7 @@ describeReal("files of a repository", () => {
       "prod/a-large.yaml": A,
       "prod/kustomization.yaml": "broken",
     });
-    expect([(await run("sync")).code, await live()]).toEqual([0, ["a"]]);
+    expect([(await run("sync")).code, await liveConfigMapNames()]).toEqual([0, ["a"]]);
     expect((await run("validate prod/a.yaml", await clone())).stdout).toMatch(/^1 object /);
   });
 
@@ -143,16 +143,16 @@ describeReal("files of a repository", () => {
   test("after `kubectl config use-context` and a configuration reload, commits still reach the original cluster", async () => {
     await workspace.commit({ "prod/a.yaml": A, "next/a.yaml": A, "next/b.yaml": B });
     const agent = startLockstep(["run"], { folder: workspace.folder });
-    await eventually("a is applied", async () => (await live()).includes("a"));
+    await eventually("a is applied", async () => (await liveConfigMapNames()).includes("a"));
     const { kubeconfig } = workspace.user;
-    const switched = (await readFile(kubeconfig, "utf8"))
+    const switchedKubeconfig = (await readFile(kubeconfig, "utf8"))
       .replace('"current-context":"test"', '"current-context":"other"')
       .replace('"contexts":[', '$&{"name":"other","context":{"cluster":"other"}},')
       .replace('"clusters":[', `$&{"name":"other","cluster":{"server":"${workspace.probes}"}},`);
-    await writeFile(kubeconfig, switched);
+    await writeFile(kubeconfig, switchedKubeconfig);
     await workspace.configure({ source: { path: "next" } });
-    await eventually("b is applied", async () => (await live()).includes("b"));
+    await eventually("b is applied", async () => (await liveConfigMapNames()).includes("b"));
     agent.signal("SIGTERM");
-    expect((await agent.ended).stderr).not.toContain(`API server at ${workspace.probes}`);
+    expect((await agent.exited).stderr).not.toContain(`API server at ${workspace.probes}`);
   });
 });

@@ -26,7 +26,7 @@ describeReal("input that could be misread", () => {
     return { code, text: stdout + stderr };
   }
 
-  async function live(): Promise<readonly string[]> {
+  async function liveConfigMapNames(): Promise<readonly string[]> {
     const kind = { apiVersion: "v1", kind: "ConfigMap", namespace: workspace.namespace };
     return (await admin().list(kind, "lockstep.dev/stack")).map(nameOf);
   }
@@ -46,10 +46,10 @@ describeReal("input that could be misread", () => {
       "chart/templates/c.yaml": configMapText("c", "1"),
     });
     const { code, text } = await run("sync");
-    expect([code, await live()]).toEqual([2, []]);
+    expect([code, await liveConfigMapNames()]).toEqual([2, []]);
     for (const path of Object.keys(overrides)) expect(text).toContain(`${path}: Lockstep does not`);
     await workspace.commit({ ".lockstepignore": ".argocd-source*" });
-    expect([(await run("sync")).code, await live()]).toEqual([0, ["a", "b", "c"]]);
+    expect([(await run("sync")).code, await liveConfigMapNames()]).toEqual([0, ["a", "b", "c"]]);
   });
 
   test("a Git LFS pointer among the inputs of a build is an error that names it", async () => {
@@ -74,8 +74,8 @@ describeReal("input that could be misread", () => {
       "image/templates/a.yaml": `{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, binaryData: {logo: {{ .Files.Get "logo.png" | b64enc }} }}`,
     });
     const { code, text } = await run("sync");
-    const named = new Set(text.match(/[\w./-]+(?=:1:1: the file is a Git LFS pointer)/g));
-    expect([code, named, await live()]).toEqual([2, new Set(pointers), []]);
+    const reportedPaths = new Set(text.match(/[\w./-]+(?=:1:1: the file is a Git LFS pointer)/g));
+    expect([code, reportedPaths, await liveConfigMapNames()]).toEqual([2, new Set(pointers), []]);
   });
 
   test("warnings about rendered output name the object, and repeated warnings share one line", async () => {

@@ -40,7 +40,7 @@ describeReal("Monitoring", () => {
     onTestFinished(async () => workspace.close());
     const query = await startPrometheus(new URL(workspace.probes).host);
     const { folder, source, server } = await hostRepository("an https server");
-    const [hook, silent] = [await startReceiver(), await startReceiver(() => undefined)];
+    const [hook, hangingReceiver] = [await startReceiver(), await startReceiver(() => undefined)];
     const notifications = [
       { type: "slack", urlEnv: "SLACK" },
       { type: "webhook", url: hook.url, secretEnv: "KEY" },
@@ -52,7 +52,7 @@ describeReal("Monitoring", () => {
     await commitFiles(folder, { files: manifestFiles(SKY) });
     const agent = startLockstep(["run", ...JSON_LOG], {
       folder: workspace.folder,
-      env: { SLACK: silent.url, KEY: "s3cret-key" },
+      env: { SLACK: hangingReceiver.url, KEY: "s3cret-key" },
     });
     await eventually("the rollout is announced", () => hook.requests.length > 0);
 
@@ -82,8 +82,8 @@ describeReal("Monitoring", () => {
     await eventually("the Git alert fires", async () => isFiring("LockstepFetchFailing"));
 
     agent.signal("SIGTERM");
-    expect((await agent.ended).code).toBe(0);
-    const log = parseLog(agent.said());
+    expect((await agent.exited).code).toBe(0);
+    const log = parseLog(agent.output());
     const object = idIn(workspace.namespace, SKY);
     expect(
       log
@@ -93,7 +93,7 @@ describeReal("Monitoring", () => {
     expect(log.filter(({ level }) => level === "error")).toMatchObject([
       { stack: "shop", commit, file: "configmap-sky.yaml", line: 3 },
     ]);
-    expect(agent.said()).not.toContain("s3cret");
+    expect(agent.output()).not.toContain("s3cret");
     expect(hook.requests.map(({ body }) => JSON.parse(body).event)).toEqual([
       "rolled-out",
       "drift",

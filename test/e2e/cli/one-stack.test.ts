@@ -7,7 +7,7 @@ import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
 
-const [KEPT, GONE, MOVED] = ["kept", "gone", "moved"].map((name) =>
+const [KEPT, REMOVED, MOVED] = ["kept", "gone", "moved"].map((name) =>
   manifestFiles(settings(name, {})),
 );
 
@@ -31,7 +31,10 @@ describeReal("running one of two stacks that share a repository", () => {
       more: [{ name: "billing", source, namespace }],
     });
     await commitFiles(workspace.repository, {
-      files: { ...inFolder("shop", { ...KEPT, ...GONE, ...MOVED }), "billing/note.md": "nothing" },
+      files: {
+        ...inFolder("shop", { ...KEPT, ...REMOVED, ...MOVED }),
+        "billing/note.md": "nothing",
+      },
     });
     await run("sync");
     await git(workspace.repository, ["branch", "topic", "main"]);

@@ -16,17 +16,17 @@ import { commitFiles, type Files, git } from "../../support/git/git-repository.t
 import {
   deployment,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
 } from "../../support/manifests/kube-manifests.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
 const DB = deployment("db");
-const WEB = marked(deployment("web"), {
+const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
 const COLOURS = settings("colours", { sky: "blue" });
-const GONE = settings("gone", { a: "1" });
+const REMOVED = settings("gone", { a: "1" });
 /** The branch changes two objects, adds one and removes one. */
 const TOPIC: Files = {
   ...manifestFiles(
@@ -61,7 +61,7 @@ describeReal("a plan of unmerged changes", () => {
   let topic = "";
   beforeAll(async () => {
     workspace = await openWorkspace();
-    await workspace.commit(manifestFiles(DB, WEB, COLOURS, GONE));
+    await workspace.commit(manifestFiles(DB, WEB, COLOURS, REMOVED));
     await run("sync");
     await git(workspace.repository, ["branch", "topic", "main"]);
     topic = await commitFiles(workspace.repository, { branch: "topic", files: TOPIC });
@@ -75,15 +75,21 @@ describeReal("a plan of unmerged changes", () => {
   async function writesSince(mark: number): Promise<readonly string[]> {
     const { user, namespace } = workspace;
     const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
-    const kept = entries.filter(({ resource, code }) => resource !== "events" && code < 300);
+    const successfulWrites = entries.filter(
+      ({ resource, code }) => resource !== "events" && code < 300,
+    );
     return [
-      ...new Set(kept.map(({ verb, name }) => `${verb === "delete" ? "prune" : "apply"} ${name}`)),
+      ...new Set(
+        successfulWrites.map(
+          ({ verb, name }) => `${verb === "delete" ? "prune" : "apply"} ${name}`,
+        ),
+      ),
     ].toSorted();
   }
 
   test.each(suiteSize({ sample: ["folder"], soak: ["commit", "folder"] }))(
     "the plan of a %s shows what merging would do, and writes nothing",
-    async (what) => {
+    async (sourceKind) => {
       const folder = join(workspace.folder, "working-tree");
       await mkdir(folder, { recursive: true });
       const files = { ...manifestFiles(WEB), ...TOPIC };
@@ -93,17 +99,17 @@ describeReal("a plan of unmerged changes", () => {
         ),
       );
       const mark = await auditMark();
-      const options = what === "commit" ? ["--ref", topic] : ["--path", folder];
-      const planned = await run("plan", ...options);
-      expect([planned.code, actionsIn(planned)]).toEqual([1, TOPIC_ACTIONS]);
+      const options = sourceKind === "commit" ? ["--ref", topic] : ["--path", folder];
+      const planResult = await run("plan", ...options);
+      expect([planResult.code, actionsIn(planResult)]).toEqual([1, TOPIC_ACTIONS]);
       expect(await writesSince(mark)).toEqual([]);
     },
   );
 
   test("the plan of a branch writes nothing, and merging the branch writes exactly what was planned", async () => {
     const mark = await auditMark();
-    const planned = await run("plan", "--ref", "topic");
-    expect([planned.code, actionsIn(planned)]).toEqual([1, TOPIC_ACTIONS]);
+    const planResult = await run("plan", "--ref", "topic");
+    expect([planResult.code, actionsIn(planResult)]).toEqual([1, TOPIC_ACTIONS]);
     expect(await writesSince(mark)).toEqual([]);
     await git(workspace.repository, ["update-ref", "refs/heads/main", topic]);
     const { code, stdout } = await run("sync");

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "vitest";
 import { stringify } from "yaml";
 import { type JsonObject } from "../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { openPreviewedStack } from "../../support/forge/previewed-stack.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
@@ -12,11 +12,16 @@ import { manifestText } from "../../support/manifests/manifest-text.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 import { runTool } from "../../support/stack/render-stack.ts";
 
-function app(name: string, version: string, after?: string, more: JsonObject = {}): string {
+function app(
+  name: string,
+  version: string,
+  after?: string,
+  containerFields: JsonObject = {},
+): string {
   const labels = { "app.kubernetes.io/version": version };
   const template = {
     metadata: { labels: { ...labels, app: name } },
-    spec: { containers: [{ name, image: `${name}:${version}`, ...more }] },
+    spec: { containers: [{ name, image: `${name}:${version}`, ...containerFields }] },
   };
   const annotations =
     after === undefined ? {} : { "lockstep.dev/after": `Deployment.apps/${after}@lockstep` };
@@ -44,7 +49,7 @@ function chart(data: string): string {
 describeReal("Previews on Gitea", () => {
   const fixture = useGitea();
 
-  async function open({ onTestFinished }: TestContext, stack: JsonObject = {}) {
+  async function openShop({ onTestFinished }: TestContext, stack: JsonObject = {}) {
     const shop = await openPreviewedStack(fixture(), { schedule: "*/2 * * * * *", ...stack });
     onTestFinished(async () => shop.close());
     return shop;
@@ -52,20 +57,22 @@ describeReal("Previews on Gitea", () => {
 
   test.concurrent("a pull request keeps one up-to-date comment and status through new commits, base changes and an agent restart", async (context) => {
     const { expect } = context;
-    const shop = await open(context);
-    const spare = Array.from({ length: 30 }, (_, index) => settings(`spare-${index}`, {}));
+    const shop = await openShop(context);
+    const spareConfigMaps = Array.from({ length: 30 }, (_, index) =>
+      settings(`spare-${index}`, {}),
+    );
     const first = await shop.commit("main", {
       "shop/db.yaml": app("db", "1.0.0"),
       "shop/web.yaml": app("web", "1.0.0", "db"),
       "shop/service.yaml": manifestText(service("web")),
       "shop/colours.yaml": manifestText(settings("colours", { a: "red", b: "red", c: "red" })),
-      "shop/spare.yaml": manifestText(...spare),
+      "shop/spare.yaml": manifestText(...spareConfigMaps),
     });
     shop.start();
     await shop.synced(first);
     const mark = await auditMark();
     await fixture().openFromFork(shop.repository, "fork");
-    const elsewhere = await shop.propose("docs", {
+    const unrelatedPull = await shop.propose("docs", {
       "other/map.yaml": manifestText(settings("x", {})),
     });
     const bump = await shop.propose("bump", {
@@ -95,7 +102,7 @@ describeReal("Previews on Gitea", () => {
     // The running agent renews its Lease, and may still be recording the first rollout.
     expect(
       writes
-        .map(briefEntry)
+        .map(summarizeEntry)
         .filter((each) => !/ (?:events|leases|configmaps\/lockstep-shop)/.test(each)),
     ).toEqual([]);
 
@@ -127,15 +134,15 @@ describeReal("Previews on Gitea", () => {
     expect(await fixture().statusesOf(shop.repository, head)).toEqual([
       "lockstep/test/shop/preview success 2 to change",
     ]);
-    for (const number of [1, elsewhere.number]) {
+    for (const number of [1, unrelatedPull.number]) {
       expect(await fixture().commentsOf(shop.repository, number)).toEqual([]);
     }
-    expect(await fixture().statusesOf(shop.repository, elsewhere.head)).toEqual([]);
+    expect(await fixture().statusesOf(shop.repository, unrelatedPull.head)).toEqual([]);
   }, 300_000);
 
   test.concurrent("a change of a kustomize base outside the stack's folder is previewed", async (context) => {
     const { expect } = context;
-    const shop = await open(context);
+    const shop = await openShop(context);
     const first = await shop.commit("main", {
       "base/kustomization.yaml": "resources: [web.yaml]\n",
       "base/web.yaml": app("web", "1.0.0"),
@@ -152,16 +159,16 @@ describeReal("Previews on Gitea", () => {
 
   test.concurrent("a preview shows no secret and no live value from outside the stack, and Markdown in values is not rendered", async (context) => {
     const { expect } = context;
-    const shop = await open(context, {
+    const shop = await openShop(context, {
       decryption: { ageKeyFile: "age.key" },
       substitute: { from: [{ kind: "Secret", name: "variables" }] },
     });
     const { folder, namespace } = shop.location;
     await runTool("age-keygen", "-o age.key", folder);
     const recipient = (await runTool("age-keygen", "-y age.key", folder)).trim();
-    async function encrypt(content: JsonObject, only = ""): Promise<string> {
+    async function encrypt(content: JsonObject, sopsFlags = ""): Promise<string> {
       await writeFile(join(folder, "plain.yaml"), stringify(content));
-      return runTool("sops", `--encrypt --age ${recipient} ${only}plain.yaml`, folder);
+      return runTool("sops", `--encrypt --age ${recipient} ${sopsFlags}plain.yaml`, folder);
     }
     const dataOnly = "--encrypted-regex ^stringData$ ";
     await admin().create({
@@ -196,12 +203,17 @@ describeReal("Previews on Gitea", () => {
       ),
     });
     const text = await shop.previewOf(pull);
-    const made = await admin().get({ apiVersion: "v1", kind: "Secret", namespace, name: "made" });
+    const generatedSecret = await admin().get({
+      apiVersion: "v1",
+      kind: "Secret",
+      namespace,
+      name: "made",
+    });
     const published = [text, ...(await fixture().statusesOf(shop.repository, pull.head))].join(
       "\n",
     );
     expect(published).not.toMatch(/hidden|aGlkZGVu|untouched|Would fail/);
-    expect(published).not.toContain(atob(made.data.a).slice(6));
+    expect(published).not.toContain(atob(generatedSecret.data.a).slice(6));
     expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");
     expect(text).toMatch(/login`\n\n```diff\n {2}\w+\.a:\n- {3}\(secret\)\n\+ {3}\(secret\)/);
 

@@ -40,7 +40,7 @@ describeReal("Promotion through Gitea", () => {
           const agent = spawnLockstep(["run"], options);
           async function kill(): Promise<void> {
             agent.signal("SIGKILL");
-            await agent.ended;
+            await agent.exited;
           }
           onTestFinished(kill);
           return {
@@ -48,7 +48,7 @@ describeReal("Promotion through Gitea", () => {
             /** A clean shutdown, which releases the Lease. */
             async stop() {
               agent.signal("SIGTERM");
-              await agent.ended;
+              await agent.exited;
             },
           };
         },
@@ -68,13 +68,15 @@ describeReal("Promotion through Gitea", () => {
           ),
         /** Every image that was ever applied, read from the ReplicaSets. */
         async images() {
-          const sets = await admin().list({
+          const replicaSets = await admin().list({
             apiVersion: "apps/v1",
             kind: "ReplicaSet",
             namespace: workspace.namespace,
           });
           return new Set(
-            sets.map((each) => textAt(each, "spec", "template", "spec", "containers", 0, "image")),
+            replicaSets.map((each) =>
+              textAt(each, "spec", "template", "spec", "containers", 0, "image"),
+            ),
           );
         },
       };
@@ -104,7 +106,7 @@ describeReal("Promotion through Gitea", () => {
     expect(await production.wait(first)).toMatchObject({ code: 0 });
 
     const bumped = await bump("bump", "1.1.0");
-    const request = await person.ask("POST", `/repos/${repository}/pulls`, {
+    const request = await person.request("POST", `/repos/${repository}/pulls`, {
       head: "bump",
       base: "main",
       title: "Bump web",
@@ -169,7 +171,7 @@ describeReal("Promotion through Gitea", () => {
     // The agent is restarted because it would wait a minute before it retries. The promoter's unit
     // tests cover the retry with a fake clock.
     await agent.stop();
-    await person.ask("POST", `/repos/${repository}/pulls`, {
+    await person.request("POST", `/repos/${repository}/pulls`, {
       head: "production",
       base: "main",
       title: "Merge back",
@@ -199,7 +201,7 @@ describeReal("Promotion through Gitea", () => {
     await staging.promotion(healthy, "proposed");
     await staging.promotion(await bump("main", "1.2.0", NEVER_READY), "held");
     await delay(1_500);
-    expect(listAt(await person.ask("GET", `/repos/${repository}/pulls`))).toMatchObject([
+    expect(listAt(await person.request("GET", `/repos/${repository}/pulls`))).toMatchObject([
       {
         head: { sha: healthy },
         base: { ref: "production", sha: base },

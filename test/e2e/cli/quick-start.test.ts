@@ -21,8 +21,8 @@ const REPORT = `${REPORT_BRANCH}:drift-reports/demo/example`;
 
 /** The subjects of the report branch's commits, oldest first. */
 async function reportBranchOf({ repository }: QuickStart): Promise<readonly string[]> {
-  const found = await git(repository, ["for-each-ref", `refs/heads/${REPORT_BRANCH}`]);
-  if (found === "") return [];
+  const refs = await git(repository, ["for-each-ref", `refs/heads/${REPORT_BRANCH}`]);
+  if (refs === "") return [];
   const subjects = await git(repository, ["log", "--reverse", "--format=%s", REPORT_BRANCH]);
   return subjects.trim().split("\n");
 }
@@ -32,31 +32,38 @@ async function imageOf({ cluster }: QuickStart): Promise<string> {
   return textAt(web, "spec", "template", "spec", "containers", 0, "image") ?? "";
 }
 
-let newcomer: QuickStart;
+let quickStart: QuickStart;
 beforeAll(async () => {
-  newcomer = await runQuickStart();
+  quickStart = await runQuickStart();
 });
-afterAll(async () => newcomer.close());
+afterAll(async () => quickStart.close());
 
 // The tests share one agent. This test is first because it needs an empty report branch.
 test("on the embedded cluster, one report commit records a drift, and a second records that it is resolved", async () => {
   const settings = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "settings" };
-  const data = objectAt(await newcomer.cluster.get(settings), "data") ?? {};
+  const data = objectAt(await quickStart.cluster.get(settings), "data") ?? {};
   const [key = ""] = Object.keys(data);
-  expect(await reportBranchOf(newcomer)).toEqual([]);
+  expect(await reportBranchOf(quickStart)).toEqual([]);
 
-  await newcomer.cluster.patch(settings, { merge: { data: { [key]: "odd" } } }, { as: "painter" });
+  await quickStart.cluster.patch(
+    settings,
+    { merge: { data: { [key]: "odd" } } },
+    { as: "painter" },
+  );
 
   await eventually(
     "both report commits exist",
-    async () => (await reportBranchOf(newcomer)).length === 2,
+    async () => (await reportBranchOf(quickStart)).length === 2,
   );
-  expect(await reportBranchOf(newcomer)).toEqual([
+  expect(await reportBranchOf(quickStart)).toEqual([
     `Drift of example on demo: ConfigMap/shop/settings data.${key} by painter`,
     expect.stringContaining("No drift of example on demo"),
   ]);
   const first: unknown = JSON.parse(
-    await git(newcomer.repository, ["show", `${REPORT_BRANCH}~1:drift-reports/demo/example.json`]),
+    await git(quickStart.repository, [
+      "show",
+      `${REPORT_BRANCH}~1:drift-reports/demo/example.json`,
+    ]),
   );
   expect(first).toMatchObject({
     entries: [{ path: `/data/${key}`, live: "odd", manager: "painter" }],
@@ -64,41 +71,41 @@ test("on the embedded cluster, one report commit records a drift, and a second r
 });
 
 test("the first start serves the page and syncs; a kubectl edit is reverted and reported", async () => {
-  const page = await request(newcomer.page);
+  const page = await request(quickStart.page);
   expect(page.statusCode).toBe(200);
   expect(await page.body.text()).toContain("in sync");
-  const before = await imageOf(newcomer);
+  const before = await imageOf(quickStart);
 
   const edited = await kubectl(["edit", "-n", "shop", "deployment/web"], {
-    kubeconfig: newcomer.kubeconfig,
+    kubeconfig: quickStart.kubeconfig,
     editor: "sed -i s/shop-web:1.4.0/shop-web:6.6.6/",
   });
 
   expect(edited).toMatchObject({ code: 0, stdout: "deployment.apps/web edited\n" });
-  await eventually("the edit is reverted", async () => (await imageOf(newcomer)) === before);
+  await eventually("the edit is reverted", async () => (await imageOf(quickStart)) === before);
   await eventually("the report names it", async () => {
-    const report = await git(newcomer.repository, ["show", `${REPORT}.md`]);
+    const report = await git(quickStart.repository, ["show", `${REPORT}.md`]);
     return report.includes("kubectl-edit") && report.includes("6.6.6");
   });
-  expect(newcomer.agent.said()).toContain("kubectl-edit changed");
+  expect(quickStart.agent.output()).toContain("kubectl-edit changed");
 });
 
 test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch, Kibana, then APM Server", async () => {
-  const versions = await watchVersions(newcomer.cluster.address, ELASTIC);
+  const versions = await watchVersions(quickStart.cluster.address, ELASTIC);
 
-  await upgradeElastic(newcomer);
+  await upgradeElastic(quickStart);
 
-  await eventually("all run 9.1.0", () => versions.seen().includes("ApmServer runs 9.1.0"));
+  await eventually("all run 9.1.0", () => versions.changes().includes("ApmServer runs 9.1.0"));
   await versions.stop();
   const steps = ["Elasticsearch", "Kibana", "ApmServer"].flatMap((kind) => [
     `${kind} wants 9.1.0`,
     `${kind} runs 9.1.0`,
   ]);
-  expect(versions.seen().filter((each) => each.endsWith("9.1.0"))).toEqual(steps);
+  expect(versions.changes().filter((each) => each.endsWith("9.1.0"))).toEqual(steps);
 });
 
 test("on the embedded cluster, fields added by three other managers are removed, and nothing else changes", async () => {
-  const { cluster } = newcomer;
+  const { cluster } = quickStart;
   const before = await cluster.get(WEB);
 
   await cluster.patch(
@@ -117,13 +124,13 @@ test("on the embedded cluster, fields added by three other managers are removed,
     },
     { as: "somebody" },
   );
-  const named = { apiVersion: "apps/v1", kind: "Deployment" };
+  const typeMeta = { apiVersion: "apps/v1", kind: "Deployment" };
   const metadata = { name: "web", namespace: "shop" };
   await cluster.apply(
-    { ...named, metadata: { ...metadata, labels: { team: "x" } } },
+    { ...typeMeta, metadata: { ...metadata, labels: { team: "x" } } },
     { as: "labeller" },
   );
-  await kubectl(["annotate", "-n", "shop", "deployment/web", "note=1"], newcomer);
+  await kubectl(["annotate", "-n", "shop", "deployment/web", "note=1"], quickStart);
 
   await eventually("all three are gone", async () => {
     expect(withoutVolatileFields(await cluster.get(WEB))).toEqual(withoutVolatileFields(before));
@@ -133,13 +140,13 @@ test("on the embedded cluster, fields added by three other managers are removed,
 });
 
 test("SIGINT stops the agent with exit code 0", async () => {
-  newcomer.agent.signal("SIGINT");
-  expect(await newcomer.agent.ended).toMatchObject({ code: 0 });
+  quickStart.agent.signal("SIGINT");
+  expect(await quickStart.agent.exited).toMatchObject({ code: 0 });
 });
 
 /** The object without the fields that change with every write. */
 function withoutVolatileFields(object: JsonObject): JsonObject {
-  const { status: _status, ...rest } = object;
+  const { status: _status, ...otherFields } = object;
   const {
     resourceVersion: _version,
     generation: _generation,
@@ -148,7 +155,7 @@ function withoutVolatileFields(object: JsonObject): JsonObject {
   } = objectAt(object, "metadata") ?? {};
   const { "deployment.kubernetes.io/revision": _revision, ...annotations } =
     objectAt(metadata, "annotations") ?? {};
-  return { ...rest, metadata: { ...metadata, annotations } };
+  return { ...otherFields, metadata: { ...metadata, annotations } };
 }
 
 async function upgradeElastic({ repository }: QuickStart): Promise<void> {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { listAt, textAt } from "../../../src/core/model/object/json.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import { type ConfigChange, openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
-import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
@@ -14,11 +14,11 @@ import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
-const NEXT = manifestFiles(settings("colours", { sky: "grey" }));
+const CHANGED_FILES = manifestFiles(settings("colours", { sky: "grey" }));
 const WRONG_TOKEN = "t0ken-that-nobody-knows";
 
 /** A configuration that causes an error from Git or the cluster. */
-interface Refused {
+interface ErrorCase {
   readonly what: string;
   readonly change: (workspace: Workspace) => Promise<ConfigChange> | ConfigChange;
   readonly code: string;
@@ -27,7 +27,7 @@ interface Refused {
   readonly advice: RegExp;
 }
 
-const REFUSED: readonly Refused[] = [
+const ERROR_CASES: readonly ErrorCase[] = [
   {
     what: "no such branch",
     change: () => ({ source: { branch: "mian" } }),
@@ -96,18 +96,20 @@ async function kubeconfigIn(
 
 describeReal("errors from Git, the cluster and the machine", () => {
   let workspace: Workspace;
-  let good = "";
+  let goodCommit = "";
   beforeAll(async () => {
     workspace = await openWorkspace();
-    good = await workspace.commit(manifestFiles(COLOURS));
+    goodCommit = await workspace.commit(manifestFiles(COLOURS));
     await lockstep(["sync"], { folder: workspace.folder });
   });
   afterAll(async () => workspace.close());
 
-  test.each(suiteSize({ sample: REFUSED.filter(({ what }) => SAMPLE.has(what)), soak: REFUSED }))(
+  test.each(
+    suiteSize({ sample: ERROR_CASES.filter(({ what }) => SAMPLE.has(what)), soak: ERROR_CASES }),
+  )(
     "$what: exit code 3, one sentence with advice, and nothing is written",
     async ({ change, code: refusal, message, advice }) => {
-      await workspace.commit(NEXT, good);
+      await workspace.commit(CHANGED_FILES, goodCommit);
       await workspace.configure(await change(workspace));
       const mark = await auditMark();
 
@@ -126,13 +128,15 @@ describeReal("errors from Git, the cluster and the machine", () => {
       expect(line).toMatch(advice);
       const { namespace, user } = workspace;
       const writes = await auditSince(mark, { user: user.name, namespace, isWrite: true });
-      expect(writes.map(briefEntry)).toEqual([]);
+      expect(writes.map(summarizeEntry)).toEqual([]);
       expect(textAt(await admin().get(targetIn(namespace, COLOURS)), "data", "sky")).toBe("blue");
-      const all = [asJson, asText].flatMap(({ stdout, stderr }) => [stdout, stderr]).join("\n");
-      expect(all).not.toContain(WRONG_TOKEN);
-      expect(all).not.toMatch(/\n {4}at |internal error/);
+      const allOutput = [asJson, asText]
+        .flatMap(({ stdout, stderr }) => [stdout, stderr])
+        .join("\n");
+      expect(allOutput).not.toContain(WRONG_TOKEN);
+      expect(allOutput).not.toMatch(/\n {4}at |internal error/);
       await workspace.configure();
-      await workspace.reset(good);
+      await workspace.reset(goodCommit);
     },
   );
 
@@ -152,13 +156,13 @@ describeReal("errors from Git, the cluster and the machine", () => {
 
   test.each(suiteSize({ sample: ["probes"], soak: ["page", "probes"] }))(
     "a port in use for the %s: `run` exits with 3, names the key to change, and writes nothing",
-    async (which) => {
-      await workspace.commit(NEXT, good);
+    async (listener) => {
+      await workspace.commit(CHANGED_FILES, goodCommit);
       const blocker = createServer();
       onTestFinished(() => {
         blocker.close();
       });
-      const { port } = new URL(workspace[which]);
+      const { port } = new URL(workspace[listener]);
       await new Promise<void>((resolve) => {
         blocker.listen(Number(port), "127.0.0.1", resolve);
       });
@@ -167,11 +171,11 @@ describeReal("errors from Git, the cluster and the machine", () => {
       expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
       expect(stderr).toMatch(
         new RegExp(
-          `error: .*127\\.0\\.0\\.1:${port}: .*change agent\\.${which} in the configuration`,
+          `error: .*127\\.0\\.0\\.1:${port}: .*change agent\\.${listener} in the configuration`,
         ),
       );
       expect(await auditSince(mark, { user: workspace.user.name })).toEqual([]);
-      await workspace.reset(good);
+      await workspace.reset(goodCommit);
     },
   );
 });

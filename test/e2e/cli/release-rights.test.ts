@@ -5,7 +5,7 @@ import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { grantShippedRights } from "../../support/cluster/shipped-rights.ts";
+import { grantShippedRoles } from "../../support/cluster/shipped-rights.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,
@@ -24,7 +24,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
   let workspace: Workspace;
   beforeEach(async () => {
     workspace = await openWorkspace();
-    const kubeconfig = await grantShippedRights(workspace);
+    const kubeconfig = await grantShippedRoles(workspace);
     await workspace.configure({ cluster: { kubeconfig } });
     await workspace.commit(manifestFiles(SKY, WEB));
     await run("sync");
@@ -73,7 +73,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     return JSON.stringify(review["status"]).includes('"allowed":true');
   }
 
-  async function entries(manifest: JsonObject): Promise<readonly string[]> {
+  async function managedFieldsEntries(manifest: JsonObject): Promise<readonly string[]> {
     return entriesOf(await admin().get(targetIn(workspace.namespace, manifest)));
   }
 
@@ -82,16 +82,19 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     const released = await run("release", "shop");
     expect(released).toMatchObject({ code: 0 });
     expect(released.stdout).toContain("2 objects released");
-    expect([...(await entries(SKY)), ...(await entries(WEB))]).not.toContain("lockstep Apply");
+    expect([
+      ...(await managedFieldsEntries(SKY)),
+      ...(await managedFieldsEntries(WEB)),
+    ]).not.toContain("lockstep Apply");
     await eventually("nothing of the stack is in the agent's namespace", async () => {
       const found = await Promise.all(
-        ownObjects(workspace).map(async (each) => admin().find(each)),
+        stateAndLeaseOf(workspace).map(async (each) => admin().find(each)),
       );
       return found.every((each) => each === undefined) ? true : undefined;
     });
     const account = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
-    const sent = await auditSince(mark, { user: account });
-    expect(sent.filter(({ code }) => code === 403)).toEqual([]);
+    const requests = await auditSince(mark, { user: account });
+    expect(requests.filter(({ code }) => code === 403)).toEqual([]);
   });
 
   test("an object that may not be patched is named, the others are released, and the exit code is 1", async () => {
@@ -106,7 +109,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(textAt(objects[0], "message")).toMatch(
       /^ConfigMap\/\S+\/sky: .*cannot patch resource "configmaps".*; grant the permission, or retry as a user who has it$/,
     );
-    expect(await entries(SKY)).toContain("lockstep Apply");
+    expect(await managedFieldsEntries(SKY)).toContain("lockstep Apply");
     expect(await admin().find(stateConfigMapOf(workspace))).toBeDefined();
 
     const object = await run("release", idIn(workspace.namespace, SKY));
@@ -121,14 +124,14 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(released.stdout).toMatch(
       /failed ConfigMap: .*cannot list resource "configmaps".*; grant the permission, or retry as a user who has it/,
     );
-    expect(await entries(SKY)).toContain("lockstep Apply");
-    expect(await entries(WEB)).not.toContain("lockstep Apply");
+    expect(await managedFieldsEntries(SKY)).toContain("lockstep Apply");
+    expect(await managedFieldsEntries(WEB)).not.toContain("lockstep Apply");
     expect(await admin().find(stateConfigMapOf(workspace))).toBeDefined();
 
     const kubeconfig = workspace.user.kubeconfig;
     await workspace.configure({ cluster: { kubeconfig }, stack: { mode: "off" } });
     expect((await run("release", "shop")).code).toBe(0);
-    expect(await entries(SKY)).not.toContain("lockstep Apply");
+    expect(await managedFieldsEntries(SKY)).not.toContain("lockstep Apply");
   });
 });
 
@@ -136,7 +139,7 @@ function stateConfigMapOf({ agentNamespace: namespace }: Workspace): Target {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "lockstep-shop" };
 }
 
-function ownObjects(workspace: Workspace): readonly Target[] {
+function stateAndLeaseOf(workspace: Workspace): readonly Target[] {
   const lease = {
     ...stateConfigMapOf(workspace),
     apiVersion: "coordination.k8s.io/v1",

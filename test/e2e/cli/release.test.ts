@@ -4,7 +4,7 @@ import { type JsonObject, objectAt, textAt } from "../../../src/core/model/objec
 import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
-import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -14,7 +14,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
@@ -28,8 +28,8 @@ const SKY = settings("sky", { colour: "blue", only: "here" });
  * The manifest as a file, with `mode: "off"`. Without the quotes, YAML 1.1 would read `off` as
  * false.
  */
-function offFile(manifest: JsonObject): Files {
-  const off = marked(manifest, { annotations: { "lockstep.dev/mode": "off" } });
+function fileWithModeOff(manifest: JsonObject): Files {
+  const off = withMetadata(manifest, { annotations: { "lockstep.dev/mode": "off" } });
   const [path = ""] = Object.keys(manifestFiles(off));
   return { [path]: stringify(off, { version: "1.1" }) };
 }
@@ -53,17 +53,21 @@ describeReal("lockstep release", () => {
   async function workloadUids(): Promise<readonly string[]> {
     const { namespace } = workspace;
     const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
-    const sets = await admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
-    return [...pods, ...sets].map(uidOf).toSorted();
+    const replicaSets = await admin().list({
+      apiVersion: "apps/v1",
+      kind: "ReplicaSet",
+      namespace,
+    });
+    return [...pods, ...replicaSets].map(uidOf).toSorted();
   }
 
-  async function writesOf(mark: number): Promise<readonly string[]> {
+  async function writesSince(mark: number): Promise<readonly string[]> {
     const entries = await auditSince(mark, { user: workspace.user.name, isWrite: true });
     return entries
       .filter(
         ({ resource, namespace }) => resource !== "leases" && namespace === workspace.namespace,
       )
-      .map(briefEntry)
+      .map(summarizeEntry)
       .filter((each) => !each.includes("events"));
   }
 
@@ -72,7 +76,7 @@ describeReal("lockstep release", () => {
     expect((await run("sync")).code).toBe(0);
     await kubectl(["-n", workspace.namespace, "set", "env", "deployment/web", "A=1"]);
     expect((await run("sync")).code).toBe(0);
-    await workspace.commit(offFile(WEB));
+    await workspace.commit(fileWithModeOff(WEB));
     expect((await run("sync")).code).toBe(0);
     await kubectl(["-n", workspace.namespace, "annotate", "deployment/web", "seen=here"]);
     const before = await live(WEB);
@@ -85,7 +89,7 @@ describeReal("lockstep release", () => {
       0,
       true,
     ]);
-    expect(await writesOf(mark)).toEqual(["patch deployments/web 200"]);
+    expect(await writesSince(mark)).toEqual(["patch deployments/web 200"]);
     const after = await live(WEB);
     expect(after["spec"]).toEqual(before["spec"]);
     expect(marksOf(after)).toEqual([]);
@@ -102,21 +106,21 @@ describeReal("lockstep release", () => {
     expect(await workloadUids()).toEqual(pods);
 
     await workspace.commit(manifestFiles(deployment("web")));
-    const again = await run("sync");
-    expect(again.code).toBe(0);
-    const back = await live(WEB);
-    expect(textAt(back, "metadata", "labels", "by")).toBeUndefined();
-    expect(textAt(back, "metadata", "annotations", "seen")).toBeUndefined();
-    expect(textAt(back, "metadata", "annotations", "team")).toBeUndefined();
-    expect(entriesOf(back)).toContain("lockstep Apply");
-    expect(entriesOf(back).filter((each) => each.includes("released"))).toEqual([]);
+    const secondSync = await run("sync");
+    expect(secondSync.code).toBe(0);
+    const managedAgain = await live(WEB);
+    expect(textAt(managedAgain, "metadata", "labels", "by")).toBeUndefined();
+    expect(textAt(managedAgain, "metadata", "annotations", "seen")).toBeUndefined();
+    expect(textAt(managedAgain, "metadata", "annotations", "team")).toBeUndefined();
+    expect(entriesOf(managedAgain)).toContain("lockstep Apply");
+    expect(entriesOf(managedAgain).filter((each) => each.includes("released"))).toEqual([]);
     expect(await workloadUids()).toEqual(pods);
   });
 
   test("an object that only Lockstep owned still records later managers, and causes no apply conflict", async () => {
     await workspace.commit(manifestFiles(SKY));
     await run("sync");
-    await workspace.commit(offFile(SKY));
+    await workspace.commit(fileWithModeOff(SKY));
     expect(await run("release", idIn(workspace.namespace, SKY))).toMatchObject({ code: 0 });
     const target = targetIn(workspace.namespace, SKY);
     await admin().patch(target, { merge: { data: { cloud: "white" } } }, { as: "person" });
@@ -184,13 +188,13 @@ describeReal("lockstep release", () => {
       });
     }
     await untilInSync(first);
-    await workspace.commit(offFile(SKY));
+    await workspace.commit(fileWithModeOff(SKY));
     const released = await run("release", idIn(workspace.namespace, SKY));
     expect(released).toMatchObject({ code: 0 });
     await untilInSync(await workspace.commit({ "configmap-sky.yaml": null }));
     expect(marksOf(await live(SKY))).toEqual([]);
     agent.signal("SIGTERM");
-    await agent.ended;
+    await agent.exited;
   });
 });
 

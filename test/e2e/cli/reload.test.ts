@@ -17,7 +17,7 @@ describeReal("A configuration that changes while the agent runs", () => {
   });
   afterAll(async () => workspace.close());
 
-  async function sky(): Promise<string | undefined> {
+  async function liveSkyColour(): Promise<string | undefined> {
     const found = await admin().find(targetIn(workspace.namespace, COLOURS));
     return textAt(found ?? {}, "data", "sky");
   }
@@ -26,20 +26,23 @@ describeReal("A configuration that changes while the agent runs", () => {
     await workspace.configure({ stack: { mode: "observe" } });
     await workspace.commit(manifestFiles(COLOURS));
     const agent = startLockstep(["run"], { folder: workspace.folder });
-    await eventually("the agent is ready", async () => (await fetch(`${workspace.probes}/readyz`)).ok);
-    expect(await sky()).toBeUndefined();
+    await eventually(
+      "the agent is ready",
+      async () => (await fetch(`${workspace.probes}/readyz`)).ok,
+    );
+    expect(await liveSkyColour()).toBeUndefined();
 
     await workspace.configure({ stack: { mode: "enforce" } });
-    await eventually("the object is applied", async () => (await sky()) === "blue");
+    await eventually("the object is applied", async () => (await liveSkyColour()) === "blue");
 
     await appendFile(join(workspace.folder, "agent.config.yaml"), "\nstakcs: []\n");
     await eventually("the invalid configuration is rejected", () =>
-      agent.said().includes("the previous one stays active"),
+      agent.output().includes("the previous one stays active"),
     );
     await workspace.commit(manifestFiles(settings("colours", { sky: "grey" })));
-    await eventually("the next commit is applied", async () => (await sky()) === "grey");
+    await eventually("the next commit is applied", async () => (await liveSkyColour()) === "grey");
 
     agent.signal("SIGTERM");
-    expect((await agent.ended).code).toBe(0);
+    expect((await agent.exited).code).toBe(0);
   });
 });

@@ -10,7 +10,7 @@ import {
   type AuditEntry,
   auditMark,
   auditSince,
-  briefEntry,
+  summarizeEntry,
 } from "../../support/cluster/audit-log.ts";
 import { KubeClient } from "../../support/cluster/kube-client.ts";
 import { realCluster } from "../../support/cluster/real-cluster.ts";
@@ -23,11 +23,11 @@ import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
 
-const LONG = { timeout: 360_000 };
-const WAIT = { timeoutMs: 150_000 };
+const LONG_TEST = { timeout: 360_000 };
+const LONG_WAIT = { timeoutMs: 150_000 };
 
 /** The number of stacks. It divides evenly among two and among three replicas. */
-const STACKS = suiteSize({ sample: 6, soak: 30 });
+const STACK_COUNT = suiteSize({ sample: 6, soak: 30 });
 
 type Values = Record<string, string>;
 
@@ -45,7 +45,7 @@ async function untilEqual(read: () => Promise<unknown>, expected: unknown): Prom
       expect(await read()).toEqual(expected);
       return true;
     },
-    WAIT,
+    LONG_WAIT,
   );
 }
 
@@ -63,17 +63,17 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
       holders.set(stack, textAt(entry.body, "spec", "holderIdentity") === "" ? "" : entry.user);
     }
     const isForeign = entry.resource === "configmaps" && holders.get(stack) !== entry.user;
-    return isForeign ? [`${entry.user} ${briefEntry(entry)}`] : [];
+    return isForeign ? [`${entry.user} ${summarizeEntry(entry)}`] : [];
   });
 }
 
 // Not concurrent: if a replica is starved of CPU and misses a hand-over, the others stop handing over for five minutes.
 test(
   "three replicas share the stacks, with one writer each through SIGKILL and SIGSTOP",
-  LONG,
+  LONG_TEST,
   async (context) => {
     const set = await openReplicaSet(context);
-    const names = Array.from({ length: STACKS }, (_, index) => `stack${index}`);
+    const names = Array.from({ length: STACK_COUNT }, (_, index) => `stack${index}`);
     const stacks = names.map((name) => ({ name, source: { url: set.repository, path: name } }));
     async function commit(value: string, objects: readonly string[]): Promise<Values> {
       const values = names.map((name) =>
@@ -91,13 +91,13 @@ test(
     const killed = await set.start(stacks);
     await untilEqual(set.values, first);
     const [paused, survivor] = [await set.start(stacks), await set.start(stacks)];
-    await untilEqual(set.shares, [STACKS / 3, STACKS / 3, STACKS / 3]);
+    await untilEqual(set.leaseCounts, [STACK_COUNT / 3, STACK_COUNT / 3, STACK_COUNT / 3]);
 
     const second = await commit("2", ["x", "y"]);
     await eventually(
       "the rollout starts",
       async () => Object.values(await set.values()).includes("2"),
-      WAIT,
+      LONG_WAIT,
     );
     killed.signal("SIGSTOP");
     paused.signal("SIGSTOP");
@@ -105,11 +105,11 @@ test(
     // without a successful audit entry.
     await delay(3_000);
     killed.signal("SIGKILL");
-    await untilEqual(set.shares, [STACKS]);
+    await untilEqual(set.leaseCounts, [STACK_COUNT]);
     await untilEqual(set.values, second);
     await untilEqual(set.values, await commit("3", ["x", "z"]));
     paused.signal("SIGCONT");
-    await untilEqual(set.shares, [STACKS / 2, STACKS / 2]);
+    await untilEqual(set.leaseCounts, [STACK_COUNT / 2, STACK_COUNT / 2]);
     await untilEqual(set.values, await commit("4", ["x", "z"]));
 
     const users = new Set([killed.user, paused.user, survivor.user]);
@@ -140,7 +140,7 @@ test
   .runIf(IS_SOAK)
   .concurrent(
     "a new leader writes no object until it can read the commit that the cluster records",
-    LONG,
+    LONG_TEST,
     async (context) => {
       const set = await openReplicaSet(context);
       const git = await startGitServer({ root: set.folder });
@@ -158,8 +158,8 @@ test
 
       git.intercept = (_, response) => Boolean(response.writeHead(503).end());
       leader.signal("SIGTERM");
-      await leader.ended;
-      await untilEqual(set.shares, []);
+      await leader.exited;
+      await untilEqual(set.leaseCounts, []);
       const mark = await auditMark();
       standby.signal("SIGCONT");
       const filter = { user: standby.user, isWrite: true };
@@ -183,7 +183,7 @@ test
   .runIf(IS_SOAK)
   .concurrent(
     "a new leader does not go back to a mirror's older commit until that is confirmed",
-    LONG,
+    LONG_TEST,
     async (context) => {
       const set = await openReplicaSet(context);
       const git = await startGitServer({ root: set.folder });
@@ -199,7 +199,7 @@ test
       const leader = await start("repository.git");
       await untilEqual(set.values, { x: "2", z: "2" });
       leader.signal("SIGTERM");
-      await leader.ended;
+      await leader.exited;
 
       const next = await start("mirror.git");
       await untilEqual(async () => (await next.status())[0].refusals[0]?.code, "behind-cluster");
@@ -208,7 +208,7 @@ test
       const advice = (await next.status())[0].refusals[0].message.split("run: lockstep ")[1];
       const result = await lockstep([...advice.split(" "), "--config", `${next.user}.yaml`], {
         folder: set.folder,
-        ...WAIT,
+        ...LONG_WAIT,
       });
       expect(result).toMatchObject({ code: 0 });
       await untilEqual(async () => syncedRevision(next), first);
@@ -226,7 +226,7 @@ async function openBehindProxy(context: TestContext) {
 
 test.concurrent(
   "a request that hangs delays only its object, and the stack is not in sync meanwhile",
-  LONG,
+  LONG_TEST,
   async (context) => {
     const { set, proxy, start } = await openBehindProxy(context);
     const first = await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
@@ -256,7 +256,7 @@ test.concurrent(
 
 test.concurrent(
   "many new objects are created although the request to list their kind hangs",
-  LONG,
+  LONG_TEST,
   async (context) => {
     const { set, proxy, start } = await openBehindProxy(context);
     const first = await set.commit({ "all.yaml": manifests({ x: "1" }) });
@@ -276,7 +276,7 @@ test.concurrent(
 
 test.concurrent(
   "a stack is not in sync while the API server is unreachable, and an edit made then is reverted",
-  LONG,
+  LONG_TEST,
   async (context) => {
     const { set, proxy, start } = await openBehindProxy(context);
     const commit = await set.commit({ "all.yaml": manifests({ x: "1" }) });
@@ -296,7 +296,7 @@ test
   .runIf(IS_SOAK)
   .concurrent(
     "a stack converges while every fifth request fails, and is not reported as in sync before that",
-    LONG,
+    LONG_TEST,
     async (context) => {
       const { set, proxy, start } = await openBehindProxy(context);
       const faults: readonly Fault[] = ["throttle", "cut-response", "fail", "cut-request", "hang"];
@@ -318,7 +318,7 @@ test
         await eventually(
           `round ${round} is in sync`,
           async () => (await syncedRevision(running)) === commit,
-          WAIT,
+          LONG_WAIT,
         );
         expect(await set.values()).toEqual(values);
         proxy.cutConnections();
@@ -341,7 +341,7 @@ test
   .runIf(IS_SOAK)
   .concurrent(
     "a new, empty cluster at the same address gets the stack's objects",
-    LONG,
+    LONG_TEST,
     async (context) => {
       const rebuilt = await startControlPlane({ hasControllers: false });
       const client = new KubeClient(rebuilt.address);
@@ -359,7 +359,7 @@ test
       proxy.target = rebuilt.address;
       proxy.cutConnections();
       const x = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "x" };
-      const created = await eventually("x is created", async () => client.find(x), WAIT);
+      const created = await eventually("x is created", async () => client.find(x), LONG_WAIT);
       expect(created.data).toEqual({ value: "1" });
       await untilEqual(async () => syncedRevision(agent), commit);
       await client.patch(x, { merge: { data: { value: "edited" } } }, { as: "kubectl-edit" });
@@ -369,7 +369,7 @@ test
 
 test.concurrent(
   "a paused replica that resumes without its Lease does not retry a pending create",
-  LONG,
+  LONG_TEST,
   async (context) => {
     const { set, proxy, start } = await openBehindProxy(context);
     await set.commit({ "all.yaml": manifests({ x: "1" }) });
@@ -384,7 +384,7 @@ test.concurrent(
       return "throttle";
     };
     await set.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
-    await eventually("the leader is paused", () => proxy.injected.length > 0, WAIT);
+    await eventually("the leader is paused", () => proxy.injected.length > 0, LONG_WAIT);
     const mark = await auditMark();
     const last = await set.commit({ "all.yaml": manifests({ x: "2" }) });
     await untilEqual(async () => syncedRevision(standby), last);
@@ -392,7 +392,7 @@ test.concurrent(
     await untilEqual(async () => syncedRevision(paused), last);
     // A clean shutdown waits for the requests that are under way.
     paused.signal("SIGTERM");
-    await paused.ended;
+    await paused.exited;
     expect(
       await auditSince(mark, { namespace: set.namespace, user: set.user.name, isWrite: true }),
     ).toEqual([]);

@@ -17,21 +17,21 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { manifestFiles } from "../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../support/plan/restart-fixture.ts";
+import { secretConsumer, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
-const WEB = reader("web", "live", "own");
-const API = reader("api", "live");
+const WEB = secretConsumer("web", "live", "own");
+const API = secretConsumer("api", "live");
 const KEYS = "lockstep-digest-keys";
 
 /** Generates random secret values, and finds them in outputs. */
-class Planted {
+class CanarySecrets {
   readonly #texts = new Map<string, string>();
   /** The complete `data` of each Secret. */
-  readonly whole: JsonObject[] = [];
+  readonly secretData: JsonObject[] = [];
 
-  text(name: string): string {
+  randomValue(name: string): string {
     const value = randomBytes(18).toString("hex");
     this.#texts.set(name, value);
     return value;
@@ -40,17 +40,17 @@ class Planted {
   /** A Secret with one random value, labelled so that the agent watches it. */
   secret(name: string, what: string): JsonObject {
     const value = secret(name, {
-      password: this.text(what),
+      password: this.randomValue(what),
       [`key of ${what}`.replaceAll(" ", "-")]: "x",
     });
-    this.whole.push(objectAt(value, "data") ?? {});
+    this.secretData.push(objectAt(value, "data") ?? {});
     return value;
   }
 
   leaksIn(outputs: Readonly<Record<string, string>>): readonly string[] {
     const needles = [
       ...[...this.#texts].flatMap(([name, text]) => needlesOf(name, text)),
-      ...this.whole.flatMap((data, index) => [
+      ...this.secretData.flatMap((data, index) => [
         ...digestNeedles(`JSON of data ${index}`, JSON.stringify(data)),
         ...digestNeedles(`canonical data ${index}`, canonicalText(data)),
       ]),
@@ -66,57 +66,57 @@ describeReal("Secrets that restart workloads", () => {
     const workspace = await openWorkspace();
     const { folder } = workspace;
     await workspace.configure({ stack: { secrets: { window: "300ms" } } });
-    const planted = new Planted();
+    const canaries = new CanarySecrets();
     const outputs: Record<string, string> = {};
-    await change(workspace, planted.secret("live", "first"));
-    const frozen = { ...planted.secret("frozen", "immutable"), immutable: true };
-    await workspace.commit(manifestFiles(WEB, API, planted.secret("own", "in Git"), frozen));
+    await applySecret(workspace, canaries.secret("live", "first"));
+    const frozen = { ...canaries.secret("frozen", "immutable"), immutable: true };
+    await workspace.commit(manifestFiles(WEB, API, canaries.secret("own", "in Git"), frozen));
     const agent = startLockstep(["run"], { folder, env: { LOCKSTEP_DEBUG: "1" } });
     await until(workspace, ({ inSync }) => inSync === true);
 
     // Covers a changed Secret, drift, rejected Secrets and a new digest key.
     for (const what of ["second", "third"]) {
-      await change(workspace, planted.secret("live", what));
+      await applySecret(workspace, canaries.secret("live", what));
       await untilRestarted(workspace, what === "second" ? 1 : 2);
     }
-    await drift(workspace, {
-      password: base64(planted.text("drifted")),
-      more: base64(planted.text("added")),
+    await editManagedSecret(workspace, {
+      password: base64(canaries.randomValue("drifted")),
+      more: base64(canaries.randomValue("added")),
     });
     await until(workspace, (status) => JSON.stringify(status).includes('"reverted"'));
-    const ring: Target = {
+    const keysSecret: Target = {
       apiVersion: "v1",
       kind: "Secret",
       namespace: workspace.agentNamespace,
       name: KEYS,
     };
     const k2 = randomBytes(32).toString("base64");
-    await admin().patch(ring, { merge: { data: { k2 } } }, { as: "person" });
-    const refused = [
-      { ...secret("wrong", {}), data: { token: [planted.text("of a wrong type")] } },
-      { ...secret("not-base64", {}), data: { token: `${planted.text("no base64")}!` } },
-      { ...secret("misspelt", {}), stringdata: { token: planted.text("in no field") } },
-      { ...planted.secret("frozen", "of an immutable one"), immutable: true },
+    await admin().patch(keysSecret, { merge: { data: { k2 } } }, { as: "person" });
+    const invalidSecrets = [
+      { ...secret("wrong", {}), data: { token: [canaries.randomValue("of a wrong type")] } },
+      { ...secret("not-base64", {}), data: { token: `${canaries.randomValue("no base64")}!` } },
+      { ...secret("misspelt", {}), stringdata: { token: canaries.randomValue("in no field") } },
+      { ...canaries.secret("frozen", "of an immutable one"), immutable: true },
     ];
-    await workspace.commit(manifestFiles(...refused));
+    await workspace.commit(manifestFiles(...invalidSecrets));
     await until(workspace, ({ refusals }) => Array.isArray(refusals) && refusals.length >= 4);
-    await change(workspace, planted.secret("live", "under a newer key"));
+    await applySecret(workspace, canaries.secret("live", "under a newer key"));
     await untilRestarted(workspace, 3);
     outputs["page"] = await fetchText(`${workspace.page}/`);
     outputs["status.json"] = await fetchText(`${workspace.page}/status.json`);
     outputs["metrics"] = await fetchText(`${workspace.probes}/metrics`);
     agent.signal("SIGTERM");
-    await agent.ended;
-    outputs["log"] = agent.said();
+    await agent.exited;
+    outputs["log"] = agent.output();
 
     // Repeats the changes for the commands, while no agent reverts the drift.
-    await drift(workspace, {
-      password: base64(planted.text("left")),
-      other: base64(planted.text("left, too")),
+    await editManagedSecret(workspace, {
+      password: base64(canaries.randomValue("left")),
+      other: base64(canaries.randomValue("left, too")),
     });
-    await change(workspace, planted.secret("live", "while none ran"));
+    await applySecret(workspace, canaries.secret("live", "while none ran"));
     await workspace.commit(
-      manifestFiles(planted.secret("own", "next in Git"), reader("web", "live")),
+      manifestFiles(canaries.secret("own", "next in Git"), secretConsumer("web", "live")),
     );
     Object.assign(outputs, await runCommands(workspace), await readCluster(workspace));
 
@@ -125,9 +125,9 @@ describeReal("Secrets that restart workloads", () => {
     expect(outputs["ReplicaSets"]).toContain("lockstep.dev/content-");
     expect(outputs["drift --output text"]).toContain("data.password");
     expect(outputs["reports"]).toContain("/data/password");
-    const keys = objectAt(await admin().get(ring), "data") ?? {};
+    const keys = objectAt(await admin().get(keysSecret), "data") ?? {};
     expect(Object.keys(keys)).toEqual(["k1", "k2"]);
-    const ofKeys = Object.entries(keys).flatMap(([name, value]) => {
+    const keyNeedles = Object.entries(keys).flatMap(([name, value]) => {
       const bytes = typeof value === "string" ? value : "";
       const hex = Buffer.from(bytes, "base64").toString("hex");
       return [
@@ -136,9 +136,9 @@ describeReal("Secrets that restart workloads", () => {
         ...digestNeedles(name, hex),
       ];
     });
-    expect([...planted.leaksIn(outputs), ...findLeaks(ofKeys, outputs)]).toEqual([]);
+    expect([...canaries.leaksIn(outputs), ...findLeaks(keyNeedles, outputs)]).toEqual([]);
     // Checks that the search can find a leak at all.
-    expect(planted.leaksIn({ all: JSON.stringify(planted.whole) })).not.toEqual([]);
+    expect(canaries.leaksIn({ all: JSON.stringify(canaries.secretData) })).not.toEqual([]);
   });
 });
 
@@ -147,12 +147,12 @@ function base64(text: string): string {
 }
 
 /** Creates or changes a Secret that is not in Git. */
-async function change({ namespace }: Workspace, object: JsonObject): Promise<void> {
+async function applySecret({ namespace }: Workspace, object: JsonObject): Promise<void> {
   const metadata = { ...objectAt(object, "metadata"), namespace };
   await admin().apply({ ...object, metadata }, { as: "person", force: true });
 }
 
-async function drift({ namespace }: Workspace, data: JsonObject): Promise<void> {
+async function editManagedSecret({ namespace }: Workspace, data: JsonObject): Promise<void> {
   const target: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "own" };
   await admin().patch(target, { merge: { data } }, { as: "kubectl-edit" });
 }

@@ -9,7 +9,7 @@ import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixtu
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
 
-const NEVER = { "test.lockstep.dev/ready": "never" };
+const NEVER_READY = { "test.lockstep.dev/ready": "never" };
 
 /** A Deployment that reads the Secret `db`. The annotations are those of its pods. */
 function reader(name: string, annotations: JsonObject = {}): JsonObject {
@@ -31,7 +31,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
   });
   afterEach(async () => {
     agent.signal("SIGTERM");
-    await agent.ended;
+    await agent.exited;
     await workspace.close();
   });
 
@@ -39,7 +39,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     await workspace.configure({ stack: { secrets } });
   }
 
-  async function begin(
+  async function startAgent(
     secrets: JsonObject,
     source: JsonObject,
     ...manifests: readonly JsonObject[]
@@ -51,41 +51,41 @@ describeReal("a change of the restart settings while restarts are due", () => {
     agent = startLockstep(["run"], { folder: workspace.folder });
   }
 
-  async function change(content: string): Promise<void> {
+  async function changeSecret(content: string): Promise<void> {
     const target = targetIn(workspace.namespace, secret("db", {}));
     const data = { a: Buffer.from(content).toString("base64") };
     await admin().patch(target, { merge: { data } }, { as: "person" });
   }
 
   async function status(): Promise<string> {
-    const parent = {
+    const stateConfigMap = {
       apiVersion: "v1",
       kind: "ConfigMap",
       namespace: workspace.agentNamespace,
       name: "lockstep-shop",
     };
-    return textAt((await admin().find(parent)) ?? {}, "data", "status.json") ?? "";
+    return textAt((await admin().find(stateConfigMap)) ?? {}, "data", "status.json") ?? "";
   }
 
   async function untilInSync(): Promise<void> {
     await eventually("it is in sync", async () => (await status()).includes('"inSync":true'));
   }
 
-  async function untilDue(): Promise<void> {
+  async function untilRestartDue(): Promise<void> {
     await eventually("a restart is due", async () => (await status()).includes("RestartDue"));
   }
 
   /**
    * Waits for the digest annotation on `web`: `k1-…`, or `none k1-…` if the Secret is not watched.
    */
-  async function untilDigest(form: RegExp): Promise<void> {
-    await eventually(`the digest annotation matches ${form}`, async () => {
+  async function untilDigest(pattern: RegExp): Promise<void> {
+    await eventually(`the digest annotation matches ${pattern}`, async () => {
       const live = await admin().find(targetIn(workspace.namespace, deployment("web")));
       const annotations = objectAt(live ?? {}, "metadata", "annotations") ?? {};
-      const [seen = ""] = Object.entries(annotations).flatMap(([key, value]) =>
+      const [digest = ""] = Object.entries(annotations).flatMap(([key, value]) =>
         key.startsWith("lockstep.dev/seen-") && typeof value === "string" ? [value] : [],
       );
-      return live !== undefined && form.test(seen);
+      return live !== undefined && pattern.test(digest);
     });
   }
 
@@ -118,10 +118,10 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   test("shortening the window starts a pending restart", async () => {
-    await begin({ window: "1h" }, secret("db", { a: "one" }), reader("web"));
+    await startAgent({ window: "1h" }, secret("db", { a: "one" }), reader("web"));
     await untilInSync();
-    await change("two");
-    await untilDue();
+    await changeSecret("two");
+    await untilRestartDue();
     expect(await revisionOf("web")).toBe("1");
     await configure({ window: "0s" });
     await untilRevision("web", "2");
@@ -130,22 +130,22 @@ describeReal("a change of the restart settings while restarts are due", () => {
   });
 
   test("watch: off cancels a pending restart, and changes made meanwhile cause no restart later", async () => {
-    await begin({ window: "1h", watch: "all" }, secret("db", { a: "one" }, {}), reader("web"));
+    await startAgent({ window: "1h", watch: "all" }, secret("db", { a: "one" }, {}), reader("web"));
     await untilInSync();
-    await change("two");
-    await untilDue();
+    await changeSecret("two");
+    await untilRestartDue();
     await configure({ window: "0s", watch: "off" });
     await untilDigest(/^none k1/);
-    await change("three");
+    await changeSecret("three");
     await configure({ window: "0s", watch: "all" });
     await untilDigest(/^k1/);
     expect(await revisionOf("web")).toBe("1");
-    await change("four");
+    await changeSecret("four");
     await untilRevision("web", "2");
     // The Secret has no label, so `labelled` does not watch it.
     await configure({ window: "0s", watch: "labelled" });
     await untilDigest(/^none k1/);
-    await change("five");
+    await changeSecret("five");
     await configure({ window: "0s", watch: "all" });
     await untilDigest(/^k1/);
     await untilInSync();
@@ -153,8 +153,8 @@ describeReal("a change of the restart settings while restarts are due", () => {
   });
 
   test.runIf(IS_SOAK)("raising rollAtOnce starts the restarts that were waiting", async () => {
-    const both = [reader("a", NEVER), reader("b", NEVER)];
-    await begin({ window: "0s", rollAtOnce: 1 }, secret("db", { a: "one" }), ...both);
+    const both = [reader("a", NEVER_READY), reader("b", NEVER_READY)];
+    await startAgent({ window: "0s", rollAtOnce: 1 }, secret("db", { a: "one" }), ...both);
     await eventually("their pods run", async () => {
       const { namespace } = workspace;
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
@@ -162,7 +162,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
     });
     await makeReady();
     await untilInSync();
-    await change("two");
+    await changeSecret("two");
     await eventually("one restart waits for the other", async () =>
       (await status()).includes("at most 1 restarting at a time"),
     );

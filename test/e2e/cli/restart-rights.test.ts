@@ -11,21 +11,26 @@ import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { grantShippedRights } from "../../support/cluster/shipped-rights.ts";
+import { grantShippedRoles } from "../../support/cluster/shipped-rights.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
-import { podWithEnv, reader, secret, WATCHED } from "../../support/plan/restart-fixture.ts";
+import {
+  podWithEnv,
+  secretConsumer,
+  secret,
+  WATCH_LABEL,
+} from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const SKY = settings("sky", { colour: "blue" });
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 const SECRETS = { window: "300ms" } as const;
 
 describeReal("restarts with the rights of the shipped rbac.yaml", () => {
@@ -33,7 +38,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
   let kubeconfig = "";
   beforeEach(async () => {
     workspace = await openWorkspace();
-    kubeconfig = await grantShippedRights(workspace);
+    kubeconfig = await grantShippedRoles(workspace);
     await workspace.configure({ cluster: { kubeconfig }, stack: { secrets: SECRETS } });
     await workspace.commit(manifestFiles(SKY, WEB));
     const db = secret("db", { password: "one" });
@@ -46,12 +51,12 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     return lockstep(args, { folder: workspace.folder });
   }
 
-  async function refused(mark: number): Promise<readonly AuditEntry[]> {
+  async function deniedRequestsSince(mark: number): Promise<readonly AuditEntry[]> {
     const user = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
     return (await auditSince(mark, { user })).filter(({ code }) => code === 403);
   }
 
-  async function change(password: string): Promise<void> {
+  async function changePassword(password: string): Promise<void> {
     const data = { password: Buffer.from(password).toString("base64") };
     await admin().patch(secretIn(workspace), { merge: { data } }, { as: "person" });
   }
@@ -68,7 +73,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     // The audit starts after the first pass, which tries to list every served kind and so has
     // denied requests.
     const mark = await auditMark();
-    await change("two");
+    await changePassword("two");
     const plan = await run("plan");
     expect(plan.code).toBe(1);
     expect(plan.stdout).toMatch(
@@ -76,19 +81,19 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     );
     expect(await run("sync")).toMatchObject({ code: 0 });
     expect(await revisionOf(WEB)).toBe("2");
-    await change("three");
+    await changePassword("three");
     await run("sync", "--one-pass");
     expect(await revisionOf(WEB)).toBe("3");
     const status = await run("status");
     expect(status.stdout).toMatch(
       /restart: restarted 1 consumer because Secret\/\S+\/db changed \d+s ago: Deployment\/\S+\/web/,
     );
-    expect(await refused(mark)).toEqual([]);
+    expect(await deniedRequestsSince(mark)).toEqual([]);
   });
 
   test("without access to Secrets, the agent warns, keeps syncing, and does not retry on every pass", async () => {
     await admin().delete(roleIn(workspace, "sources"));
-    await takeSecretsFrom(roleIn(workspace, "own"));
+    await revokeSecretAccess(roleIn(workspace, "own"));
     const agent = startLockstep(["run"], workspace);
     const state = targetIn(workspace.agentNamespace, settings("lockstep-shop", {}));
     await eventually("the stored status is in sync", async () =>
@@ -117,17 +122,17 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
         return textAt(live, "data", cloud) === undefined ? true : undefined;
       });
     }
-    await change("two");
-    const after = await refused(mark);
+    await changePassword("two");
+    const deniedRequests = await deniedRequestsSince(mark);
     // The two denied lists of Secrets are retried with backoff, independently of the passes.
-    const requests = after.map(({ resource, verb }) => `${verb} ${resource}`);
+    const requests = deniedRequests.map(({ resource, verb }) => `${verb} ${resource}`);
     expect(requests.filter((each) => each !== "list secrets")).toEqual([]);
-    expect(after.length).toBeLessThan(12);
+    expect(deniedRequests.length).toBeLessThan(12);
     expect(await revisionOf(WEB)).toBe("1");
-    const warningCount = agent.said().split("do not restart pods").length - 1;
+    const warningCount = agent.output().split("do not restart pods").length - 1;
     expect(warningCount).toBeLessThanOrEqual(2);
     agent.signal("SIGTERM");
-    await agent.ended;
+    await agent.exited;
   });
 
   test("with access to the digest keys only, ConfigMaps restart their consumers, and Secrets get a warning", async () => {
@@ -136,12 +141,12 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     await workspace.commit(manifestFiles(WEB, map, watchedMap("one")));
     expect((await run("sync")).code).toBe(0);
     await workspace.commit(manifestFiles(WEB, map, watchedMap("two")));
-    await change("two");
+    await changePassword("two");
     const synced = await run("sync", "--output", "json");
     expect(synced.code).toBe(0);
     expect([await revisionOf(map), await revisionOf(WEB)]).toEqual(["2", "1"]);
-    const [lint, ...more] = lintsIn(synced);
-    expect([textAt(lint, "what"), more]).toEqual([
+    const [lint, ...otherLints] = lintsIn(synced);
+    expect([textAt(lint, "what"), otherLints]).toEqual([
       expect.stringMatching(/^changes to Secrets in namespace \S+ do not restart pods: /),
       [],
     ]);
@@ -156,7 +161,7 @@ function lintsIn({ stdout }: LockstepResult): readonly Json[] {
 
 function watchedMap(value: string): JsonObject {
   const map = settings("map", { value });
-  return marked(map, { labels: WATCHED });
+  return withMetadata(map, { labels: WATCH_LABEL });
 }
 
 function secretIn({ namespace }: Workspace): Target {
@@ -174,7 +179,7 @@ function roleIn(workspace: Workspace, name: "own" | "sources"): Target {
   };
 }
 
-async function takeSecretsFrom(role: Target): Promise<void> {
+async function revokeSecretAccess(role: Target): Promise<void> {
   const live = await admin().get(role);
   const rules = listAt(live, "rules").filter(
     (rule) => !listAt(rule, "resources").includes("secrets"),

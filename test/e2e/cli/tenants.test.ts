@@ -8,8 +8,8 @@ import {
   admin,
   describeReal,
   freshNamespace,
-  makeNamespace,
-  takeUser,
+  createNamespace,
+  reserveUser,
 } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import {
@@ -18,14 +18,14 @@ import {
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../support/plan/restart-fixture.ts";
+import { secretConsumer, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 const EVERYTHING = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
 const SKY = settings("sky", { colour: "blue" });
 const DB = secret("db", { password: "one" });
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 
 /** Grants the rules to the user in the namespace, or in the whole cluster if there is none. */
 async function grant(
@@ -51,11 +51,11 @@ async function grant(
 }
 
 /** Opens a workspace whose agent has rights only in its own namespace. */
-async function open() {
+async function openRestrictedWorkspace() {
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());
-  const { name: agent, kubeconfig } = await takeUser({ isAdmin: false });
-  await makeNamespace(workspace.agentNamespace);
+  const { name: agent, kubeconfig } = await reserveUser({ isAdmin: false });
+  await createNamespace(workspace.agentNamespace);
   await grant(agent, workspace.agentNamespace, EVERYTHING);
   await workspace.configure({ cluster: { kubeconfig } });
   return { workspace, agent, cluster: { kubeconfig } };
@@ -71,13 +71,13 @@ async function sync(workspace: Workspace) {
   };
 }
 
-function without(...objects: JsonObject[]): Record<string, null> {
+function deletionsOf(...objects: JsonObject[]): Record<string, null> {
   return Object.fromEntries(Object.keys(manifestFiles(...objects)).map((file) => [file, null]));
 }
 
 describeReal("limited rights", () => {
   test("rights in one namespace are enough to apply, revert, and prune after the state was lost", async () => {
-    const { workspace, cluster } = await open();
+    const { workspace, cluster } = await openRestrictedWorkspace();
     const namespace = workspace.agentNamespace;
     await workspace.configure({ cluster, stack: { namespace } });
     await workspace.commit(manifestFiles(SKY, DB, WEB));
@@ -88,7 +88,7 @@ describeReal("limited rights", () => {
     ]);
 
     await admin().delete(targetIn(namespace, settings("lockstep-shop", {})));
-    await workspace.commit(without(DB, WEB));
+    await workspace.commit(deletionsOf(DB, WEB));
     startLockstep(["run"], workspace);
     await eventually(
       "pruned",
@@ -101,7 +101,7 @@ describeReal("limited rights", () => {
   });
 
   test("the error for a missing right names the RBAC rule, and rights on Secrets are needed only in namespaces where Git has some", async () => {
-    const { workspace, agent } = await open();
+    const { workspace, agent } = await openRestrictedWorkspace();
     const { namespace } = workspace;
     const other = await freshNamespace();
     await grant(
@@ -110,9 +110,13 @@ describeReal("limited rights", () => {
       { ...EVERYTHING, resources: ["configmaps"] },
       { ...EVERYTHING, resources: ["namespaces"], resourceNames: [other] },
     );
-    const far = settings("far", {}, { namespace: other });
+    const otherNamespaceMap = settings("far", {}, { namespace: other });
     await workspace.commit(
-      manifestFiles(DB, far, { apiVersion: "v1", kind: "Namespace", metadata: { name: other } }),
+      manifestFiles(DB, otherNamespaceMap, {
+        apiVersion: "v1",
+        kind: "Namespace",
+        metadata: { name: other },
+      }),
     );
     const denied = await lockstep(["sync"], workspace);
     expect(denied.code).toBe(1);
@@ -127,7 +131,7 @@ describeReal("limited rights", () => {
   });
 
   test("two tenants can neither write nor read each other's objects", async () => {
-    const { workspace, agent, cluster } = await open();
+    const { workspace, agent, cluster } = await openRestrictedWorkspace();
     const [shop, bank] = [workspace.namespace, await freshNamespace()];
     for (const namespace of [shop, bank]) {
       await grant(`system:serviceaccount:${namespace}:deployer`, namespace, EVERYTHING);
@@ -182,21 +186,25 @@ describeReal("limited rights", () => {
     await commitFiles(bankRepository, {
       files: manifestFiles(settings("planted", {}, { namespace: shop })),
     });
-    const crossed = await sync(workspace);
-    expect(crossed.errors).toContain(`${shop}:deployer" cannot list resource "configmaps"`);
-    expect(crossed.errors).toContain(`${bank}:deployer" cannot list resource "configmaps"`);
-    await workspace.commit(without(vault));
-    const waiting = await sync(workspace);
-    expect(waiting.errors).toContain(
+    const crossTenantSync = await sync(workspace);
+    expect(crossTenantSync.errors).toContain(`${shop}:deployer" cannot list resource "configmaps"`);
+    expect(crossTenantSync.errors).toContain(`${bank}:deployer" cannot list resource "configmaps"`);
+    await workspace.commit(deletionsOf(vault));
+    const gatedSync = await sync(workspace);
+    expect(gatedSync.errors).toContain(
       `resources: [deployments], verbs: [get, list, watch]} to a Role in namespace ${bank}`,
     );
-    expect(waiting.errors).toContain("reserved for the agent");
+    expect(gatedSync.errors).toContain("reserved for the agent");
     expect(textAt(await admin().get(targetIn(bank, vault)), "data", "pin")).toBe("bank-only");
     for (const object of [...gated, settings("planted", {})]) {
       expect(await admin().find(targetIn(shop, object))).toBeUndefined();
     }
     expect(
-      JSON.stringify([crossed, waiting, await git(workspace.repository, ["log", "--all", "-p"])]),
+      JSON.stringify([
+        crossTenantSync,
+        gatedSync,
+        await git(workspace.repository, ["log", "--all", "-p"]),
+      ]),
     ).not.toContain("bank-only");
 
     // Here the agent is an administrator, and could read the variables itself.
@@ -210,7 +218,7 @@ describeReal("limited rights", () => {
       `${shop}:deployer" cannot get resource "configmaps"`,
     );
 
-    await workspace.commit(without(...gated));
+    await workspace.commit(deletionsOf(...gated));
     await workspace.configure({ cluster, stack: { ...stack, mode: "off" } });
     expect(await lockstep(["release", "shop"], workspace)).toMatchObject({ code: 0 });
     expect(
@@ -219,7 +227,7 @@ describeReal("limited rights", () => {
   });
 
   test("`allow` restricts a stack even if its agent is an administrator", async () => {
-    const { workspace } = await open();
+    const { workspace } = await openRestrictedWorkspace();
     await workspace.configure({
       stack: { allow: { namespaces: [workspace.namespace], kinds: ["ConfigMap"] } },
     });
@@ -239,7 +247,7 @@ describeReal("limited rights", () => {
       {},
       { annotations: { "lockstep.dev/after": "Service/default/kubernetes" } },
     );
-    await workspace.commit({ ...without(DB, outside), ...manifestFiles(gated) });
+    await workspace.commit({ ...deletionsOf(DB, outside), ...manifestFiles(gated) });
     expect((await sync(workspace)).errors).toContain(
       "namespace default is not in the stack's allow.namespaces",
     );

@@ -93,8 +93,8 @@ describeReal("status is either current or marked as stale", () => {
     expect(stdout).toContain("a request to the repository failed (unreachable)");
     expect(stdout).toMatch(/suspended until resumed.*incident-42/);
     expect(stdout).toMatch(/web +Unknown +was ready, 1\.0\.0/);
-    const waited = await workspace.run(`wait --commit ${commit} --timeout 2s`);
-    expect([waited.code, waited.stdout.trimEnd().split("\n").at(-1)]).toEqual([
+    const waitResult = await workspace.run(`wait --commit ${commit} --timeout 2s`);
+    expect([waitResult.code, waitResult.stdout.trimEnd().split("\n").at(-1)]).toEqual([
       1,
       expect.stringContaining(sentence),
     ]);
@@ -119,8 +119,8 @@ describeReal("status is either current or marked as stale", () => {
     await workspace.commit(manifestFiles(settings("a", {})));
     const kubeconfig = JSON.parse(await readFile(workspace.user.kubeconfig, "utf8"));
     const contexts = [{ ...kubeconfig.contexts[0], name: "staging" }];
-    const switched = { ...kubeconfig, contexts, "current-context": "staging" };
-    await writeFile(join(workspace.folder, "kubeconfig"), JSON.stringify(switched));
+    const switchedKubeconfig = { ...kubeconfig, contexts, "current-context": "staging" };
+    await writeFile(join(workspace.folder, "kubeconfig"), JSON.stringify(switchedKubeconfig));
     await workspace.configure({ cluster: { kubeconfig: "kubeconfig" } });
     const { code, stdout, stderr } = await workspace.run("suspend shop");
     expect([code, stdout]).toEqual([3, ""]);
@@ -175,11 +175,11 @@ describeReal("status is either current or marked as stale", () => {
         await workspace.run("suspend shop");
         await workspace.until("it is suspended", ({ suspended }) => suspended !== undefined);
         await kubectl(["-n", workspace.namespace, "rollout", "undo", "deployment/web"]);
-        const fixed = await workspace.until(
+        const rolledBackStatus = await workspace.until(
           "the rolled-back version runs",
           ({ objects }) => objects.at(-1)?.version.running.join() === "1.0.0",
         );
-        expect(fixed.drift).toMatchObject([{ ...change, action: "open" }]);
+        expect(rolledBackStatus.drift).toMatchObject([{ ...change, action: "open" }]);
         const { differences } = JSON.parse((await workspace.run("drift -o json")).stdout).stacks[0];
         expect(differences).toMatchObject([{ ...change, open: true }]);
         expect(await liveImage()).toBe("web:1.0.0");
@@ -203,9 +203,12 @@ describeReal("status is either current or marked as stale", () => {
     }
     startLockstep(["run"], { folder: workspace.folder });
     await workspace.until("the agent runs", ({ objects }) => objects.length > 0);
-    const beside = await workspace.run("sync --timeout 2s");
-    expect([beside.code, beside.stdout]).toEqual([1, expect.stringContaining("timed out after")]);
-    expect(beside.stdout).toMatch(/pod web-\S+: Unschedulable/);
+    const concurrentSync = await workspace.run("sync --timeout 2s");
+    expect([concurrentSync.code, concurrentSync.stdout]).toEqual([
+      1,
+      expect.stringContaining("timed out after"),
+    ]);
+    expect(concurrentSync.stdout).toMatch(/pod web-\S+: Unschedulable/);
   });
 
   test.runIf(IS_SOAK)(

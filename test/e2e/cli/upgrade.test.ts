@@ -8,11 +8,11 @@ import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts"
 import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
 import { lockstep, MAIN, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
-import { auditMark, auditSince, briefEntry } from "../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import type { Files } from "../../support/git/git-repository.ts";
-import { briefEntries, readBranch } from "../../support/git/report-branch-content.ts";
+import { summarizeEntries, readBranch } from "../../support/git/report-branch-content.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
   deployment,
@@ -69,7 +69,7 @@ function job(name: string, annotations: JsonObject = {}): JsonObject {
   };
 }
 
-function exported(image: string): JsonObject {
+function exportedDeployment(image: string): JsonObject {
   return deployment("exported", {
     metadata: { annotations: { "deployment.kubernetes.io/revision": "1" } },
     pod: { containers: [{ name: "web", image }] },
@@ -83,7 +83,7 @@ const FILES: Files = {
     secret("db", { a: "one" }),
     deployment("web", { pod: podWithEnv(fromSecret("db")) }),
     { ...workload("StatefulSet", "store"), metadata: { name: "store" } },
-    exported("web:1.0.0"),
+    exportedDeployment("web:1.0.0"),
     job("seed"),
     job("cleaned-up"),
     job("migrate", { "helm.sh/hook": "pre-install,pre-upgrade" }),
@@ -145,7 +145,7 @@ async function editLevel({ namespace }: Workspace, level: string): Promise<void>
  * Runs an old release to produce a restarted workload, finished Jobs, a drift report and a
  * suspension.
  */
-async function useRelease(main: string, workspace: Workspace): Promise<void> {
+async function createStateWithRelease(main: string, workspace: Workspace): Promise<void> {
   await workspace.configure({ stack: { secrets: { window: "0s" } } });
   await workspace.commit(FILES);
   await run(main, workspace, "sync");
@@ -168,18 +168,20 @@ describeReal("an upgrade from a release", () => {
       const workspace = await openWorkspace();
       onTestFinished(async () => workspace.close());
       const { folder, namespace, repository, user } = workspace;
-      await useRelease(mainOf(release), workspace);
+      await createStateWithRelease(mainOf(release), workspace);
       expect(await rollouts(workspace)).toBe("built exported web web");
       expect(await identities(workspace, "batch/v1", "Job")).toHaveLength(3);
       const before = await workloads(workspace);
       const report = await readBranch(repository, "shop");
-      expect(briefEntries(report.report)).toEqual([expect.stringContaining("by debug: reverted")]);
+      expect(summarizeEntries(report.report)).toEqual([
+        expect.stringContaining("by debug: reverted"),
+      ]);
 
       await editLevel(workspace, "trace");
       const mark = await auditMark();
       async function writes(): Promise<readonly string[]> {
         const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
-        return entries.filter(({ resource }) => resource !== "events").map(briefEntry);
+        return entries.filter(({ resource }) => resource !== "events").map(summarizeEntry);
       }
       const suspended = await lockstep(["sync", "--one-pass"], {
         folder,
@@ -192,9 +194,9 @@ describeReal("an upgrade from a release", () => {
       await run(MAIN, workspace, "sync");
       expect(await workloads(workspace)).toEqual(before);
       expect(await writes()).toContain("patch configmaps/settings 200");
-      const continued = await readBranch(repository, "shop");
-      expect(continued.commits.slice(0, report.commits.length)).toEqual(report.commits);
-      expect(briefEntries(continued.report)).toContainEqual(
+      const reportAfterUpgrade = await readBranch(repository, "shop");
+      expect(reportAfterUpgrade.commits.slice(0, report.commits.length)).toEqual(report.commits);
+      expect(summarizeEntries(reportAfterUpgrade.report)).toContainEqual(
         expect.stringContaining("by trace: reverted"),
       );
       const written = await writes();
@@ -204,7 +206,7 @@ describeReal("an upgrade from a release", () => {
       // Secret digests and the inventory still work, and the Deployment with an exported revision
       // annotation rolls out without a fight.
       await workspace.commit({
-        ...manifestFiles(secret("db", { a: "three" }), exported("web:1.1.0")),
+        ...manifestFiles(secret("db", { a: "three" }), exportedDeployment("web:1.1.0")),
         "configmap-settings.yaml": null,
       });
       await run(MAIN, workspace, "sync");
@@ -218,9 +220,9 @@ test.for(suiteSize({ sample: RELEASES.slice(-1), soak: RELEASES }))(
   "the embedded cluster keeps the objects that %s stored",
   async (release) => {
     const { folder, kubeconfig } = await openEmbeddedWorkspace();
-    async function objectsUnder(main: string): Promise<string> {
+    async function listObjectsWith(main: string): Promise<string> {
       const agent = startLockstep(["run"], { folder, main });
-      await eventually("the example is in sync", () => agent.said().includes("in sync at"), {
+      await eventually("the example is in sync", () => agent.output().includes("in sync at"), {
         timeoutMs: 80_000,
       });
       const columns =
@@ -230,11 +232,11 @@ test.for(suiteSize({ sample: RELEASES.slice(-1), soak: RELEASES }))(
         { kubeconfig },
       );
       agent.signal("SIGTERM");
-      await agent.ended;
+      await agent.exited;
       return stdout;
     }
-    const before = await objectsUnder(mainOf(release));
+    const before = await listObjectsWith(mainOf(release));
     expect(before).toMatch(/^Pod +web-/m);
-    expect(await objectsUnder(MAIN)).toBe(before);
+    expect(await listObjectsWith(MAIN)).toBe(before);
   },
 );

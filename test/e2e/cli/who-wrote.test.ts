@@ -25,11 +25,11 @@ async function openSyncedExample(): Promise<EmbeddedWorkspace> {
   const workspace = await openEmbeddedWorkspace();
   await writeFile(join(workspace.folder, "manifests-example/shop/login.yaml"), LOGIN);
   const agent = startLockstep(["run"], workspace);
-  await eventually("all is in sync", () => agent.said().includes("Everything is in sync"));
+  await eventually("all is in sync", () => agent.output().includes("Everything is in sync"));
   agent.signal("SIGINT");
-  await agent.ended;
+  await agent.exited;
   const cluster = startLockstep(["cluster"], workspace);
-  await eventually("the cluster runs", () => cluster.said().includes("kubectl"));
+  await eventually("the cluster runs", () => cluster.output().includes("kubectl"));
   return workspace;
 }
 
@@ -42,8 +42,8 @@ describe("`drift` and `blame`", () => {
   test("describes each difference with its author, the certainty and the planned action, and writes nothing", async () => {
     const workspace = await openSyncedExample();
     const { folder } = workspace;
-    const quiet = await lockstep(["drift"], { folder });
-    expect([quiet.code, quiet.stdout]).toEqual([
+    const noDrift = await lockstep(["drift"], { folder });
+    expect([noDrift.code, noDrift.stdout]).toEqual([
       0,
       expect.stringMatching(/^example: the cluster matches Git at [0-9a-f]{7}\n$/),
     ]);
@@ -65,7 +65,7 @@ describe("`drift` and `blame`", () => {
       "--type=json",
       '--patch=[{"op":"remove","path":"/data/banner"}]',
     );
-    const before = await versions(workspace);
+    const before = await resourceVersions(workspace);
 
     const [drift, json, blame, secret] = await Promise.all([
       lockstep(["drift"], { folder }),
@@ -84,8 +84,8 @@ describe("`drift` and `blame`", () => {
       "spec.replicas",
     ]);
     for (const line of BLAME) expect(withoutAges(blame.stdout)).toMatch(line);
-    const owned = listAt(checkSchema("blame", secret.stdout), "fields");
-    expect(owned.map((each) => `${textAt(each, "where")} = ${textAt(each, "value")}`)).toEqual(
+    const fields = listAt(checkSchema("blame", secret.stdout), "fields");
+    expect(fields.map((each) => `${textAt(each, "where")} = ${textAt(each, "value")}`)).toEqual(
       expect.arrayContaining(["data.pin = (secret)", "data.user = (secret)"]),
     );
     const outputs = [drift, json, blame, secret].flatMap(({ stdout, stderr }) => [stdout, stderr]);
@@ -93,7 +93,7 @@ describe("`drift` and `blame`", () => {
       expect(outputs.join()).not.toContain(word);
       expect(outputs.join()).not.toContain(Buffer.from(word).toString("base64"));
     }
-    expect(await versions(workspace)).toBe(before);
+    expect(await resourceVersions(workspace)).toBe(before);
   });
 });
 
@@ -130,7 +130,7 @@ function withoutAges(text: string): string {
     .replaceAll(/\b(?:\d+m)?\d+s(?= )/g, "<age>");
 }
 
-async function versions({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
+async function resourceVersions({ kubeconfig }: EmbeddedWorkspace): Promise<string> {
   const path = "jsonpath={.items[*].metadata.resourceVersion}";
   const kinds = "deployments,configmaps,secrets,services";
   return (await kubectl(["get", kinds, "-A", "-o", path], { kubeconfig })).stdout;

@@ -3,7 +3,7 @@ import type { ForgePort } from "../../../src/ports/forge-port.ts";
 import type { GiteaFixture } from "../../support/forge/forge-fixture.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { makeFolderFixture } from "../../support/git/git-fixture.ts";
-import { BRANCH, change, hurriedClock } from "../../support/git/report-branch.ts";
+import { BRANCH, reportChange, instantClock } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
@@ -30,7 +30,7 @@ describe("behaviour of a real Gitea", () => {
     await host.push(repository, "team/main");
     const created = await forge.createPullRequest({ ...REQUEST, base: "team/main" });
     await forge.closePullRequest(created.number);
-    await admin.ask("DELETE", `/repos/${repository}/branches/${encodeURIComponent(HEAD)}`);
+    await admin.request("DELETE", `/repos/${repository}/branches/${encodeURIComponent(HEAD)}`);
     expect(await forge.findPullRequest({ head: HEAD, base: "team/main" })).toEqual({
       ...created,
       state: "closed",
@@ -40,7 +40,7 @@ describe("behaviour of a real Gitea", () => {
 
   test("follows a renamed repository, also for writes", async () => {
     const { host, repository, forge } = await setUp();
-    await host.gitea.admin.ask("PATCH", `/repos/${repository}`, { name: "moved" });
+    await host.gitea.admin.request("PATCH", `/repos/${repository}`, { name: "moved" });
     const created = await forge.createPullRequest(REQUEST);
     expect(created.url).toContain("/moved/pulls/1");
     expect(await forge.findPullRequest(REQUEST)).toEqual(created);
@@ -51,13 +51,13 @@ describe("behaviour of a real Gitea", () => {
     const { admin } = host.gitea;
     for (let index = 0; index < 5; index += 1) {
       const label = { name: `label-${index}`, color: "#ffffff" };
-      await admin.ask("POST", `/repos/${repository}/labels`, label);
+      await admin.request("POST", `/repos/${repository}/labels`, label);
     }
     await forge.createPullRequest(REQUEST);
     await forge.addLabels(1, ["label-4", "label-0"]);
     expect(await host.labelsOf(repository, 1)).toEqual(["label-0", "label-4"]);
-    const last = await admin.ask("GET", `/repos/${repository}/labels?page=2`);
-    expect(last).toHaveLength(2);
+    const lastPage = await admin.request("GET", `/repos/${repository}/labels?page=2`);
+    expect(lastPage).toHaveLength(2);
   });
 
   test("finds a closed pull request beyond the first page", async () => {
@@ -67,7 +67,7 @@ describe("behaviour of a real Gitea", () => {
     await forge.closePullRequest(created.number);
     for (let index = 0; index < 3; index += 1) {
       const branch = `other-${index}`;
-      await admin.ask("POST", `/repos/${repository}/branches`, {
+      await admin.request("POST", `/repos/${repository}/branches`, {
         new_branch_name: branch,
         old_ref_name: HEAD,
       });
@@ -81,23 +81,23 @@ describe("behaviour of a real Gitea", () => {
     const { host, repository } = await setUp();
     const { admin } = host.gitea;
     const reader = await admin.makeUser("reader", ["read:repository", "read:issue"]);
-    const port = host.open(repository, { surroundings: { token: reader.token } });
+    const port = host.open(repository, { connection: { token: reader.token } });
     expect(await port.findPullRequest(REQUEST)).toBeUndefined();
     expect(await errorOf(port.createPullRequest(REQUEST))).toMatch(
       /^forbidden: .*: the token lacks permission to open a pull request \(403: .+\): grant it read and write/,
     );
-    await admin.ask("PATCH", `/repos/${repository}`, { private: true });
+    await admin.request("PATCH", `/repos/${repository}`, { private: true });
     expect(await errorOf(port.findPullRequest(REQUEST))).toMatch(/^not-found: /);
   });
 
   test("the report branch is pushed with the same token, and its commit gets a status", async () => {
     const { host, repository, forge } = await setUp();
     const git = await makeFolderFixture();
-    const reportBranch = git.openLedger(`${host.gitea.url}/${repository}.git`, {
+    const reportBranch = git.openReportBranch(`${host.gitea.url}/${repository}.git`, {
       token: host.token,
-      clock: hurriedClock,
+      clock: instantClock,
     });
-    const commit = (await reportBranch.commit(change("# Drift"))) ?? "";
+    const commit = (await reportBranch.commit(reportChange("# Drift"))) ?? "";
     await git.close();
     expect(await host.gitea.admin.tipOf(repository, encodeURIComponent(BRANCH))).toBe(commit);
     await forge.setCommitStatus(commit, STATUS);
@@ -106,8 +106,8 @@ describe("behaviour of a real Gitea", () => {
 
   test("Gitea responds with 500 for a missing commit or issue, which counts as unreachable", async () => {
     const { forge } = await setUp();
-    const refused = [forge.setCommitStatus("0".repeat(40), STATUS), forge.comment(77, "x")];
-    const errors = await Promise.all(refused.map(errorOf));
+    const failingCalls = [forge.setCommitStatus("0".repeat(40), STATUS), forge.comment(77, "x")];
+    const errors = await Promise.all(failingCalls.map(errorOf));
     expect(errors.map((each) => each.split(":")[0])).toEqual(["unreachable", "unreachable"]);
   });
 

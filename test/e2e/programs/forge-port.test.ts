@@ -19,7 +19,7 @@ function request(): {
   return { head: HEAD, base: "main", title: "Adopt 2 changes", body: "as *found*\n" };
 }
 
-function brief(found: PullRequest | undefined): string {
+function summarize(found: PullRequest | undefined): string {
   if (found === undefined) return "none";
   const { number, state, title, body } = found;
   return `${number} ${state} ${title}: ${body.trim()}`;
@@ -54,7 +54,7 @@ describe.each([
     const { host, repository, forge, commit } = await setUp();
     expect(await forge.findPullRequest(request())).toBeUndefined();
     const created = await forge.createPullRequest(request());
-    expect(brief(created)).toBe("1 open Adopt 2 changes: as *found*");
+    expect(summarize(created)).toBe("1 open Adopt 2 changes: as *found*");
     expect(created.headCommit).toBe(commit);
     expect(created.url).toMatch(new RegExp(`^https?://.*${repository}/.*/1$`));
     expect(await forge.findPullRequest(request())).toEqual(created);
@@ -81,11 +81,11 @@ describe.each([
     expect((await forge.findPullRequest(request()))?.number).toBe(other.number);
     const base = "nothing";
     expect(await forge.findPullRequest({ head: HEAD, base })).toBeUndefined();
-    expect(await forge.findPullRequest({ head: HEAD, base, known: number })).toMatchObject({
+    expect(await forge.findPullRequest({ head: HEAD, base, knownNumber: number })).toMatchObject({
       ...retargeted,
       state: "closed",
     });
-    expect(await forge.findPullRequest({ head: "x", base, known: number })).toBeUndefined();
+    expect(await forge.findPullRequest({ head: "x", base, knownNumber: number })).toBeUndefined();
   });
 
   test("is returned unchanged if another client opened it first", async () => {
@@ -108,11 +108,11 @@ describe.each([
     const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "ünï <!-- x -->" });
-    expect(brief(await forge.findPullRequest(request()))).toBe(
+    expect(summarize(await forge.findPullRequest(request()))).toBe(
       "1 open Adopt 3 changes: ünï <!-- x -->",
     );
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "" });
-    expect(brief(await forge.findPullRequest(request()))).toBe("1 open Adopt 3 changes: ");
+    expect(summarize(await forge.findPullRequest(request()))).toBe("1 open Adopt 3 changes: ");
     await forge.comment(1, "one");
     await forge.comment(1, "two\n<!-- marker -->");
     expect(await host.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
@@ -122,21 +122,21 @@ describe.each([
     const { forge } = await setUp();
     await forge.createPullRequest(request());
     await forge.closePullRequest(1);
-    expect(brief(await forge.findPullRequest(request()))).toBe(
+    expect(summarize(await forge.findPullRequest(request()))).toBe(
       "1 closed Adopt 2 changes: as *found*",
     );
     await forge.closePullRequest(1);
     expect((await forge.createPullRequest({ ...request(), title: "Again" })).number).toBe(2);
-    expect(brief(await forge.findPullRequest(request()))).toBe("2 open Again: as *found*");
+    expect(summarize(await forge.findPullRequest(request()))).toBe("2 open Again: as *found*");
     await forge.closePullRequest(2);
-    expect(brief(await forge.findPullRequest(request()))).toBe("2 closed Again: as *found*");
+    expect(summarize(await forge.findPullRequest(request()))).toBe("2 closed Again: as *found*");
   });
 
   test("is reported as merged after a merge, and closing it then changes nothing", async () => {
     const { host, repository, forge } = await setUp();
     await forge.createPullRequest(request());
     await host.merge(repository, 1);
-    expect(brief(await forge.findPullRequest(request()))).toBe(
+    expect(summarize(await forge.findPullRequest(request()))).toBe(
       "1 merged Adopt 2 changes: as *found*",
     );
     await forge.closePullRequest(1);
@@ -154,13 +154,13 @@ describe.each([
 
   test("a file's URL is below the repository's, with each path segment escaped", async () => {
     const { repository, forge } = await setUp();
-    const between = { Gitea: "src/branch", GitHub: "blob", GitLab: "-/blob" }[name];
+    const fileRoute = { Gitea: "src/branch", GitHub: "blob", GitLab: "-/blob" }[name];
     const path = "drift reports/(x)/#1?.md";
     const page = await forge.findFilePage({ branch: HEAD, path });
     const { origin, pathname, search, hash } = new URL(page ?? "");
     expect(origin).toMatch(/^https?:\/\/(?:git(?:hub|lab)\.example|127\.0\.0\.1:\d+)$/);
     expect(`${pathname}${search}${hash}`).toBe(
-      `/${repository}/${between}/${HEAD}/drift%20reports/%28x%29/%231%3F.md`,
+      `/${repository}/${fileRoute}/${HEAD}/drift%20reports/%28x%29/%231%3F.md`,
     );
     expect(await forge.findFilePage({ branch: HEAD, path })).toBe(page);
   });
@@ -194,21 +194,21 @@ describe.each([
   test("texts up to the limits are accepted, and longer ones are not sent", async () => {
     const { host, repository, forge, commit } = await setUp();
     const { title, body, description } = forge.limits;
-    const long = {
+    const longestTexts = {
       title: "t".repeat(title),
       body: `${"ü".repeat(1_000)}${"b".repeat(body - 1_000)}`,
     };
-    await forge.createPullRequest({ ...request(), ...long });
-    expect(await forge.findPullRequest(request())).toMatchObject(long);
+    await forge.createPullRequest({ ...request(), ...longestTexts });
+    expect(await forge.findPullRequest(request())).toMatchObject(longestTexts);
     await forge.setCommitStatus(commit, {
       context: "c",
       state: "success",
       description: "d".repeat(description),
     });
-    const refused = [
-      forge.createPullRequest({ ...request(), title: `${long.title}t` }),
-      forge.updatePullRequest(1, { title: "t", body: `${long.body}b` }),
-      forge.comment(1, `${long.body}b`),
+    const oversizedCalls = [
+      forge.createPullRequest({ ...request(), title: `${longestTexts.title}t` }),
+      forge.updatePullRequest(1, { title: "t", body: `${longestTexts.body}b` }),
+      forge.comment(1, `${longestTexts.body}b`),
       forge.setCommitStatus(commit, {
         context: "c",
         state: "success",
@@ -216,7 +216,7 @@ describe.each([
       }),
     ];
     const codes = await Promise.all(
-      refused.map(async (work) => (await errorOf(work)).split(":")[0]),
+      oversizedCalls.map(async (call) => (await errorOf(call)).split(":")[0]),
     );
     expect(codes).toEqual(["too-large", "too-large", "too-large", "too-large"]);
     expect(await host.commentsOf(repository, 1)).toEqual([]);
@@ -224,17 +224,17 @@ describe.each([
 
   test("API errors have codes", async () => {
     const { host, repository, forge } = await setUp();
-    const lost = host.open(`${repository}-lost`);
-    const stranger = host.open(repository, { surroundings: { token: "0123456789abcdef" } });
+    const missingRepository = host.open(`${repository}-lost`);
+    const wrongTokenClient = host.open(repository, { connection: { token: "0123456789abcdef" } });
     const codes = await Promise.all(
       [
-        stranger.findPullRequest(request()),
-        stranger.comment(1, "x"),
-        lost.findPullRequest(request()),
-        lost.createPullRequest(request()),
+        wrongTokenClient.findPullRequest(request()),
+        wrongTokenClient.comment(1, "x"),
+        missingRepository.findPullRequest(request()),
+        missingRepository.createPullRequest(request()),
         forge.updatePullRequest(77, { title: "t", body: "b" }),
         forge.closePullRequest(77),
-      ].map(async (work) => (await errorOf(work)).split(":")[0]),
+      ].map(async (call) => (await errorOf(call)).split(":")[0]),
     );
     expect(codes).toEqual([
       "unauthorized",
@@ -244,7 +244,9 @@ describe.each([
       "not-found",
       "not-found",
     ]);
-    const nothing = await errorOf(forge.createPullRequest({ ...request(), head: "nothing" }));
-    expect(nothing.split(":")[0]).toBe(name === "Gitea" ? "not-found" : "refused");
+    const missingBranchError = await errorOf(
+      forge.createPullRequest({ ...request(), head: "nothing" }),
+    );
+    expect(missingBranchError.split(":")[0]).toBe(name === "Gitea" ? "not-found" : "refused");
   });
 });

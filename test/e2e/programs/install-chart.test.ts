@@ -8,7 +8,7 @@ import { programPath } from "../../support/real/programs.ts";
 const CHART = join(import.meta.dirname, "../../../charts/lockstep");
 const RULES = [{ apiGroups: [""], resources: ["pods"], verbs: ["list"] }];
 
-const SMALL = {
+const MINIMAL_INSTALL = {
   name: "lockstep",
   namespace: "gitops",
   image: "registry.example/lockstep:1",
@@ -20,8 +20,8 @@ const SMALL = {
   rules: new Map([["gitops", RULES]]),
 };
 
-const FULL = {
-  ...SMALL,
+const FULL_INSTALL = {
+  ...MINIMAL_INSTALL,
   config: { agent: { namespace: "gitops", hooks: { secretEnv: "HOOK" } } },
   credentials: [
     { kind: "env", key: "HOOK" },
@@ -40,16 +40,19 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     return { objects: parseAllDocuments(stdout).map((each) => each.toJS()), stderr };
   }
 
-  test.each([SMALL, FULL])("renders the same objects as lockstep install", (install) => {
-    expect(new Set(template(helmValuesOf(install)).objects)).toEqual(
-      new Set(installManifests(install)),
-    );
-  });
+  test.each([MINIMAL_INSTALL, FULL_INSTALL])(
+    "renders the same objects as lockstep install",
+    (install) => {
+      expect(new Set(template(helmValuesOf(install)).objects)).toEqual(
+        new Set(installManifests(install)),
+      );
+    },
+  );
 
   test("passes pod settings to the Deployment", () => {
     const pod = { nodeSelector: { pool: "a" }, imagePullSecrets: [{ name: "b" }] };
     const env = [{ name: "NO_PROXY", value: "c" }];
-    const { objects } = template({ ...helmValuesOf(SMALL), ...pod, env, replicas: 0 });
+    const { objects } = template({ ...helmValuesOf(MINIMAL_INSTALL), ...pod, env, replicas: 0 });
     expect(objects.at(-1).spec).toMatchObject({
       replicas: 0,
       template: { spec: { ...pod, containers: [{ env }] } },
@@ -58,7 +61,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
 
   test("rejects missing values, and a namespace other than the configuration's", () => {
     expect(template({}).stderr).toContain("lockstep install --output helm-values");
-    expect(template(helmValuesOf(SMALL), "default").stderr).toContain(
+    expect(template(helmValuesOf(MINIMAL_INSTALL), "default").stderr).toContain(
       "install with --namespace gitops",
     );
   });

@@ -13,8 +13,8 @@ import { IS_SOAK } from "../../support/runner/soak.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
 const folder = await mkdtemp(join(tmpdir(), "lockstep-package-"));
-const listed = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
-const sources = listed.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
+const fileList = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
+const sources = fileList.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
 
 /**
  * The install methods. Only the soak run installs from Git, which also installs every development
@@ -66,8 +66,8 @@ test.each(INSTALLS)(
       (path) =>
         /^(src|simulator\/src|charts|manifests-example)\//.test(path) && !/\.(ts|md)$/.test(path),
     );
-    const needed = [...data, "dist/web/page/page.js", "dist/THIRD-PARTY-LICENSES.txt"];
-    expect(needed.filter((path) => !files.includes(path))).toEqual([]);
+    const requiredFiles = [...data, "dist/web/page/page.js", "dist/THIRD-PARTY-LICENSES.txt"];
+    expect(requiredFiles.filter((path) => !files.includes(path))).toEqual([]);
     expect(files.filter((path) => /^((simulator\/)?test\/|\.)|\.(ts|map)$/.test(path))).toEqual([]);
   },
 );

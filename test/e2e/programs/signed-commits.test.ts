@@ -11,7 +11,7 @@ import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signe
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { makeSshKey, verifyCommit } from "../../support/git/make-ssh-key.ts";
-import { BRANCH, change, hurriedClock } from "../../support/git/report-branch.ts";
+import { BRANCH, reportChange, instantClock } from "../../support/git/report-branch.ts";
 
 const run = promisify(execFile);
 const COMMITTER = { name: "Bot of Zoë", email: "lockstep@demo" };
@@ -29,13 +29,23 @@ afterAll(async () => {
 
 function sourceOf(url: string): Parameters<typeof openReportBranch>[0] {
   const caFile = fixture.server.caFile;
-  const none = { username: undefined, tokenFile: undefined, tokenEnv: undefined };
-  return { url, branch: "main", path: ".", caFile, ...none };
+  const unsetOptions = { username: undefined, tokenFile: undefined, tokenEnv: undefined };
+  return { url, branch: "main", path: ".", caFile, ...unsetOptions };
 }
 
-function surroundings(): Parameters<typeof openReportBranch>[2] {
-  const none = { token: undefined, httpsProxy: undefined, noProxy: undefined, searchPath: "" };
-  return { workDir: join(folder, "work"), configFolder: folder, clock: hurriedClock, ...none };
+function connectionOptions(): Parameters<typeof openReportBranch>[2] {
+  const unsetOptions = {
+    token: undefined,
+    httpsProxy: undefined,
+    noProxy: undefined,
+    searchPath: "",
+  };
+  return {
+    workDir: join(folder, "work"),
+    configFolder: folder,
+    clock: instantClock,
+    ...unsetOptions,
+  };
 }
 
 describe("a signed commit", () => {
@@ -54,9 +64,9 @@ describe("a signed commit", () => {
     const reportBranch = openReportBranch(
       sourceOf(repository),
       { branch: BRANCH, committer: COMMITTER, sign: openCommitSigner(key.path) },
-      surroundings(),
+      connectionOptions(),
     );
-    await reportBranch.commit(change("1"));
+    await reportBranch.commit(reportChange("1"));
     await reportBranch.close();
     expect(await verifyCommit(repository, BRANCH, key)).toBe("G lockstep@demo");
   });
@@ -69,10 +79,10 @@ describe("a signed commit", () => {
       const reportBranch = openReportBranch(
         sourceOf(repository[address]),
         { branch: BRANCH, committer: COMMITTER, sign: openCommitSigner(key.path) },
-        surroundings(),
+        connectionOptions(),
       );
       for (const text of ["1", "2"]) {
-        const commit = (await reportBranch.commit(change(text))) ?? "";
+        const commit = (await reportBranch.commit(reportChange(text))) ?? "";
         expect(await verifyCommit(repository.folder, commit, key)).toBe("G lockstep@demo");
         expect((await git(repository.folder, ["rev-parse", BRANCH])).trim()).toBe(commit);
       }
@@ -86,10 +96,10 @@ describe("a signed commit", () => {
     const sign = openCommitSigner(key.path);
     const { folder: repository, url } = await fixture.makeRepository();
     const base = await commitFiles(repository, { files: { "a.yaml": "a: 1\n" } });
-    const offer = openProposalBranch(
+    const proposalBranch = openProposalBranch(
       sourceOf(url),
       { branch: "adopt", committer: COMMITTER, sign },
-      surroundings(),
+      connectionOptions(),
     );
     const edit = {
       base,
@@ -97,12 +107,15 @@ describe("a signed commit", () => {
       message: "Adopt",
       expected: undefined,
     };
-    const rebuilt = await offer.rebuild(edit);
+    const rebuilt = await proposalBranch.rebuild(edit);
     const commit = "commit" in rebuilt ? rebuilt.commit : "";
     expect(await verifyCommit(repository, commit, key)).toBe("G lockstep@demo");
-    expect(await offer.findTip()).toEqual({ commit, isOurs: true });
-    expect(await offer.rebuild({ ...edit, expected: commit })).toEqual({ kind: "same", commit });
-    await offer.close();
+    expect(await proposalBranch.findTip()).toEqual({ commit, isOurs: true });
+    expect(await proposalBranch.rebuild({ ...edit, expected: commit })).toEqual({
+      kind: "same",
+      commit,
+    });
+    await proposalBranch.close();
 
     const raw = await git(repository, ["cat-file", "commit", commit]);
     await writeFile(join(folder, "forged"), raw.replace("Adopt", "Adept"));
@@ -172,22 +185,22 @@ describe("a signed commit", () => {
     const reportBranch = openReportBranch(
       sourceOf(repository),
       { branch: BRANCH, committer },
-      surroundings(),
+      connectionOptions(),
     );
     await reportBranch.commit({
-      ...change("1"),
+      ...reportChange("1"),
       message: "Drift: 1 change\n\nLockstep-Report: demo/shop\n",
     });
-    await reportBranch.commit({ ...change("2"), message: "Skip: nothing\n" });
-    const shown = await git(repository, [
+    await reportBranch.commit({ ...reportChange("2"), message: "Skip: nothing\n" });
+    const log = await git(repository, [
       "log",
       "--format=%an <%ae> %cn <%ce>%n%B%(trailers:unfold,separator=%x7C)%n--",
       BRANCH,
     ]);
-    const who = "Bot of Zoë <lockstep@demo> Bot of Zoë <lockstep@demo>";
-    expect(shown.split("--\n").map((each) => each.trim())).toEqual([
-      `${who}\nSkip: nothing\n\nSkip-CI: true\nTeam: shop\nSkip-CI: true|Team: shop`,
-      `${who}\nDrift: 1 change\n\nLockstep-Report: demo/shop\nSkip-CI: true\nTeam: shop\nLockstep-Report: demo/shop|Skip-CI: true|Team: shop`,
+    const authorAndCommitter = "Bot of Zoë <lockstep@demo> Bot of Zoë <lockstep@demo>";
+    expect(log.split("--\n").map((each) => each.trim())).toEqual([
+      `${authorAndCommitter}\nSkip: nothing\n\nSkip-CI: true\nTeam: shop\nSkip-CI: true|Team: shop`,
+      `${authorAndCommitter}\nDrift: 1 change\n\nLockstep-Report: demo/shop\nSkip-CI: true\nTeam: shop\nLockstep-Report: demo/shop|Skip-CI: true|Team: shop`,
       "",
     ]);
   });

@@ -16,7 +16,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-async function refusal(path: string): Promise<string> {
+async function signingErrorOf(path: string): Promise<string> {
   const message = await errorOf(openCommitSigner(path)("x"));
   return message.replace(`the signing key ${path} `, "… ");
 }
@@ -30,7 +30,7 @@ describe("an unusable signing key", () => {
       }),
       await makeSshKey(folder, ["-t", "rsa", "-b", "1024", "-m", "PEM"], { passphrase: "hunter2" }),
     ];
-    expect(new Set(await Promise.all(keys.map(async ({ path }) => refusal(path))))).toEqual(
+    expect(new Set(await Promise.all(keys.map(async ({ path }) => signingErrorOf(path))))).toEqual(
       new Set([
         'no-signature: … has a passphrase: remove it with ssh-keygen -p -N "", or use another key',
       ]),
@@ -46,14 +46,17 @@ describe("an unusable signing key", () => {
     );
     const message =
       "no-signature: … is a public key: set reports.signingKeyFile to the private key";
-    expect([await refusal(`${path}.pub`), await refusal(pem)]).toEqual([message, message]);
+    expect([await signingErrorOf(`${path}.pub`), await signingErrorOf(pem)]).toEqual([
+      message,
+      message,
+    ]);
   });
 
   test("an unsupported key type is rejected", async () => {
     const path = join(folder, "ed448");
     const { privateKey } = generateKeyPairSync("ed448");
     await writeFile(path, privateKey.export({ type: "pkcs8", format: "pem" }));
-    expect(await refusal(path)).toBe(
+    expect(await signingErrorOf(path)).toBe(
       'no-signature: … has an unsupported type: create a key with ssh-keygen -t ed25519 -N ""',
     );
   });
@@ -75,7 +78,7 @@ describe("an unusable signing key", () => {
   ])("%s is rejected", async (what, text, message) => {
     const path = join(folder, what);
     await writeFile(path, text);
-    expect(await refusal(path)).toContain(`no-signature: … ${message}`);
+    expect(await signingErrorOf(path)).toContain(`no-signature: … ${message}`);
   });
 
   test("a truncated or altered key gives a source error or a signature, never an internal error", async () => {
@@ -85,10 +88,10 @@ describe("an unusable signing key", () => {
     const stride = suiteSize({ sample: 5, soak: 1 });
     const outcomes = new Set<string>();
     for (let offset = 0; offset < bytes.length; offset += stride) {
-      const cut = bytes.subarray(0, offset);
+      const truncated = bytes.subarray(0, offset);
       const changed = Buffer.from(bytes);
       changed[offset] = (changed[offset] ?? 0) ^ 0x80;
-      for (const each of [cut, changed]) {
+      for (const each of [truncated, changed]) {
         const text = [first, each.toString("base64"), lines.at(-1), ""].join("\n");
         await writeFile(`${path}-changed`, text);
         const outcome = await openCommitSigner(`${path}-changed`)("x").then(
@@ -104,14 +107,14 @@ describe("an unusable signing key", () => {
   test("a missing file or a folder is reported, and signing works once the key exists", async () => {
     const path = join(folder, "later");
     const sign = openCommitSigner(path);
-    expect(await refusal(path)).toBe(
+    expect(await signingErrorOf(path)).toBe(
       "no-signature: … does not exist: check reports.signingKeyFile",
     );
-    expect(await refusal(folder)).toBe(
+    expect(await signingErrorOf(folder)).toBe(
       "no-signature: … is a folder: set reports.signingKeyFile to the key file",
     );
-    const { path: made } = await makeSshKey(folder, ["-t", "ed25519", "-a", "5"]);
-    await writeFile(path, await readFile(made));
+    const { path: generatedPath } = await makeSshKey(folder, ["-t", "ed25519", "-a", "5"]);
+    await writeFile(path, await readFile(generatedPath));
     await chmod(path, 0o644);
     expect(await sign("x")).toMatch(/^-----BEGIN SSH SIGNATURE-----\n/);
   });

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type GitFixture, makeFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { errorOf, textAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt } from "../../support/git/source-texts.ts";
 import { generateSshKey, type SshServer, startSshServer } from "../../support/git/ssh-server.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { programPath } from "../../support/real/programs.ts";
@@ -56,8 +56,8 @@ describe.each([
     const source = fixture.openSource(url);
     expect(await source.findTip()).toBe(cloned);
     await commitFiles(folder, { files: { a: "new" } });
-    expect(await textAt(source, await source.findTip(), "a")).toBe("new");
-    expect(await textAt(source, old, "a")).toBe("old");
+    expect(await readFileAt(source, await source.findTip(), "a")).toBe("new");
+    expect(await readFileAt(source, old, "a")).toBe("old");
   });
 
   test("serves annotated tags, also when only the commit is asked for", async () => {
@@ -67,7 +67,7 @@ describe.each([
     await git(folder, ["tag", "-am", "release", "v1.0.0"]);
     await commitFiles(folder, { files: { a: "unrelated" }, from: "none" });
     expect(await fixture.openSource(url, { config: { semver: "1.x" } }).findTip()).toBe(commit);
-    expect(await textAt(fixture.openSource(url, { config: { commit } }), commit, "a")).toBe(
+    expect(await readFileAt(fixture.openSource(url, { config: { commit } }), commit, "a")).toBe(
       "tagged",
     );
   });
@@ -82,16 +82,18 @@ test("a pinned commit is found once it is pushed", async () => {
   const source = fixture.openSource(url, { config: { commit } });
   expect(await errorOf(source.findTip())).toMatch(/^lost-commit: /);
   await git(folder, ["update-ref", "refs/heads/main", later]);
-  expect(await textAt(source, await source.findTip(), "a")).toBe("2");
+  expect(await readFileAt(source, await source.findTip(), "a")).toBe("2");
 });
 
 test("pushes reports and pull request branches, and quotes a hook that rejects a push", async () => {
   const { folder, url } = await fixture.makeRepository();
   const base = await commitFiles(folder, { files: { a: "1" } });
-  const reportBranch = fixture.openLedger(url);
+  const reportBranch = fixture.openReportBranch(url);
   await reportBranch.commit(change("first"));
   await reportBranch.commit(change("second"));
-  await fixture.openOfferBranch(url).rebuild({ ...change("adopted"), base, expected: undefined });
+  await fixture
+    .openProposalBranch(url)
+    .rebuild({ ...change("adopted"), base, expected: undefined });
   expect(await git(folder, ["show", "lockstep/demo/shop:a"])).toBe("second");
   expect(await git(folder, ["show", "lockstep/demo/shop-adopt:a"])).toBe("adopted");
   await git(folder, ["fsck", "--strict"]);

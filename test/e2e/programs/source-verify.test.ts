@@ -6,7 +6,7 @@ import type { SourcePort } from "../../../src/ports/source-port.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { signTip } from "../../support/git/signed-tip.ts";
-import { errorOf, textAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt } from "../../support/git/source-texts.ts";
 import { generateSshKey } from "../../support/git/ssh-server.ts";
 import { programPath } from "../../support/real/programs.ts";
 
@@ -19,7 +19,7 @@ let sshKey: string;
  * The keys file's content: SSH and OpenPGP keys, each format with an unrelated key before the
  * signer's.
  */
-let trusted: string;
+let trustedKeys: string;
 
 function gpg(...args: string[]): string {
   return execFileSync(join(home, "gpg"), args, { encoding: "utf8", stdio: "pipe" });
@@ -54,14 +54,14 @@ beforeAll(async () => {
   sshKey = await generateSshKey(join(home, "signer"));
   await generateSshKey(join(home, "outsider"));
   const other = await generateSshKey(join(home, "other"));
-  trusted = `# release keys\n${other}${exportKey("expired")}${sshKey}${exportKey("signer")}`;
+  trustedKeys = `# release keys\n${other}${exportKey("expired")}${sshKey}${exportKey("signer")}`;
 });
 afterAll(async () => {
   execFileSync("gpgconf", ["--homedir", home, "--kill", "gpg-agent"]);
   await fixture.close();
 });
 
-async function signed(
+async function makeSignedRepository(
   format: Format,
   key = "signer",
 ): Promise<{ folder: string; url: string; commit: string }> {
@@ -73,7 +73,7 @@ async function signed(
   return { folder, url, commit };
 }
 
-async function open(url: string, keys = trusted, options = {}): Promise<SourcePort> {
+async function open(url: string, keys = trustedKeys, options = {}): Promise<SourcePort> {
   await writeFile(join(fixture.root, "keys"), keys);
   return fixture.openSource(url, { ...options, config: { verify: { keysFile: "keys" } } });
 }
@@ -81,26 +81,26 @@ async function open(url: string, keys = trusted, options = {}): Promise<SourcePo
 describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
   test.each(["folder", "url"] as const)(
     "every read of an unsigned commit fails (repository opened by %s)",
-    async (place) => {
-      const repository = await signed(format);
-      const source = await open(repository[place]);
+    async (addressKind) => {
+      const repository = await makeSignedRepository(format);
+      const source = await open(repository[addressKind]);
       expect(await source.findTip()).toBe(repository.commit);
       const unsigned = await commitFiles(repository.folder, { files: { a: "unsigned" } });
       const error = `unverified-commit: commit ${unsigned} is not signed`;
       for (const read of ["findTip", "readTree", "readRepositoryTree", "readCommit"] as const) {
         expect(await errorOf(source[read](unsigned))).toBe(error);
       }
-      expect(await textAt(source, repository.commit, "a")).toBe("signed");
+      expect(await readFileAt(source, repository.commit, "a")).toBe("signed");
     },
   );
 
   test("an unknown key is rejected and named", async () => {
-    const source = await open((await signed(format, "outsider")).folder);
+    const source = await open((await makeSignedRepository(format, "outsider")).folder);
     expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: .*its key is \S{16,}$/);
   });
 
   test("a commit changed after signing is rejected", async () => {
-    const { folder, commit } = await signed(format);
+    const { folder, commit } = await makeSignedRepository(format);
     const text = Buffer.from(`${await git(folder, ["cat-file", "commit", commit])}more\n`);
     const changed = await git(folder, ["hash-object", "-w", "-t", "commit", "--stdin"], text);
     const source = await open(folder);
@@ -110,7 +110,7 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
   });
 
   test("removing a key takes effect without a restart", async () => {
-    const { folder, commit } = await signed(format);
+    const { folder, commit } = await makeSignedRepository(format);
     const source = await open(folder);
     expect(await source.findTip()).toBe(commit);
     await writeFile(join(fixture.root, "keys"), exportKey("outsider"));
@@ -118,18 +118,20 @@ describe.each(["ssh", "openpgp"] as const)("%s signatures", (format) => {
   });
 
   test("a missing program is reported with its install command", async () => {
-    const source = await open((await signed(format)).folder, trusted, { searchPath: "" });
+    const source = await open((await makeSignedRepository(format)).folder, trustedKeys, {
+      searchPath: "",
+    });
     expect(await errorOf(source.findTip())).toMatch(/^program-missing: .*apt-get install/);
   });
 });
 
 test("an expired OpenPGP key is rejected", async () => {
-  const source = await open((await signed("openpgp", "expired")).folder);
+  const source = await open((await makeSignedRepository("openpgp", "expired")).folder);
   expect(await errorOf(source.findTip())).toMatch(/^unverified-commit: .*expired key/);
 });
 
 test("a revoked OpenPGP key is rejected", async () => {
-  const { folder } = await signed("openpgp", "revoked");
+  const { folder } = await makeSignedRepository("openpgp", "revoked");
   const fingerprint = /^fpr:+(\w+)/m.exec(gpg("--with-colons", "--list-keys", "revoked"))?.[1];
   const path = join(home, `openpgp-revocs.d/${fingerprint}.rev`);
   await writeFile(path, (await readFile(path, "utf8")).replace(":-----BEGIN", "-----BEGIN"));
@@ -139,7 +141,7 @@ test("a revoked OpenPGP key is rejected", async () => {
 });
 
 test("the options of an allowed-signers line apply", async () => {
-  const { folder, commit } = await signed("ssh");
+  const { folder, commit } = await makeSignedRepository("ssh");
   const allowed = await open(folder, `ci@example.com namespaces="git" ${sshKey}`);
   expect(await allowed.findTip()).toBe(commit);
   for (const option of ['namespaces="file"', 'valid-before="20200101"']) {
@@ -152,6 +154,6 @@ test.each([
   ["", /^cannot-verify: .*has no keys/],
   ["\n# comment\nnonsense\n", /^cannot-verify: .*keys:3 is not a public key/],
 ])("the keys file %j is an error", async (keys, expected) => {
-  const source = await open((await signed("ssh")).folder, keys);
+  const source = await open((await makeSignedRepository("ssh")).folder, keys);
   expect(await errorOf(source.findTip())).toMatch(expected);
 });

@@ -31,7 +31,7 @@ describe.concurrent("`lockstep demo`", () => {
     expect(install).toMatch(/waits +Deployment\/shop\/api for Deployment\/shop\/db/);
     expect(install).toMatch(/in sync at [0-9a-f]{7}, 10 objects/);
     expect(upgrade).toContain("image: registry.example/shop-db:1.4.0 → 1.5.0");
-    expect(inOrder(upgrade, /applied .*(db|api|web) 1\.4\.0 → 1\.5\.0/g)).toEqual([
+    expect(captureAll(upgrade, /applied .*(db|api|web) 1\.4\.0 → 1\.5\.0/g)).toEqual([
       "db",
       "api",
       "web",
@@ -54,9 +54,9 @@ describe.concurrent("`lockstep demo`", () => {
     const { folder, temporary } = await makeFolders(context);
     const demo = spawnLockstep(["demo"], { folder, env: { TMPDIR: temporary } });
     context.onTestFinished(() => demo.signal("SIGKILL"));
-    await eventually("the first act starts", () => demo.said().includes("Act 1"));
+    await eventually("the first act starts", () => demo.output().includes("Act 1"));
     demo.signal("SIGINT");
-    const { code, stderr } = await demo.ended;
+    const { code, stderr } = await demo.exited;
     expect({ code, stderr }).toEqual({
       code: 1,
       stderr: "The demo was stopped and its temporary files were removed.\n",
@@ -74,6 +74,6 @@ describe.concurrent("`lockstep demo`", () => {
 });
 
 /** The first capture group of each match, in order. */
-function inOrder(text: string, pattern: RegExp): readonly (string | undefined)[] {
-  return [...text.matchAll(pattern)].map(([, found]) => found);
+function captureAll(text: string, pattern: RegExp): readonly (string | undefined)[] {
+  return [...text.matchAll(pattern)].map(([, capture]) => capture);
 }

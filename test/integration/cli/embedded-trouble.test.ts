@@ -3,7 +3,10 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { ClusterAddress } from "../../../simulator/src/api/credentials/kubeconfig.ts";
-import { type OpenEmbedded, openEmbedded } from "../../../simulator/src/open-embedded.ts";
+import {
+  type EmbeddedClusterHandle,
+  startOrJoinCluster,
+} from "../../../simulator/src/open-embedded.ts";
 import { encodeStateLine } from "../../../simulator/src/store/state-format.ts";
 import { isJsonObject, listAt, textAt } from "../../../src/core/model/object/json.ts";
 import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
@@ -13,28 +16,28 @@ import { requestCluster } from "../../support/embedded/raw-request.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const COMMANDS = ["cluster", "run"] as const;
-const MAPS = "/api/v1/namespaces/default/configmaps";
-const RUNS = "The embedded cluster is running";
+const CONFIG_MAPS_PATH = "/api/v1/namespaces/default/configmaps";
+const STARTED_MESSAGE = "The embedded cluster is running";
 
 /** Runs a command that must fail with exit code 3, and returns its single error line. */
-async function refusalOf(command: string, folder: string): Promise<string> {
+async function runExpectingError(command: string, folder: string): Promise<string> {
   const { code, stdout, stderr } = await lockstep([command], { folder });
   expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-  const refusals = stderr.split("\n").filter((line) => line.startsWith("error: "));
-  expect(refusals).toHaveLength(1);
+  const errorLines = stderr.split("\n").filter((line) => line.startsWith("error: "));
+  expect(errorLines).toHaveLength(1);
   expect(stderr).not.toMatch(/\n {4}at /);
-  return refusals[0] ?? "";
+  return errorLines[0] ?? "";
 }
 
 async function startCluster(folder: string): Promise<RunningLockstep> {
   const cluster = startLockstep(["cluster"], { folder });
-  await eventually("the cluster runs", () => cluster.said().includes(RUNS));
+  await eventually("the cluster runs", () => cluster.output().includes(STARTED_MESSAGE));
   return cluster;
 }
 
 /** Starts the embedded cluster of the folder in this process. */
-async function openCluster(folder: string): Promise<OpenEmbedded> {
-  return openEmbedded({
+async function openCluster(folder: string): Promise<EmbeddedClusterHandle> {
+  return startOrJoinCluster({
     workDir: join(folder, ".lockstep"),
     listen: { host: "127.0.0.1", port: 0 },
     podStartMs: 40,
@@ -55,7 +58,7 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
     const address = blocker.address();
     const port = typeof address === "object" ? address?.port : undefined;
     const { folder } = await openEmbeddedWorkspace({ listen: `127.0.0.1:${port}` });
-    expect(await refusalOf(command, folder)).toBe(
+    expect(await runExpectingError(command, folder)).toBe(
       `error: the embedded cluster cannot listen on 127.0.0.1:${port}: the port is already in use: stop the process that uses it, or set cluster.embedded.listen to a free port (port-in-use)`,
     );
   });
@@ -63,12 +66,12 @@ describe.each(COMMANDS)("`%s` cannot start the embedded cluster", (command) => {
   test("in a work folder that cannot be created", async () => {
     const { folder } = await openEmbeddedWorkspace();
     await writeFile(join(folder, ".lockstep"), "a file");
-    const says = {
+    const patterns = {
       cluster:
         /^error: The embedded cluster cannot write into its folder .*\.lockstep\/cluster \(E\w+\): make it writable, or change agent\.workDir \(folder-not-writable\)$/,
       run: /^error: the work folder .*\.lockstep: a part of its path is a file \(ENOTDIR\) \(no-work-folder\); set agent\.workDir to a writable directory$/,
     };
-    expect(await refusalOf(command, folder)).toMatch(says[command]);
+    expect(await runExpectingError(command, folder)).toMatch(patterns[command]);
   });
 });
 
@@ -85,19 +88,19 @@ describe("the embedded cluster does not start", () => {
   test.each([
     ["an older", 0, "state-older"],
     ["a newer", 2, "state-newer"],
-  ])("from the state of %s Lockstep", async (which, version, code) => {
+  ])("from the state of %s Lockstep", async (age, version, code) => {
     const { folder } = await openEmbeddedWorkspace();
     const state = join(folder, ".lockstep/cluster/state.jsonl");
     await mkdir(join(folder, ".lockstep/cluster"), { recursive: true });
-    const written = encodeStateLine({ format: "lockstep-embedded-state", version });
-    await writeFile(state, written);
+    const stateBytes = encodeStateLine({ format: "lockstep-embedded-state", version });
+    await writeFile(state, stateBytes);
     await expect(openCluster(folder)).rejects.toMatchObject({
       code,
       message: expect.stringMatching(
-        `^The embedded cluster's state file .*state\\.jsonl has format ${version} from ${which} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version\\.$`,
+        `^The embedded cluster's state file .*state\\.jsonl has format ${version} from ${age} version of Lockstep, but this version reads format 1: remove it to start with an empty cluster, or use that version\\.$`,
       ),
     });
-    expect(await readFile(state)).toEqual(written);
+    expect(await readFile(state)).toEqual(stateBytes);
   });
 
   test("from a state file that is corrupt in the middle", async () => {
@@ -122,37 +125,40 @@ test("a cluster that is killed during concurrent writes keeps every acknowledged
   const address = await readAddress(kubeconfig);
   const acknowledged = new Map<string, string>();
   const writers = Array.from({ length: 8 }, async (_, writer) =>
-    writeOnAndOn(address, { prefix: `w${writer}`, acknowledged }),
+    writeUntilKilled(address, { prefix: `w${writer}`, acknowledged }),
   );
   await eventually("many writes are acknowledged", () => acknowledged.size > 150);
   first.signal("SIGKILL");
-  await Promise.all([first.ended, ...writers]);
+  await Promise.all([first.exited, ...writers]);
 
   const second = await startCluster(folder);
 
-  const kept = await listed(await readAddress(kubeconfig));
-  const lost = [...acknowledged].filter(([name, version]) => kept.get(name) !== version);
+  const storedVersions = await listResourceVersions(await readAddress(kubeconfig));
+  const lost = [...acknowledged].filter(([name, version]) => storedVersions.get(name) !== version);
   expect(lost).toEqual([]);
   expect(await readdir(join(folder, ".lockstep/cluster"))).not.toContain("state.jsonl.new");
   second.signal("SIGINT");
-  expect(await second.ended).toMatchObject({ code: 0 });
+  expect(await second.exited).toMatchObject({ code: 0 });
 });
 
 test("when two processes start at once, one runs the cluster and the other joins it", async () => {
   const { folder } = await openEmbeddedWorkspace();
-  const both = [startLockstep(["cluster"], { folder }), startLockstep(["cluster"], { folder })];
-  const joined = await Promise.race(both.map(async (each) => each.ended));
+  const processes = [
+    startLockstep(["cluster"], { folder }),
+    startLockstep(["cluster"], { folder }),
+  ];
+  const joined = await Promise.race(processes.map(async (each) => each.exited));
   expect(joined).toMatchObject({ code: 0, stderr: "" });
   expect(joined.stdout).toContain(
     "The embedded cluster for this workDir is already running in another process",
   );
-  for (const each of both) each.signal("SIGINT");
-  const ended = await Promise.all(both.map(async (each) => each.ended));
-  expect(ended.map(({ code }) => code)).toEqual([0, 0]);
+  for (const each of processes) each.signal("SIGINT");
+  const results = await Promise.all(processes.map(async (each) => each.exited));
+  expect(results.map(({ code }) => code)).toEqual([0, 0]);
 });
 
 /** Creates ConfigMaps until the cluster stops responding. */
-async function writeOnAndOn(
+async function writeUntilKilled(
   address: ClusterAddress,
   { prefix, acknowledged }: { prefix: string; acknowledged: Map<string, string> },
 ): Promise<void> {
@@ -161,9 +167,14 @@ async function writeOnAndOn(
     const body = JSON.stringify({ metadata: { name }, data: { text: name.repeat(100) } });
     const headers = { "content-type": "application/json" };
     try {
-      const answer = await requestCluster(address, { path: MAPS, method: "POST", headers, body });
-      if (answer.status !== 201) return;
-      acknowledged.set(name, versionOf(JSON.parse(answer.body)));
+      const response = await requestCluster(address, {
+        path: CONFIG_MAPS_PATH,
+        method: "POST",
+        headers,
+        body,
+      });
+      if (response.status !== 201) return;
+      acknowledged.set(name, versionOf(JSON.parse(response.body)));
     } catch {
       // The cluster was killed.
       return;
@@ -171,8 +182,8 @@ async function writeOnAndOn(
   }
 }
 
-async function listed(address: ClusterAddress): Promise<ReadonlyMap<string, string>> {
-  const { body } = await requestCluster(address, { path: MAPS });
+async function listResourceVersions(address: ClusterAddress): Promise<ReadonlyMap<string, string>> {
+  const { body } = await requestCluster(address, { path: CONFIG_MAPS_PATH });
   const list: unknown = JSON.parse(body);
   const items = isJsonObject(list) ? listAt(list, "items") : [];
   return new Map(

@@ -18,7 +18,7 @@ const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
  * Timeouts for tests in which no response arrives. They are too short for a real response on a slow
  * machine.
  */
-const HURRIED = { idleTimeoutMs: 300, timeoutMs: 600 };
+const SHORT_TIMEOUTS = { idleTimeoutMs: 300, timeoutMs: 600 };
 
 let folder: string;
 beforeAll(async () => {
@@ -31,12 +31,12 @@ afterAll(async () => {
 describe.each([
   { name: "GitHub", make: makeGitHubFixture },
   { name: "GitLab", make: makeGitLabFixture },
-])("the connection to $name", ({ name, make }) => {
+])("the connection to $name", ({ name, make: createFixture }) => {
   let fixture: MockForgeFixture;
   let forge: ForgePort;
   let repository: string;
   beforeAll(async () => {
-    fixture = await make();
+    fixture = await createFixture();
   });
   afterAll(async () => {
     await fixture.close();
@@ -83,18 +83,18 @@ describe.each([
         response.writeHead(200, { "x-long": "x".repeat(1024 * 1024) }).end("[]");
       },
     ],
-  ])("%s", async (_title, code, play) => {
+  ])("%s", async (_title, code, respond) => {
     fixture.forge.intercept = (request, response) => {
-      play(request, response);
+      respond(request, response);
       return true;
     };
-    const limits = code === "timed-out" ? HURRIED : {};
-    const port = fixture.open(repository, { surroundings: { limits } });
+    const limits = code === "timed-out" ? SHORT_TIMEOUTS : {};
+    const port = fixture.open(repository, { connection: { limits } });
     expect((await forgeErrorOf(port.findPullRequest(REQUEST), fixture.token)).code).toBe(code);
   });
 
   test("a redirect to another origin, or to a path outside the API, does not get the token", async () => {
-    const other = await make();
+    const other = await createFixture();
     const { origin, pathname } = new URL(fixture.forge.api);
     const tokens: unknown[] = [];
     other.forge.intercept = (request) => tokens.push(request.headers.authorization) === 0;
@@ -171,28 +171,28 @@ describe.each([
   });
 
   test("reports an unset variable, an untrusted certificate and a missing CA file", async () => {
-    const unset = fixture.open(repository, { surroundings: { token: undefined } });
-    expect(await errorOf(unset.findPullRequest(REQUEST))).toBe(
+    const withoutToken = fixture.open(repository, { connection: { token: undefined } });
+    expect(await errorOf(withoutToken.findPullRequest(REQUEST))).toBe(
       "unauthorized: the environment variable FORGE_TOKEN (reports.pullRequest.tokenEnv) is not set: set it to the forge's token",
     );
-    const distrusting = fixture.open(repository, { config: { caFile: undefined } });
-    expect(await errorOf(distrusting.findPullRequest(REQUEST))).toMatch(
+    const withoutCa = fixture.open(repository, { config: { caFile: undefined } });
+    expect(await errorOf(withoutCa.findPullRequest(REQUEST))).toMatch(
       /^unreachable: .*the server's certificate is not trusted/,
     );
     const caFile = join(folder, `ca-${name}.pem`);
-    const lost = fixture.open(repository, { config: { caFile } });
-    expect(await errorOf(lost.findPullRequest(REQUEST))).toBe(
+    const withMissingCa = fixture.open(repository, { config: { caFile } });
+    expect(await errorOf(withMissingCa.findPullRequest(REQUEST))).toBe(
       `unreachable: the CA file ${caFile} cannot be read: check reports.pullRequest.caFile`,
     );
     await writeFile(caFile, "no certificate");
-    expect(await errorOf(lost.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
+    expect(await errorOf(withMissingCa.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
   });
 
   test("uses the proxy for hosts that are not in NO_PROXY", async () => {
     const httpsProxy = "http://127.0.0.1:1";
-    const proxied = fixture.open(repository, { surroundings: { httpsProxy } });
+    const proxied = fixture.open(repository, { connection: { httpsProxy } });
     expect(await errorOf(proxied.findPullRequest(REQUEST))).toMatch(/^unreachable: /);
-    const direct = fixture.open(repository, { surroundings: { httpsProxy, noProxy: "localhost" } });
+    const direct = fixture.open(repository, { connection: { httpsProxy, noProxy: "localhost" } });
     expect(await direct.findPullRequest(REQUEST)).toBeUndefined();
   });
 

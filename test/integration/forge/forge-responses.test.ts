@@ -12,7 +12,7 @@ const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };
 const NOW_MS = Date.parse("2030-01-01T12:00:00Z");
 
-interface Answer {
+interface MockResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Json;
@@ -22,19 +22,19 @@ function dateIn(seconds: number): string {
   return new Date(NOW_MS + seconds * 1_000).toUTCString();
 }
 
-function secondsIn(seconds: number): string {
+function epochSecondsIn(seconds: number): string {
   return String(NOW_MS / 1_000 + seconds);
 }
 
 describe.each([
   { name: "GitHub", make: makeGitHubFixture },
   { name: "GitLab", make: makeGitLabFixture },
-])("responses from $name", ({ make }) => {
+])("responses from $name", ({ make: createFixture }) => {
   let fixture: MockForgeFixture;
   let forge: ForgePort;
   let repository: string;
   beforeAll(async () => {
-    fixture = await make();
+    fixture = await createFixture();
   });
   afterAll(async () => {
     await fixture.close();
@@ -43,14 +43,14 @@ describe.each([
     fixture.forge.intercept = () => false;
     repository = await fixture.makeRepository();
     await fixture.push(repository, HEAD);
-    forge = fixture.open(repository, { surroundings: { now: () => NOW_MS } });
+    forge = fixture.open(repository, { connection: { now: () => NOW_MS } });
   });
 
   /**
    * Makes the forge send this response to every request. `TOKEN` in the body is replaced by the
    * token.
    */
-  function answerWith({ status, headers = {}, body = "" }: Answer): void {
+  function respondWith({ status, headers = {}, body = "" }: MockResponse): void {
     fixture.forge.intercept = (_request, response) => {
       const text = typeof body === "string" ? body : JSON.stringify(body);
       response.writeHead(status, { date: dateIn(0), ...headers });
@@ -59,7 +59,7 @@ describe.each([
     };
   }
 
-  test.each<[string, Answer, string]>([
+  test.each<[string, MockResponse, string]>([
     ["401", { status: 401, body: { message: "Bad credentials: TOKEN" } }, "unauthorized"],
     [
       "403",
@@ -87,15 +87,15 @@ describe.each([
       "bad-answer",
     ],
     ["an empty body", { status: 200 }, "bad-answer"],
-  ])("%s", async (_title, answer, code) => {
-    answerWith(answer);
+  ])("%s", async (_title, mockResponse, code) => {
+    respondWith(mockResponse);
     const error = await forgeErrorOf(forge.createPullRequest(REQUEST), fixture.token);
     expect(error.code).toBe(code);
     expect(error.message).toMatch(new RegExp(`^${fixture.forge.api}: [^\n]{20,400}$`));
     expect(error.retryAtMs).toBeUndefined();
   });
 
-  test.each<[string, Answer, number]>([
+  test.each<[string, MockResponse, number]>([
     ["Retry-After in seconds", { status: 429, headers: { "retry-after": "30" } }, 30],
     ["Retry-After as a date", { status: 429, headers: { "retry-after": dateIn(90) } }, 90],
     ["a secondary limit with Retry-After", { status: 403, headers: { "retry-after": "61" } }, 61],
@@ -103,7 +103,7 @@ describe.each([
       "a secondary limit without Retry-After",
       {
         status: 403,
-        headers: { "x-ratelimit-remaining": "4999", "x-ratelimit-reset": secondsIn(3_000) },
+        headers: { "x-ratelimit-remaining": "4999", "x-ratelimit-reset": epochSecondsIn(3_000) },
         body: { message: "You have exceeded a secondary rate limit." },
       },
       60,
@@ -112,7 +112,7 @@ describe.each([
       "an exhausted hourly quota",
       {
         status: 403,
-        headers: { "x-ratelimit-remaining": "0", "x-ratelimit-reset": secondsIn(1_800) },
+        headers: { "x-ratelimit-remaining": "0", "x-ratelimit-reset": epochSecondsIn(1_800) },
         body: { message: "API rate limit exceeded for user ID 1." },
       },
       1800,
@@ -121,7 +121,7 @@ describe.each([
       "GitLab's header",
       {
         status: 429,
-        headers: { "ratelimit-remaining": "0", "ratelimit-reset": secondsIn(45) },
+        headers: { "ratelimit-remaining": "0", "ratelimit-reset": epochSecondsIn(45) },
         body: "Retry later",
       },
       45,
@@ -148,8 +148,8 @@ describe.each([
       { status: 429, headers: { "retry-after": "99999999" } },
       86400,
     ],
-  ])("too many requests: %s", async (_title, answer, seconds) => {
-    answerWith(answer);
+  ])("too many requests: %s", async (_title, mockResponse, seconds) => {
+    respondWith(mockResponse);
     const error = await forgeErrorOf(forge.findPullRequest(REQUEST), fixture.token);
     expect(error).toMatchObject({ code: "rate-limited", retry: "after-wait" });
     expect(error.retryAtMs).toBe(NOW_MS + seconds * 1_000);
@@ -167,7 +167,7 @@ describe.each([
 
   test("the forge's message is shortened to one line, with credentials masked", async () => {
     const message = `no\r\n\u202e ${"long ".repeat(200)}`;
-    answerWith({
+    respondWith({
       status: 400,
       body: { message: `Bearer abcdefghijklmnop https://u:p@x/ ${message}` },
     });

@@ -35,7 +35,7 @@ function comments(key: string) {
   ];
 }
 
-const AT_GITHUB = {
+const GITHUB_ROUTES = {
   "GET /repos/a/b/pulls": [
     pull(1, { id: 1 }),
     pull(2, { id: 2 }),
@@ -46,42 +46,48 @@ const AT_GITHUB = {
   "GET /repos/a/b/issues/1/comments": comments("user"),
   "PATCH /repos/a/b/issues/comments/11": {},
 };
-const AT_GITLAB = {
+const GITLAB_ROUTES = {
   "GET /projects/a%2Fb/merge_requests": [mergeRequest(1, 1), mergeRequest(2, 2)],
   "GET /projects/a%2Fb/repository/merge_base": { id: BASE },
   "GET /projects/a%2Fb/merge_requests/1/notes": comments("author"),
   "PUT /projects/a%2Fb/merge_requests/1/notes/11": {},
 };
-const USER = { "GET /user": { id: 5 } };
+const USER_ROUTE = { "GET /user": { id: 5 } };
 
 test.each([
   {
     name: "GitHub",
     forge: "github",
     dialect: GITHUB,
-    routes: { ...AT_GITHUB, ...USER },
+    routes: { ...GITHUB_ROUTES, ...USER_ROUTE },
     sent: "/merge",
   },
-  { name: "GitHub as an app", forge: "github", dialect: GITHUB, routes: AT_GITHUB, sent: "/merge" },
+  {
+    name: "GitHub as an app",
+    forge: "github",
+    dialect: GITHUB,
+    routes: GITHUB_ROUTES,
+    sent: "/merge",
+  },
   {
     name: "GitLab",
     forge: "gitlab",
     dialect: GITLAB,
-    routes: { ...AT_GITLAB, ...USER },
+    routes: { ...GITLAB_ROUTES, ...USER_ROUTE },
     sent: "\\/merge",
   },
 ])(
   "$name: forks are skipped, and only our own comment is edited",
   async ({ forge, dialect, routes, sent }) => {
     const bodies: unknown[] = [];
-    function answer({ method, path, body }) {
+    function respond({ method, path, body }) {
       if (method !== "GET") bodies.push(body);
       const json = routes[`${method} ${path}`];
       return json === undefined
         ? { status: 403, json: { message: "Forbidden" } }
         : { status: 200, json };
     }
-    const server = await startMockForge({ ...dialect, answer }, "token");
+    const server = await startMockForge({ ...dialect, respond }, "token");
     const port = openForge(
       { forge, api: server.api, caFile: server.caFile, repository: "a/b" },
       { configFolder: "/", token: "token" },

@@ -31,13 +31,13 @@ test("after many pushes, a missing branch is reported as missing, not as an inco
       noProxy: undefined,
     },
   );
-  await clone.prepare();
+  await clone.ensureInitialized();
   fixture.server.intercept = (_request, response) => {
     response.writeHead(403);
     response.end();
     return true;
   };
-  const commit = { commit: "0".repeat(40), made: new Set<string>() };
+  const commit = { commit: "0".repeat(40), newObjectIds: new Set<string>() };
   for (let count = 0; count < PUSHES; count += 1) {
     expect(await errorOf(clone.push({ commit, expected: undefined }))).toMatch(/^forbidden/);
   }

@@ -42,8 +42,8 @@ test("the example has a short history that ends in the current manifests", async
     "Raise the shop to 1.4.0, by Example author",
   ]);
   expect(await git(repository, "status", "--porcelain")).toBe("");
-  const shipped = `--work-tree=${EXAMPLE_MANIFESTS}`;
-  expect(await git(repository, shipped, "status", "--porcelain", "--ignored")).toBe("");
+  const workTreeOption = `--work-tree=${EXAMPLE_MANIFESTS}`;
+  expect(await git(repository, workTreeOption, "status", "--porcelain", "--ignored")).toBe("");
 });
 
 test("the shop starts at 1.3.0, and the second commit adds Elastic", async () => {
@@ -76,9 +76,9 @@ test("an existing folder is left alone, even if it is empty", async () => {
 test("when several processes start at once, one creates the repository and the others use it", async () => {
   const folder = await makeFolder();
   const repository = join(folder, "repository");
-  const at = { repository, manifests: EXAMPLE_MANIFESTS, branch: "main" };
-  const made = await Promise.all(Array.from({ length: 5 }, async () => seedRepository(at)));
-  expect(made.filter((each) => each)).toEqual([true]);
+  const options = { repository, manifests: EXAMPLE_MANIFESTS, branch: "main" };
+  const results = await Promise.all(Array.from({ length: 5 }, async () => seedRepository(options)));
+  expect(results.filter((each) => each)).toEqual([true]);
   expect(await git(repository, "log", "--format=%s")).not.toBe("");
   expect(await git(repository, "status", "--porcelain")).toBe("");
   expect(await readdir(folder)).toEqual(["repository"]);

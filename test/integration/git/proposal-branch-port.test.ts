@@ -19,7 +19,7 @@ describe("The branch of a pull request", () => {
   async function open(): Promise<{ folder: string; base: string; branch: ProposalBranchPort }> {
     const { folder, url } = await fixture.makeRepository();
     const base = await commitFiles(folder, { files: FILES });
-    return { folder, base, branch: fixture.openOfferBranch(url) };
+    return { folder, base, branch: fixture.openProposalBranch(url) };
   }
 
   test("is one commit on top of the synced branch, and changes nothing else", async () => {
@@ -43,14 +43,14 @@ describe("The branch of a pull request", () => {
     const { folder, base, branch } = await open();
     const first = await rebuild(branch, { base, files: EDIT });
     expect(await branch.findTip()).toEqual({ commit: first, isOurs: true });
-    const same = { base, files: EDIT, message: "Adopt", expected: first };
-    expect(await branch.rebuild(same)).toEqual({ kind: "same", commit: first });
-    const more = new Map([...EDIT, ["shop/db.yaml", "size: 2\n"]]);
-    const second = await rebuild(branch, { base, files: more, expected: first });
-    const moved = await commitFiles(folder, { files: { README: "hello again\n" } });
-    expect(await branch.rebuild({ ...same, expected: second })).toEqual({ kind: "lost" });
-    await rebuild(branch, { base: moved, files: more, expected: second });
-    expect(await logOf(folder)).toEqual([`${moved} Adopt`]);
+    const sameRequest = { base, files: EDIT, message: "Adopt", expected: first };
+    expect(await branch.rebuild(sameRequest)).toEqual({ kind: "same", commit: first });
+    const moreFiles = new Map([...EDIT, ["shop/db.yaml", "size: 2\n"]]);
+    const second = await rebuild(branch, { base, files: moreFiles, expected: first });
+    const newBase = await commitFiles(folder, { files: { README: "hello again\n" } });
+    expect(await branch.rebuild({ ...sameRequest, expected: second })).toEqual({ kind: "lost" });
+    await rebuild(branch, { base: newBase, files: moreFiles, expected: second });
+    expect(await logOf(folder)).toEqual([`${newBase} Adopt`]);
     expect(await git(folder, ["show", `${BRANCH}:README`])).toBe("hello again\n");
   });
 
@@ -64,48 +64,53 @@ describe("The branch of a pull request", () => {
 
   test("keeps a commit that a user pushed to it, and no longer counts as ours", async () => {
     const { folder, base, branch } = await open();
-    const ours = await rebuild(branch, { base, files: EDIT });
+    const agentCommit = await rebuild(branch, { base, files: EDIT });
     const files = { README: "mine\n" };
-    const theirs = await commitFiles(folder, { branch: BRANCH, files });
-    expect(await branch.findTip()).toEqual({ commit: theirs, isOurs: false });
-    const late = { base, files: new Map([["README", "ours\n"]]), message: "x", expected: ours };
-    expect(await branch.rebuild(late)).toEqual({ kind: "lost" });
-    expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${theirs}\n`);
+    const userCommit = await commitFiles(folder, { branch: BRANCH, files });
+    expect(await branch.findTip()).toEqual({ commit: userCommit, isOurs: false });
+    const staleRequest = {
+      base,
+      files: new Map([["README", "ours\n"]]),
+      message: "x",
+      expected: agentCommit,
+    };
+    expect(await branch.rebuild(staleRequest)).toEqual({ kind: "lost" });
+    expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${userCommit}\n`);
   });
 
   test("keeps a commit that a user pushes just before our push arrives", async () => {
     const { folder, base, branch } = await open();
-    const ours = await rebuild(branch, { base, files: EDIT });
-    const theirs = await commitFiles(folder, { branch: BRANCH, files: { README: "mine\n" } });
-    await git(folder, ["update-ref", `refs/heads/${BRANCH}`, ours]);
+    const agentCommit = await rebuild(branch, { base, files: EDIT });
+    const userCommit = await commitFiles(folder, { branch: BRANCH, files: { README: "mine\n" } });
+    await git(folder, ["update-ref", `refs/heads/${BRANCH}`, agentCommit]);
     fixture.server.intercept = async (request) => {
       const isPush = request.method === "POST" && request.url?.endsWith("/git-receive-pack");
-      if (isPush === true) await git(folder, ["update-ref", `refs/heads/${BRANCH}`, theirs]);
+      if (isPush === true) await git(folder, ["update-ref", `refs/heads/${BRANCH}`, userCommit]);
       return false;
     };
     const files = new Map([["README", "ours\n"]]);
-    const rebuilt = await branch.rebuild({ base, files, message: "x", expected: ours });
+    const rebuilt = await branch.rebuild({ base, files, message: "x", expected: agentCommit });
     fixture.server.intercept = () => false;
     expect(rebuilt).toEqual({ kind: "lost" });
-    expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${theirs}\n`);
+    expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${userCommit}\n`);
   });
 
   test("is recognised as Lockstep's by another agent", async () => {
     const { folder, base, branch } = await open();
     const commit = await rebuild(branch, { base, files: EDIT });
     const url = `${fixture.server.url}/${folder.split("/").at(-1)}`;
-    const other = fixture.openOfferBranch(url);
+    const other = fixture.openProposalBranch(url);
     expect(await other.findTip()).toEqual({ commit, isOurs: true });
-    const again = { base, files: EDIT, message: "Adopt", expected: commit };
-    expect(await other.rebuild(again)).toEqual({ kind: "same", commit });
+    const sameRequest = { base, files: EDIT, message: "Adopt", expected: commit };
+    expect(await other.rebuild(sameRequest)).toEqual({ kind: "same", commit });
   });
 
   test("uploads only the objects of the new commit", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const many = Object.fromEntries(
+    const manyFiles = Object.fromEntries(
       Array.from({ length: 500 }, (_, index) => [`m/${index % 20}/${index}.yaml`, `n: ${index}\n`]),
     );
-    const base = await commitFiles(folder, { files: many });
+    const base = await commitFiles(folder, { files: manyFiles });
     const sizes: number[] = [];
     fixture.server.intercept = (request) => {
       if (request.url?.endsWith("/git-receive-pack") === true) {
@@ -114,7 +119,7 @@ describe("The branch of a pull request", () => {
       return false;
     };
     const files = new Map([["m/7/7.yaml", "n: 8\n"]]);
-    await rebuild(fixture.openOfferBranch(url), { base, files });
+    await rebuild(fixture.openProposalBranch(url), { base, files });
     fixture.server.intercept = () => false;
     expect(sizes.filter((size) => size > 0)).toHaveLength(1);
     expect(Math.max(...sizes)).toBeLessThan(3_000);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { BRANCH, change, contents, PATH } from "../../support/git/report-branch.ts";
+import { BRANCH, reportChange, filesOnBranch, PATH } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 let fixture: ServedFixture;
@@ -56,19 +56,19 @@ const RULES = [
 test.each(RULES)(
   "%s: the error has the branch, the server's message and advice",
   async (...row) => {
-    const [, words, advice] = row;
+    const [, hookOutput, advice] = row;
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });
     const hook = join(folder, "hooks", "pre-receive");
     await writeFile(
       hook,
-      `#!/bin/sh\nwhile IFS= read -r line; do echo "$line"; done >&2 <<'END'\n${words}\nEND\nexit 1\n`,
+      `#!/bin/sh\nwhile IFS= read -r line; do echo "$line"; done >&2 <<'END'\n${hookOutput}\nEND\nexit 1\n`,
     );
     await chmod(hook, 0o755);
-    const said = await errorOf(fixture.openLedger(url).commit(change("1")));
-    const spoken = words.replaceAll("\n", " ").replace(/\.$/, "");
-    expect(said).toBe(
-      `push-refused: ${url}: the server rejected the push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${spoken}; ${advice}`,
+    const error = await errorOf(fixture.openReportBranch(url).commit(reportChange("1")));
+    const quotedOutput = hookOutput.replaceAll("\n", " ").replace(/\.$/, "");
+    expect(error).toBe(
+      `push-refused: ${url}: the server rejected the push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${quotedOutput}; ${advice}`,
     );
     expect((await git(folder, ["for-each-ref", "--format=%(refname)"])).trim()).toBe(
       "refs/heads/main",
@@ -79,11 +79,11 @@ test.each(RULES)(
 test("a hook's output is reassembled from its chunks", async () => {
   const { folder, url } = await fixture.makeRepository();
   const hook = join(folder, "hooks", "pre-receive");
-  const pieces = ["not on Fri", "days, Zo\\303", "\\253 says"];
-  const lines = pieces.map((piece) => `printf '${piece}' >&2\nsleep 0.1`);
+  const chunks = ["not on Fri", "days, Zo\\303", "\\253 says"];
+  const lines = chunks.map((piece) => `printf '${piece}' >&2\nsleep 0.1`);
   await writeFile(hook, ["#!/bin/sh", ...lines, "exit 1", ""].join("\n"));
   await chmod(hook, 0o755);
-  expect(await errorOf(fixture.openLedger(url).commit(change("1")))).toContain(
+  expect(await errorOf(fixture.openReportBranch(url).commit(reportChange("1")))).toContain(
     "not on Fridays, Zoë says; allow",
   );
 });
@@ -92,17 +92,17 @@ test("a server that denies force pushes accepts reports, but rejects a rebuilt p
   const { folder, url } = await fixture.makeRepository();
   await git(folder, ["config", "receive.denyNonFastForwards", "true"]);
   const base = await commitFiles(folder, { files: { "a.yaml": "a: 1\n" } });
-  const reportBranch = fixture.openLedger(url);
-  await reportBranch.commit(change("1"));
-  await reportBranch.commit(change("2"));
-  expect(await contents(folder)).toEqual([`${PATH}: 2`]);
+  const reportBranch = fixture.openReportBranch(url);
+  await reportBranch.commit(reportChange("1"));
+  await reportBranch.commit(reportChange("2"));
+  expect(await filesOnBranch(folder)).toEqual([`${PATH}: 2`]);
 
-  const offer = fixture.openOfferBranch(url);
+  const proposalBranch = fixture.openProposalBranch(url);
   const first = { base, files: new Map([["a.yaml", "a: 2\n"]]), message: "A", expected: undefined };
-  const rebuilt = await offer.rebuild(first);
+  const rebuilt = await proposalBranch.rebuild(first);
   const expected = "commit" in rebuilt ? rebuilt.commit : "";
   const next = { ...first, files: new Map([["a.yaml", "a: 3\n"]]), expected };
-  expect(await errorOf(offer.rebuild(next))).toMatch(
+  expect(await errorOf(proposalBranch.rebuild(next))).toMatch(
     /^push-refused: .* rejected the push to lockstep\/demo\/shop-adopt: ng .*non-fast-forward.*; allow the account to force-push to that branch, because the pull request branch is rewritten$/,
   );
 });

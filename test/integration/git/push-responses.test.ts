@@ -1,25 +1,25 @@
 import type { ServerResponse } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
-import { change, hurriedClock } from "../../support/git/report-branch.ts";
+import { reportChange, instantClock } from "../../support/git/report-branch.ts";
 
 const REF = "refs/heads/lockstep/demo/shop";
 
 /** Encodes a pkt-line of the Git protocol. */
-function line(text: string | Buffer): Buffer {
+function pktLine(text: string | Buffer): Buffer {
   const data = Buffer.from(text);
   return Buffer.concat([Buffer.from((data.length + 4).toString(16).padStart(4, "0")), data]);
 }
 
-function band(number: number, data: string | Buffer): Buffer {
-  return line(Buffer.concat([Buffer.from([number]), Buffer.from(data)]));
+function sideband(number: number, data: string | Buffer): Buffer {
+  return pktLine(Buffer.concat([Buffer.from([number]), Buffer.from(data)]));
 }
 
-function report(...lines: readonly string[]): Buffer {
-  return Buffer.concat([...lines.map((each) => line(`${each}\n`)), Buffer.from("0000")]);
+function statusReport(...lines: readonly string[]): Buffer {
+  return Buffer.concat([...lines.map((each) => pktLine(`${each}\n`)), Buffer.from("0000")]);
 }
 
-const END = Buffer.from("0000");
+const FLUSH_PACKET = Buffer.from("0000");
 
 describe("a server's response to a push", () => {
   let fixture: ServedFixture;
@@ -30,16 +30,19 @@ describe("a server's response to a push", () => {
     await fixture.close();
   });
 
-  async function push(answer: { get?: Buffer; post?: Buffer }): Promise<unknown> {
+  async function push(responses: { get?: Buffer; post?: Buffer }): Promise<unknown> {
     const { url } = await fixture.makeRepository();
-    const reportBranch = fixture.openLedger(url, { clock: hurriedClock, token: "t0ken-of-a-push" });
+    const reportBranch = fixture.openReportBranch(url, {
+      clock: instantClock,
+      token: "t0ken-of-a-push",
+    });
     fixture.server.intercept = (request, response) => {
       if (request.url?.includes("git-receive-pack") !== true) return false;
-      const body = request.method === "POST" ? answer.post : answer.get;
-      return body === undefined ? false : end(response, body);
+      const body = request.method === "POST" ? responses.post : responses.get;
+      return body === undefined ? false : respond(response, body);
     };
     try {
-      return await reportBranch.commit(change("1")).catch((error: unknown) => error);
+      return await reportBranch.commit(reportChange("1")).catch((error: unknown) => error);
     } finally {
       fixture.server.intercept = () => false;
     }
@@ -48,35 +51,35 @@ describe("a server's response to a push", () => {
   test.each<[string, Buffer, string]>([
     [
       "a branch protection rule",
-      report("unpack ok", `ng ${REF} protected branch`),
+      statusReport("unpack ok", `ng ${REF} protected branch`),
       "protected branch",
     ],
-    ["a rejected pack", report("unpack index-pack failed"), "index-pack failed"],
-    ["a report that omits our branch", report("unpack ok"), "rejected the push"],
-  ])("%s: push-refused, with the server's message", async (_, answer, words) => {
-    const bands = Buffer.concat([band(1, answer), END]);
+    ["a rejected pack", statusReport("unpack index-pack failed"), "index-pack failed"],
+    ["a report that omits our branch", statusReport("unpack ok"), "rejected the push"],
+  ])("%s: push-refused, with the server's message", async (_, responses, expectedText) => {
+    const bands = Buffer.concat([sideband(1, responses), FLUSH_PACKET]);
     expect(await push({ post: bands })).toMatchObject({
       code: "push-refused",
-      message: expect.stringContaining(words) as unknown,
+      message: expect.stringContaining(expectedText) as unknown,
     });
   });
 
   test("the output of its hooks is quoted, without the token", async () => {
     const post = Buffer.concat([
-      band(2, "GH006: ask t0ken-of-a-push "),
-      band(2, "for help\n"),
-      band(1, report("unpack ok", `ng ${REF} pre-receive hook declined`)),
-      END,
+      sideband(2, "GH006: ask t0ken-of-a-push "),
+      sideband(2, "for help\n"),
+      sideband(1, statusReport("unpack ok", `ng ${REF} pre-receive hook declined`)),
+      FLUSH_PACKET,
     ]);
-    const refusal = await push({ post });
-    expect(refusal).toMatchObject({
+    const failure = await push({ post });
+    expect(failure).toMatchObject({
       message: expect.stringContaining("hook declined GH006: ask") as unknown,
     });
-    expect(String(refusal)).not.toContain("t0ken-of-a-push");
+    expect(String(failure)).not.toContain("t0ken-of-a-push");
   });
 
   test("a fatal error on the error sideband is push-refused", async () => {
-    const post = Buffer.concat([band(3, "out of disk"), END]);
+    const post = Buffer.concat([sideband(3, "out of disk"), FLUSH_PACKET]);
     expect(await push({ post })).toMatchObject({
       code: "push-refused",
       message: expect.stringContaining("out of disk") as unknown,
@@ -88,12 +91,12 @@ describe("a server's response to a push", () => {
     ["an empty response instead of the refs", { get: Buffer.alloc(0) }],
     ["an HTML page instead of the report", { post: Buffer.from("<html>sign in</html>") }],
     ["a truncated report", { post: Buffer.from("00ff\u0001000eunp") }],
-  ])("%s: unreachable", async (_, answer) => {
-    expect(await push(answer)).toMatchObject({ code: "unreachable" });
+  ])("%s: unreachable", async (_, responses) => {
+    expect(await push(responses)).toMatchObject({ code: "unreachable" });
   });
 });
 
-function end(response: ServerResponse, body: Buffer): true {
+function respond(response: ServerResponse, body: Buffer): true {
   response.writeHead(200, { "content-type": "application/octet-stream" }).end(body);
   return true;
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { BRANCH, change, show } from "../../support/git/report-branch.ts";
+import { BRANCH, reportChange, logOfBranch } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-texts.ts";
 
 describe("a report branch over HTTPS", () => {
@@ -24,7 +24,7 @@ describe("a report branch over HTTPS", () => {
     );
     await chmod(hook, 0o755);
     fixture.server.requests.splice(0);
-    const commit = fixture.openLedger(url).commit(change("1"));
+    const commit = fixture.openReportBranch(url).commit(reportChange("1"));
     expect(await errorOf(commit)).toMatch(
       /^push-refused: .*pre-receive hook declined.*reports need a ticket, see https:\/\/\*\*\*@wiki/,
     );
@@ -47,7 +47,7 @@ describe("a report branch over HTTPS", () => {
       }
       return false;
     };
-    await fixture.openLedger(url).commit(change("1"));
+    await fixture.openReportBranch(url).commit(reportChange("1"));
     expect(lengths).toHaveLength(1);
     expect(lengths[0]).toBeLessThan(2_000);
     fixture.server.intercept = () => false;
@@ -55,7 +55,7 @@ describe("a report branch over HTTPS", () => {
 
   test("a push whose response is lost is not repeated", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const reportBranch = fixture.openLedger(url);
+    const reportBranch = fixture.openReportBranch(url);
     const state = { isCut: false };
     fixture.server.intercept = (request, response) => {
       if (
@@ -69,17 +69,19 @@ describe("a report branch over HTTPS", () => {
       response.end = () => response.destroy();
       return false;
     };
-    await expect(reportBranch.commit(change("1"))).rejects.toMatchObject({ code: "unreachable" });
+    await expect(reportBranch.commit(reportChange("1"))).rejects.toMatchObject({
+      code: "unreachable",
+    });
     await expect.poll(async () => await git(folder, ["for-each-ref"])).toContain(BRANCH);
-    expect(await reportBranch.commit(change("1"))).toBeUndefined();
-    expect(await show(folder, "%s")).toBe("Report drift");
+    expect(await reportBranch.commit(reportChange("1"))).toBeUndefined();
+    expect(await logOfBranch(folder, "%s")).toBe("Report drift");
     fixture.server.intercept = () => false;
   });
 
   test("a read-only server is forbidden", async () => {
     const readOnly = await makeServedFixture({ isReadOnly: true });
     const { url } = await readOnly.makeRepository();
-    await expect(readOnly.openLedger(url).commit(change("1"))).rejects.toMatchObject({
+    await expect(readOnly.openReportBranch(url).commit(reportChange("1"))).rejects.toMatchObject({
       code: "forbidden",
       retry: "after-change",
     });

@@ -9,20 +9,20 @@ import {
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import {
   BRANCH,
-  change,
-  contents,
-  hurriedClock,
+  reportChange,
+  filesOnBranch,
+  instantClock,
   PATH,
-  show,
+  logOfBranch,
 } from "../../support/git/report-branch.ts";
 
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("a report branch in $location", ({ make }) => {
+])("a report branch in $location", ({ make: createFixture }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
-    fixture = await make();
+    fixture = await createFixture();
   });
   afterAll(async () => {
     await fixture.close();
@@ -31,13 +31,13 @@ describe.each([
   test("creates an orphan branch, and reads back what it wrote", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "web.yaml": "1" } });
-    const reportBranch = fixture.openLedger(url, { clock: hurriedClock });
+    const reportBranch = fixture.openReportBranch(url, { clock: instantClock });
     expect(await reportBranch.readFiles([PATH])).toEqual(new Map());
-    const commit = await reportBranch.commit(change("# Drift ü\n"));
-    expect(await show(folder, "%H|%an|%ae|%cn|%at %ai|%P|%B")).toBe(
+    const commit = await reportBranch.commit(reportChange("# Drift ü\n"));
+    expect(await logOfBranch(folder, "%H|%an|%ae|%cn|%at %ai|%P|%B")).toBe(
       `${commit}|Lockstep lockstep|lockstep@demo|Lockstep lockstep|1700000000 2023-11-14 22:13:20 +0000||Report drift`,
     );
-    expect(await contents(folder)).toEqual([`${PATH}: # Drift ü`]);
+    expect(await filesOnBranch(folder)).toEqual([`${PATH}: # Drift ü`]);
     expect(await reportBranch.readFiles([PATH, "drift-reports", "none/x.md"])).toEqual(
       new Map([[PATH, "# Drift ü\n"]]),
     );
@@ -46,18 +46,18 @@ describe.each([
 
   test("commits each change, and nothing if the files are unchanged", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const reportBranch = fixture.openLedger(url);
-    await reportBranch.commit(change("1"));
-    expect(await reportBranch.commit(change("1"))).toBeUndefined();
-    expect(await fixture.openLedger(url).commit(change("1"))).toBeUndefined();
-    await reportBranch.commit(change("2"));
-    expect(await show(folder, "%s", ["--reverse"])).toBe("Report drift\nReport drift");
+    const reportBranch = fixture.openReportBranch(url);
+    await reportBranch.commit(reportChange("1"));
+    expect(await reportBranch.commit(reportChange("1"))).toBeUndefined();
+    expect(await fixture.openReportBranch(url).commit(reportChange("1"))).toBeUndefined();
+    await reportBranch.commit(reportChange("2"));
+    expect(await logOfBranch(folder, "%s", ["--reverse"])).toBe("Report drift\nReport drift");
   });
 
   test("keeps other authors' files and commits, whatever the tree contains", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const reportBranch = fixture.openLedger(url);
-    await reportBranch.commit(change("1"));
+    const reportBranch = fixture.openReportBranch(url);
+    await reportBranch.commit(reportChange("1"));
     const files = {
       "README.md": "hello",
       "drift-reports/demo.txt": "a",
@@ -66,9 +66,9 @@ describe.each([
       link: { symlink: "README.md" },
     };
     const foreign = await commitFiles(folder, { branch: BRANCH, files });
-    const commit = await reportBranch.commit(change("2"));
-    expect(await show(folder, "%H %P", ["-1"])).toBe(`${commit} ${foreign}`);
-    expect(await contents(folder)).toEqual([
+    const commit = await reportBranch.commit(reportChange("2"));
+    expect(await logOfBranch(folder, "%H %P", ["-1"])).toBe(`${commit} ${foreign}`);
+    expect(await filesOnBranch(folder)).toEqual([
       "README.md: hello",
       "drift-reports/demo-x/y: c",
       "drift-reports/demo.txt: a",
@@ -81,28 +81,28 @@ describe.each([
 
   test("accepts a branch that was rewritten, deleted, or that has a file where our folder belongs", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const reportBranch = fixture.openLedger(url);
-    await reportBranch.commit(change("1"));
+    const reportBranch = fixture.openReportBranch(url);
+    await reportBranch.commit(reportChange("1"));
     const rewritten = await commitFiles(folder, {
       branch: BRANCH,
       files: { "drift-reports": "a file" },
       from: "none",
     });
-    const commit = await reportBranch.commit(change("1"));
-    expect(await show(folder, "%H %P", ["-1"])).toBe(`${commit} ${rewritten}`);
-    expect(await contents(folder)).toEqual([`${PATH}: 1`]);
+    const commit = await reportBranch.commit(reportChange("1"));
+    expect(await logOfBranch(folder, "%H %P", ["-1"])).toBe(`${commit} ${rewritten}`);
+    expect(await filesOnBranch(folder)).toEqual([`${PATH}: 1`]);
     await git(folder, ["update-ref", "-d", `refs/heads/${BRANCH}`]);
-    await reportBranch.commit(change("1"));
-    expect(await show(folder, "%P|%s")).toBe("|Report drift");
+    await reportBranch.commit(reportChange("1"));
+    expect(await logOfBranch(folder, "%P|%s")).toBe("|Report drift");
   });
 
   test("writes to an empty repository, and beside a packed branch", async () => {
     const { folder, url } = await fixture.makeRepository();
-    await fixture.openLedger(url).commit(change("1"));
+    await fixture.openReportBranch(url).commit(reportChange("1"));
     await git(folder, ["pack-refs", "--all"]);
     await git(folder, ["gc", "--quiet"]);
-    await fixture.openLedger(url).commit(change("2"));
-    expect(await contents(folder)).toEqual([`${PATH}: 2`]);
+    await fixture.openReportBranch(url).commit(reportChange("2"));
+    expect(await filesOnBranch(folder)).toEqual([`${PATH}: 2`]);
   });
 
   test("commits several files at once", async () => {
@@ -113,8 +113,8 @@ describe.each([
       ["r/b/c.md", "3"],
       ["top.md", "4"],
     ]);
-    await fixture.openLedger(url).commit({ files, message: "four" });
-    expect(await contents(folder)).toEqual([
+    await fixture.openReportBranch(url).commit({ files, message: "four" });
+    expect(await filesOnBranch(folder)).toEqual([
       "r/a.json: 2",
       "r/a.md: 1",
       "r/b/c.md: 3",
@@ -126,7 +126,9 @@ describe.each([
     "refuses the path %s",
     async (path) => {
       const { url } = await fixture.makeRepository();
-      const commit = fixture.openLedger(url).commit({ files: new Map([[path, ""]]), message: "x" });
+      const commit = fixture
+        .openReportBranch(url)
+        .commit({ files: new Map([[path, ""]]), message: "x" });
       await expect(commit).rejects.toMatchObject({ code: "unsupported" });
     },
   );
@@ -134,38 +136,49 @@ describe.each([
   test("after losing five push races, commits on top without a merge and keeps all other commits", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commits = await foreignCommits(folder, 6);
-    const reportBranch = fixture.openLedger(url, { clock: raceClock(fixture, folder, commits) });
+    const reportBranch = fixture.openReportBranch(url, {
+      clock: raceClock(fixture, folder, commits),
+    });
     raceRequests(fixture, folder, commits);
-    const commit = await reportBranch.commit(change("1"));
-    expect((await show(folder, "%H")).split("\n")).toEqual([commit, ...commits.toReversed()]);
-    expect(await show(folder, "%H", ["--merges"])).toBe("");
-    expect(await contents(folder)).toEqual([`${PATH}: 1`, "foreign: 5"]);
+    const commit = await reportBranch.commit(reportChange("1"));
+    expect((await logOfBranch(folder, "%H")).split("\n")).toEqual([
+      commit,
+      ...commits.toReversed(),
+    ]);
+    expect(await logOfBranch(folder, "%H", ["--merges"])).toBe("");
+    expect(await filesOnBranch(folder)).toEqual([`${PATH}: 1`, "foreign: 5"]);
   });
 
   test("gives up after eight lost races", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commits = await foreignCommits(folder, 10);
-    const reportBranch = fixture.openLedger(url, { clock: raceClock(fixture, folder, commits) });
+    const reportBranch = fixture.openReportBranch(url, {
+      clock: raceClock(fixture, folder, commits),
+    });
     raceRequests(fixture, folder, commits);
-    await expect(reportBranch.commit(change("1"))).rejects.toMatchObject({
+    await expect(reportBranch.commit(reportChange("1"))).rejects.toMatchObject({
       code: "lost-race",
       retry: "after-wait",
     });
-    expect((await show(folder, "%H")).split("\n")).toHaveLength(9);
+    expect((await logOfBranch(folder, "%H")).split("\n")).toHaveLength(9);
   });
 
   test("a branch whose name is a prefix of ours causes push-refused", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { branch: "lockstep", files: { a: "1" } });
-    const reportBranch = fixture.openLedger(url, { clock: hurriedClock });
-    await expect(reportBranch.commit(change("1"))).rejects.toMatchObject({ code: "push-refused" });
+    const reportBranch = fixture.openReportBranch(url, { clock: instantClock });
+    await expect(reportBranch.commit(reportChange("1"))).rejects.toMatchObject({
+      code: "push-refused",
+    });
     await git(folder, ["pack-refs", "--all", "--prune"]);
-    await expect(reportBranch.commit(change("1"))).rejects.toMatchObject({ code: "push-refused" });
+    await expect(reportBranch.commit(reportChange("1"))).rejects.toMatchObject({
+      code: "push-refused",
+    });
   });
 
   test("refuses the source branch", async () => {
     const { url } = await fixture.makeRepository();
-    expect(() => fixture.openLedger(url, { ledgerBranch: "main" })).toThrow(
+    expect(() => fixture.openReportBranch(url, { reportBranch: "main" })).toThrow(
       /to the source branch main/,
     );
   });
@@ -175,19 +188,19 @@ describe.each([
     const paths = ["a.md", "b.md", "c.md"];
     await Promise.all(
       paths.map(async (path) => {
-        const reportBranch = fixture.openLedger(url);
+        const reportBranch = fixture.openReportBranch(url);
         await reportBranch.commit({ files: new Map([[path, path]]), message: path });
       }),
     );
-    expect(await contents(folder)).toEqual(["a.md: a.md", "b.md: b.md", "c.md: c.md"]);
+    expect(await filesOnBranch(folder)).toEqual(["a.md: a.md", "b.md: b.md", "c.md: c.md"]);
   });
 });
 
 /** Creates a chain of commits, and points the branch at the first. */
 async function foreignCommits(folder: string, count: number): Promise<readonly string[]> {
   const stream = Array.from({ length: count }, (_, index) => {
-    const who = `committer Ada <ada@example.com> ${1_600_000_000 + index} +0000`;
-    return `commit refs/heads/${BRANCH}\n${who}\ndata 1\nx\nM 100644 inline foreign\ndata 1\n${index}\n`;
+    const committerLine = `committer Ada <ada@example.com> ${1_600_000_000 + index} +0000`;
+    return `commit refs/heads/${BRANCH}\n${committerLine}\ndata 1\nx\nM 100644 inline foreign\ndata 1\n${index}\n`;
   });
   await git(folder, ["fast-import", "--quiet"], Buffer.from(stream.join("")));
   const commits = (await git(folder, ["rev-list", "--reverse", BRANCH])).trim().split("\n");
@@ -200,12 +213,12 @@ async function foreignCommits(folder: string, count: number): Promise<readonly s
  * reading the tip and moving the branch, so each `now()` moves the branch to the next commit.
  */
 function raceClock(fixture: GitFixture, folder: string, commits: readonly string[]): ClockPort {
-  if (fixture.server !== undefined) return hurriedClock;
-  const waiting = commits.slice(1);
+  if (fixture.server !== undefined) return instantClock;
+  const pendingCommits = commits.slice(1);
   return {
-    ...hurriedClock,
+    ...instantClock,
     now() {
-      const next = waiting.shift();
+      const next = pendingCommits.shift();
       if (next !== undefined) {
         execFileSync("git", ["update-ref", `refs/heads/${BRANCH}`, next], { cwd: folder });
       }
@@ -221,18 +234,18 @@ function raceClock(fixture: GitFixture, folder: string, commits: readonly string
 function raceRequests(fixture: GitFixture, folder: string, commits: readonly string[]): void {
   const { server } = fixture;
   if (server === undefined) return;
-  const waiting = commits.slice(1);
+  const pendingCommits = commits.slice(1);
   server.intercept = async (request) => {
-    const isLate = waiting.length % 2 === 0;
-    const moment = isLate ? "/git-receive-pack" : "service=git-receive-pack";
+    const isLate = pendingCommits.length % 2 === 0;
+    const urlSuffix = isLate ? "/git-receive-pack" : "service=git-receive-pack";
     if (
-      request.url?.endsWith(moment) !== true ||
+      request.url?.endsWith(urlSuffix) !== true ||
       !request.url.includes(folder.split("/").at(-1) ?? "")
     ) {
       return false;
     }
     if ((request.method === "POST") !== isLate) return false;
-    const next = waiting.shift();
+    const next = pendingCommits.shift();
     if (next !== undefined) await git(folder, ["update-ref", `refs/heads/${BRANCH}`, next]);
     return false;
   };

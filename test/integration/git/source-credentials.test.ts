@@ -38,9 +38,9 @@ describe("a source over HTTPS that requires credentials", () => {
     { what: "a missing token file", options: { config: { tokenFile: "no-such-file" } } },
   ])("$what: unauthorized, and no credential in the message", async ({ options }) => {
     const { url } = await fixture.makeRepository();
-    const refusal = await errorOf(fixture.openSource(url, options).findTip());
-    expect(refusal).toMatch(/^unauthorized: /);
-    expect(refusal).not.toMatch(/wrong-token|s3cret/);
+    const failure = await errorOf(fixture.openSource(url, options).findTip());
+    expect(failure).toMatch(/^unauthorized: /);
+    expect(failure).not.toMatch(/wrong-token|s3cret/);
   });
 
   test("follows a redirect on the same server, and sends no credentials to another server", async () => {
@@ -52,9 +52,9 @@ describe("a source over HTTPS that requires credentials", () => {
       async (file) => await readFile(file, "utf8"),
     );
     await writeFile(bothCas, (await Promise.all(pems)).join(""));
-    const seen: (string | undefined)[] = [];
+    const authorizationHeaders: (string | undefined)[] = [];
     other.server.intercept = (request, response) => {
-      seen.push(request.headers.authorization);
+      authorizationHeaders.push(request.headers.authorization);
       response.writeHead(404).end();
       return true;
     };
@@ -72,14 +72,14 @@ describe("a source over HTTPS that requires credentials", () => {
         .end();
       return true;
     };
-    const moved = fixture.openSource(url.replace(/([^/]+)$/, "old/$1"), { token: TOKEN });
-    expect(await moved.findTip()).toBe(commit);
-    const away = fixture.openSource(url.replace(/([^/]+)$/, "away/$1"), {
+    const movedSource = fixture.openSource(url.replace(/([^/]+)$/, "old/$1"), { token: TOKEN });
+    expect(await movedSource.findTip()).toBe(commit);
+    const otherServerSource = fixture.openSource(url.replace(/([^/]+)$/, "away/$1"), {
       token: TOKEN,
       config: { caFile: bothCas },
     });
-    expect(await errorOf(away.findTip())).toMatch(/^not-found: /);
-    expect(seen).toEqual([undefined]);
+    expect(await errorOf(otherServerSource.findTip())).toMatch(/^not-found: /);
+    expect(authorizationHeaders).toEqual([undefined]);
     await other.close();
   });
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import { type GitFixture, makeFolderFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
+import { summarizeTree, errorOf, readFileAt } from "../../support/git/source-texts.ts";
 import { realClock } from "../../support/time/real-clock.ts";
 
 describe("a source in a folder", () => {
@@ -29,11 +29,11 @@ describe("a source in a folder", () => {
     const commit = (await git(tree, ["rev-parse", "main"])).trim();
     for (const folder of ["tree", "linked", "tree/.git"]) {
       const source = fixture.openSource(folder);
-      expect([folder, await source.findTip(), briefTree(await source.readTree(commit))]).toEqual([
+      expect([
         folder,
-        commit,
-        ["file a.yaml"],
-      ]);
+        await source.findTip(),
+        summarizeTree(await source.readTree(commit)),
+      ]).toEqual([folder, commit, ["file a.yaml"]]);
     }
   });
 
@@ -49,12 +49,12 @@ describe("a source in a folder", () => {
       make: async (folder: string) => await writeFile(folder, ""),
       message: /does not exist/,
     },
-  ])("a folder that is $what is not-found", async ({ what, make, message }) => {
-    await make(join(fixture.root, `no-${what}`));
+  ])("a folder that is $what is not-found", async ({ what, make: createFixture, message }) => {
+    await createFixture(join(fixture.root, `no-${what}`));
     const source = fixture.openSource(`no-${what}`);
-    const refusal = await errorOf(source.findTip());
-    expect(refusal).toContain("not-found");
-    expect(refusal).toMatch(message);
+    const failure = await errorOf(source.findTip());
+    expect(failure).toContain("not-found");
+    expect(failure).toMatch(message);
   });
 
   test("gives advice for a repository that uses alternates", async () => {
@@ -71,17 +71,17 @@ describe("a source in a folder", () => {
     const blob = (await git(folder, ["rev-parse", "main:a.yaml"])).trim();
     const source = fixture.openSource(url);
     await rm(join(folder, "objects", blob.slice(0, 2), blob.slice(2)), { force: true });
-    await expect(textAt(source, commit, "a.yaml")).rejects.toMatchObject({ code: "not-found" });
+    await expect(readFileAt(source, commit, "a.yaml")).rejects.toMatchObject({ code: "not-found" });
   });
 
   test("can still read after git gc has packed the objects", async () => {
     const { folder, url } = await fixture.makeRepository();
     const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const source = fixture.openSource(url);
-    expect(await textAt(source, one, "a.yaml")).toBe("1");
+    expect(await readFileAt(source, one, "a.yaml")).toBe("1");
     const two = await commitFiles(folder, { files: { "a.yaml": "2", "b.yaml": "3" } });
     await git(folder, ["gc", "--quiet", "--prune=now"]);
-    expect(await textAt(source, two, "b.yaml")).toBe("3");
+    expect(await readFileAt(source, two, "b.yaml")).toBe("3");
   });
 
   test.each([
@@ -101,7 +101,7 @@ describe("a source in a folder", () => {
   ])("notifies when the branch changes by $how, but not for other changes", async ({ act }) => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
-    const calls = await watchCalls(url, eventsOnly);
+    const calls = await watchCalls(url, clockWithoutPolling);
     await commitFiles(folder, { files: { a: "1" }, branch: "other" });
     await git(folder, ["pack-refs", "--all"]);
     await settle();
@@ -126,13 +126,13 @@ describe("a source in a folder", () => {
   test("notifies of a commit that the watch's first read already sees", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
-    const source = fixture.openSource(url, { clock: eventsOnly });
+    const source = fixture.openSource(url, { clock: clockWithoutPolling });
     await source.findTip();
     // The watch starts in the background, so a fetch and a commit can both precede its first read.
-    const missed = await commitFiles(folder, { files: { a: "2" } });
+    const missedCommit = await commitFiles(folder, { files: { a: "2" } });
     const fetches: Promise<string>[] = [];
     const stop = source.watch(() => fetches.push(source.findTip()));
-    await expect.poll(async () => fetches[0]).toBe(missed);
+    await expect.poll(async () => fetches[0]).toBe(missedCommit);
     stop();
   });
 
@@ -170,7 +170,7 @@ describe("a source in a folder", () => {
  * The real clock without timers of a second or more. This disables polling, so only file events
  * notify.
  */
-const eventsOnly: ClockPort = {
+const clockWithoutPolling: ClockPort = {
   ...realClock,
   after: (delayMs, callback) =>
     delayMs < 1_000 ? realClock.after(delayMs, callback) : () => undefined,

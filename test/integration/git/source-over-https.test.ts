@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
+import { summarizeTree, errorOf, readFileAt } from "../../support/git/source-texts.ts";
 
 describe("a source over HTTPS", () => {
   let fixture: ServedFixture;
@@ -61,7 +61,7 @@ describe("a source over HTTPS", () => {
       "topic^{tree}",
     ]);
     const tip = await commitFiles(folder, { from: merge.trim(), files: { b: "1" } });
-    expect(await textAt(source, await source.findTip(), "a")).toBe("3");
+    expect(await readFileAt(source, await source.findTip(), "a")).toBe("3");
     // The agent compares each new commit with the one before, which also fetches history.
     await source.relate(cloned, tip);
     const files = await readdir(workDir, { recursive: true });
@@ -86,7 +86,7 @@ describe("a source over HTTPS", () => {
       from: "refs/heads/side^0",
     });
     expect(await source.findTip()).toBe(side);
-    expect(briefTree(await source.readTree(side))).toEqual(["file a.yaml", "file bulk.txt"]);
+    expect(summarizeTree(await source.readTree(side))).toEqual(["file a.yaml", "file bulk.txt"]);
   });
 
   test.each([
@@ -103,7 +103,7 @@ describe("a source over HTTPS", () => {
     const three = await commitFiles(folder, { files: { "a.yaml": "3" } });
     const source = fixture.openSource(url);
     await source.findTip();
-    expect(await textAt(source, one, "a.yaml")).toBe("1");
+    expect(await readFileAt(source, one, "a.yaml")).toBe("1");
     expect(await source.relate(one, three)).toBe("ancestor");
     expect(await source.relate(three, one)).toBe("descendant");
   });
@@ -116,7 +116,7 @@ describe("a source over HTTPS", () => {
     await commitFiles(folder, { files: { "a.yaml": "2" }, from: base });
     const source = fixture.openSource(url);
     await source.findTip();
-    expect(await textAt(source, lost, "a.yaml")).toBe("1");
+    expect(await readFileAt(source, lost, "a.yaml")).toBe("1");
   });
 
   test.each([
@@ -149,11 +149,11 @@ describe("a source over HTTPS", () => {
     const clone = join(workDir, "git", (await readdir(join(workDir, "git")))[0] ?? "");
     for (const name of await readdir(join(clone, "objects/pack"))) {
       const path = join(clone, "objects/pack", name);
-      if (name.endsWith(files)) await harmFile(path, harm);
+      if (name.endsWith(files)) await damageFile(path, harm);
     }
     const source = fixture.openSource(url, { workDir });
     // Reads without fetching the tip first, as after a kill -9 between the two.
-    expect(await textAt(source, commit, "a.yaml")).toBe("1");
+    expect(await readFileAt(source, commit, "a.yaml")).toBe("1");
     expect(await source.findTip()).toBe(commit);
     const next = await commitFiles(folder, { files: { "a.yaml": "2" } });
     expect(await source.findTip()).toBe(next);
@@ -228,14 +228,14 @@ describe("a source over HTTPS", () => {
 
   test("an unknown certificate is unreachable and names caFile; so is a server that is down", async () => {
     const { url } = await fixture.makeRepository();
-    const untrusting = fixture.openSource(url, { config: { caFile: undefined } });
-    expect(await errorOf(untrusting.findTip())).toMatch(
+    const withoutCa = fixture.openSource(url, { config: { caFile: undefined } });
+    expect(await errorOf(withoutCa.findTip())).toMatch(
       /^unreachable: .*certificate is not trusted.*caFile/,
     );
     const down = fixture.openSource("https://localhost:1/shop.git");
     await expect(down.findTip()).rejects.toMatchObject({ code: "unreachable" });
-    const noCa = fixture.openSource(url, { config: { caFile: "missing.pem" } });
-    await expect(noCa.findTip()).rejects.toMatchObject({ code: "not-found" });
+    const withMissingCa = fixture.openSource(url, { config: { caFile: "missing.pem" } });
+    await expect(withMissingCa.findTip()).rejects.toMatchObject({ code: "not-found" });
   });
 
   test.each([
@@ -261,7 +261,7 @@ function randomText(length: number, seed: number): string {
 }
 
 /** Makes a read-only pack file writable, and damages it. */
-async function harmFile(path: string, harm: (path: string) => Promise<void>): Promise<void> {
+async function damageFile(path: string, harm: (path: string) => Promise<void>): Promise<void> {
   await chmod(path, 0o644);
   await harm(path);
 }

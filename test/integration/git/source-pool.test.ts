@@ -26,11 +26,11 @@ test("two stacks send no more requests than one, and each reads its own path", a
   const { requests } = fixture.server;
   requests.length = 0;
   await fixture.openSource(url, { token }).findTip();
-  const ofOne = requests.splice(0);
+  const singleStackRequests = requests.splice(0);
   expect(await Promise.all([a.findTip(), b.findTip()])).toEqual([commit, commit]);
   expect(await a.readTree(commit)).toMatchObject([{ path: "a/x" }]);
   expect(await b.readTree(commit)).toMatchObject([{ path: "b/y" }]);
-  expect(requests).toEqual(ofOne);
+  expect(requests).toEqual(singleStackRequests);
 });
 
 test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(
@@ -45,18 +45,18 @@ test.each([{}, { token: "wrong" }, { token, config: { username: "other" } }])(
 
 test("a stack that requests the tip during a fetch sees a push made in the meantime", async () => {
   const { folder, a, b } = await openStacks();
-  let pushed: string | undefined;
-  let asked: Promise<string> | undefined;
+  let pushedCommit: string | undefined;
+  let secondTip: Promise<string> | undefined;
   fixture.server.intercept = async ({ method, headers }) => {
     const isPackRequest = method === "POST" && headers["git-protocol"] === undefined;
-    if (isPackRequest && asked === undefined) {
-      pushed = await commitFiles(folder, { files: { "b/y": "3" } });
-      asked = b.findTip();
+    if (isPackRequest && secondTip === undefined) {
+      pushedCommit = await commitFiles(folder, { files: { "b/y": "3" } });
+      secondTip = b.findTip();
     }
     return false;
   };
   await a.findTip();
-  await expect(asked).resolves.toBe(pushed);
+  await expect(secondTip).resolves.toBe(pushedCommit);
 });
 
 test("the clone stays open until its last stack closes, and can be opened again", async () => {
@@ -71,13 +71,13 @@ test("the clone stays open until its last stack closes, and can be opened again"
 
 test("a local commit reaches the stacks that still watch", async () => {
   const { folder, a, b } = await openStacks(true);
-  const told = new Set<string>();
-  a.watch(() => told.add("a"));
-  b.watch(() => told.add("b"));
-  await eventually("the first read is reported", () => told.size === 2);
-  told.clear();
+  const notifiedStacks = new Set<string>();
+  a.watch(() => notifiedStacks.add("a"));
+  b.watch(() => notifiedStacks.add("b"));
+  await eventually("the first read is reported", () => notifiedStacks.size === 2);
+  notifiedStacks.clear();
   await a.close();
   await commitFiles(folder, { files: { "b/y": "3" } });
-  await eventually("a stack is notified", () => told.size > 0);
-  expect([...told]).toEqual(["b"]);
+  await eventually("a stack is notified", () => notifiedStacks.size > 0);
+  expect([...notifiedStacks]).toEqual(["b"]);
 });

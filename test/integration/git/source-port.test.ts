@@ -6,17 +6,17 @@ import {
   makeServedFixture,
 } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { briefTree, errorOf, textAt } from "../../support/git/source-texts.ts";
+import { summarizeTree, errorOf, readFileAt } from "../../support/git/source-texts.ts";
 
-const NOWHERE = "0123456789abcdef0123456789abcdef01234567";
+const UNKNOWN_COMMIT = "0123456789abcdef0123456789abcdef01234567";
 
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("a source in $location", ({ make }) => {
+])("a source in $location", ({ make: createFixture }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
-    fixture = await make();
+    fixture = await createFixture();
   });
   afterAll(async () => {
     await fixture.close();
@@ -36,10 +36,14 @@ describe.each([
     const source = fixture.openSource(url);
     expect(await source.findTip()).toBe(commit);
     const tree = await source.readTree(commit);
-    expect(briefTree(tree)).toEqual(["file db.yaml", "file shop/web.yaml", "symlink link.yaml"]);
-    expect(await textAt(source, commit, "shop/web.yaml")).toBe("kind: Deployment # ü\n");
-    expect(await textAt(source, commit, "db.yaml")).toBe("");
-    expect(await textAt(source, commit, "link.yaml")).toBe("shop/web.yaml");
+    expect(summarizeTree(tree)).toEqual([
+      "file db.yaml",
+      "file shop/web.yaml",
+      "symlink link.yaml",
+    ]);
+    expect(await readFileAt(source, commit, "shop/web.yaml")).toBe("kind: Deployment # ü\n");
+    expect(await readFileAt(source, commit, "db.yaml")).toBe("");
+    expect(await readFileAt(source, commit, "link.yaml")).toBe("shop/web.yaml");
     expect(await source.readCommit(commit)).toMatchObject({
       author: "Ada <ada@example.com>",
       message: "Start the shop\n\nSigned-off-by: Ada\n",
@@ -53,7 +57,10 @@ describe.each([
     });
     const source = fixture.openSource(url, { config: { path: "a" } });
     await source.findTip();
-    expect(briefTree(await source.readTree(commit))).toEqual(["file a/b/c.yaml", "file a/d.yaml"]);
+    expect(summarizeTree(await source.readTree(commit))).toEqual([
+      "file a/b/c.yaml",
+      "file a/d.yaml",
+    ]);
   });
 
   test.each(["missing", "a/file.yaml/x"])(
@@ -75,13 +82,15 @@ describe.each([
     const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
     const three = await commitFiles(folder, { files: { "a.yaml": "3" } });
     expect(await source.findTip()).toBe(three);
-    const texts = [one, two, three].map(async (commit) => await textAt(source, commit, "a.yaml"));
+    const texts = [one, two, three].map(
+      async (commit) => await readFileAt(source, commit, "a.yaml"),
+    );
     expect(await Promise.all(texts)).toEqual(["1", "2", "3"]);
     expect([
       await source.relate(one, three),
       await source.relate(three, one),
       await source.relate(two, two),
-      await source.relate(NOWHERE, three),
+      await source.relate(UNKNOWN_COMMIT, three),
     ]).toEqual(["ancestor", "descendant", "same", "unknown"]);
   });
 
@@ -93,12 +102,12 @@ describe.each([
     expect(await source.findTip()).toBe(lost);
     const rewritten = await commitFiles(folder, { files: { "a.yaml": "2" }, from: base });
     expect(await source.findTip()).toBe(rewritten);
-    expect(await textAt(source, rewritten, "a.yaml")).toBe("2");
-    expect(await textAt(source, lost, "a.yaml")).toBe("1");
+    expect(await readFileAt(source, rewritten, "a.yaml")).toBe("2");
+    expect(await readFileAt(source, lost, "a.yaml")).toBe("1");
     expect(await source.relate(lost, rewritten)).toBe("diverged");
-    const anew = await commitFiles(folder, { files: { "z.yaml": "9" }, from: "none" });
-    expect(await source.findTip()).toBe(anew);
-    expect(briefTree(await source.readTree(anew))).toEqual(["file z.yaml"]);
+    const newRoot = await commitFiles(folder, { files: { "z.yaml": "9" }, from: "none" });
+    expect(await source.findTip()).toBe(newRoot);
+    expect(summarizeTree(await source.readTree(newRoot))).toEqual(["file z.yaml"]);
   });
 
   test("reads packed refs and branches with slashes", async () => {
@@ -109,7 +118,7 @@ describe.each([
     await git(folder, ["gc", "--quiet"]);
     const source = fixture.openSource(url, { config: { branch: "team/one" } });
     expect(await source.findTip()).toBe(commit);
-    expect(briefTree(await source.readTree(commit))).toEqual(["file a.yaml"]);
+    expect(summarizeTree(await source.readTree(commit))).toEqual(["file a.yaml"]);
   });
 
   test.each([
@@ -131,9 +140,9 @@ describe.each([
       await commitFiles(folder, { files: { a: "1" }, branch });
     }
     const source = fixture.openSource(url, { config: { branch: "prod" } });
-    const refusal = await errorOf(source.findTip());
-    expect(refusal).toContain(code);
-    expect(refusal).toMatch(message);
+    const failure = await errorOf(source.findTip());
+    expect(failure).toContain(code);
+    expect(failure).toMatch(message);
   });
 
   test("a missing repository is not-found", async () => {
@@ -147,7 +156,7 @@ describe.each([
     await commitFiles(folder, { files: { a: "1" } });
     const source = fixture.openSource(url);
     await source.findTip();
-    await expect(source.readTree(NOWHERE)).rejects.toMatchObject({ code: "lost-commit" });
+    await expect(source.readTree(UNKNOWN_COMMIT)).rejects.toMatchObject({ code: "lost-commit" });
   });
 
   test("refuses a SHA-256 repository", async () => {
@@ -178,11 +187,13 @@ describe.each([
     });
     const source = fixture.openSource(url);
     await source.findTip();
-    await expect(textAt(source, commit, "big.yaml")).rejects.toMatchObject({ code: "too-large" });
-    await expect(textAt(source, commit, "binary.yaml")).rejects.toMatchObject({
+    await expect(readFileAt(source, commit, "big.yaml")).rejects.toMatchObject({
+      code: "too-large",
+    });
+    await expect(readFileAt(source, commit, "binary.yaml")).rejects.toMatchObject({
       code: "unsupported",
     });
-    expect(await textAt(source, commit, "full.yaml")).toHaveLength(4 * 1024 * 1024);
+    expect(await readFileAt(source, commit, "full.yaml")).toHaveLength(4 * 1024 * 1024);
   });
 
   test("lists a large tree in full, and rejects one whose repeated subtrees expand exponentially", async () => {
@@ -205,9 +216,9 @@ describe.each([
     const source = fixture.openSource(url, { config: { path: "wide" } });
     await source.findTip();
     expect(await source.readTree(commit)).toHaveLength(90_000);
-    const bombed = fixture.openSource(url, { config: { path: "bomb" } });
-    await bombed.findTip();
-    await expect(bombed.readTree(commit)).rejects.toMatchObject({ code: "too-large" });
+    const bombSource = fixture.openSource(url, { config: { path: "bomb" } });
+    await bombSource.findTip();
+    await expect(bombSource.readTree(commit)).rejects.toMatchObject({ code: "too-large" });
   });
 
   test("refuses file names that are not UTF-8 or that Git forbids", async () => {
@@ -235,7 +246,7 @@ describe.each([
     const two = await commitFiles(folder, { files: { "a.yaml": "2" } });
     const tips = Promise.all([source.findTip(), source.findTip(), source.findTip()]);
     const trees = Promise.all(
-      [one, one, one].map(async (commit) => briefTree(await source.readTree(commit))),
+      [one, one, one].map(async (commit) => summarizeTree(await source.readTree(commit))),
     );
     expect([await tips, await trees]).toEqual([
       [two, two, two],

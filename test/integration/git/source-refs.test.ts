@@ -7,7 +7,7 @@ import {
   makeServedFixture,
 } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { errorOf, textAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt } from "../../support/git/source-texts.ts";
 
 async function release(folder: string, tag: string, ...options: string[]): Promise<string> {
   const commit = await commitFiles(folder, { files: { version: tag } });
@@ -18,10 +18,10 @@ async function release(folder: string, tag: string, ...options: string[]): Promi
 describe.each([
   { location: "a folder", make: makeFolderFixture },
   { location: "https", make: makeServedFixture },
-])("tags and commits in $location", ({ make }) => {
+])("tags and commits in $location", ({ make: createFixture }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
-    fixture = await make();
+    fixture = await createFixture();
   });
   afterAll(async () => fixture.close());
 
@@ -36,7 +36,7 @@ describe.each([
     await git(folder, ["tag", "--force", "-mnested", "env/prod", "inner"]);
     await git(folder, ["pack-refs", "--all"]);
     expect(await source.findTip()).toBe(second);
-    expect(await textAt(source, second, "version")).toBe("inner");
+    expect(await readFileAt(source, second, "version")).toBe("inner");
   });
 
   test("a range follows the highest matching tag, up and down", async () => {
@@ -48,9 +48,9 @@ describe.each([
     expect(await source.findTip()).toBe(nine);
     await release(folder, "v1.10.0", "-mrelease");
     await release(folder, "v2.0.0");
-    expect(await textAt(source, await source.findTip(), "version")).toBe("v1.10.0");
+    expect(await readFileAt(source, await source.findTip(), "version")).toBe("v1.10.0");
     await git(folder, ["tag", "--delete", "v1.9.0", "v1.10.0"]);
-    expect(await textAt(source, await source.findTip(), "version")).toBe("v1.8.0");
+    expect(await readFileAt(source, await source.findTip(), "version")).toBe("v1.8.0");
   });
 
   test("a missing tag is an error, and the last good commit can still be read", async () => {
@@ -60,7 +60,7 @@ describe.each([
     expect(await errorOf(source.findTip())).toMatch(
       /^no-such-tag: .*tag v1 not found; existing tags: v1.0.0$/,
     );
-    expect(await textAt(source, commit, "version")).toBe("v1.0.0");
+    expect(await readFileAt(source, commit, "version")).toBe("v1.0.0");
     const range = fixture.openSource(url, { config: { semver: "2.x" } });
     expect(await errorOf(range.findTip())).toMatch(/^no-such-tag: .*no tag matches 2.x/);
   });
@@ -81,7 +81,7 @@ describe.each([
     const source = fixture.openSource(url, { workDir, config: { commit } });
     expect(await source.findTip()).toBe(commit);
     await rm(workDir, { recursive: true, force: true });
-    expect(await textAt(source, commit, "version")).toBe("pinned");
+    expect(await readFileAt(source, commit, "version")).toBe("pinned");
     const missing = fixture.openSource(url, { config: { commit: "1".repeat(40) } });
     expect(await errorOf(missing.findTip())).toMatch(/^lost-commit: /);
   });

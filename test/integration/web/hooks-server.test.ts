@@ -10,10 +10,10 @@ import {
   githubHeaders,
   gitlabHeaders,
   hmacOf,
-  sendHook,
+  sendWebhook,
 } from "../../support/web/send-hook.ts";
 import {
-  HOOK_SECRET,
+  WEBHOOK_SECRET,
   openWebhookFixture,
   type WebhookFixture,
 } from "../../support/web/webhook-fixture.ts";
@@ -38,33 +38,33 @@ const GITLAB_PUSH = JSON.stringify({
   repository: { homepage: "https://gitlab.example/group/team/stack" },
 });
 
-let bench: WebhookFixture;
+let fixture: WebhookFixture;
 beforeEach(async () => {
-  bench = await openWebhookFixture();
+  fixture = await openWebhookFixture();
 });
 
 const FORM = `payload=${encodeURIComponent(GITHUB_PUSH)}`;
 
 describe("a webhook with a valid signature", () => {
   test.each([
-    ["GitHub", GITHUB_PUSH, githubHeaders(HOOK_SECRET, GITHUB_PUSH)],
-    ["Gitea", GITHUB_PUSH, giteaHeaders(HOOK_SECRET, GITHUB_PUSH)],
-    ["Forgejo", GITHUB_PUSH, forgejoHeaders(HOOK_SECRET, GITHUB_PUSH)],
+    ["GitHub", GITHUB_PUSH, githubHeaders(WEBHOOK_SECRET, GITHUB_PUSH)],
+    ["Gitea", GITHUB_PUSH, giteaHeaders(WEBHOOK_SECRET, GITHUB_PUSH)],
+    ["Forgejo", GITHUB_PUSH, forgejoHeaders(WEBHOOK_SECRET, GITHUB_PUSH)],
     [
       "GitHub with a form",
       FORM,
       {
-        ...githubHeaders(HOOK_SECRET, FORM),
+        ...githubHeaders(WEBHOOK_SECRET, FORM),
         "content-type": "application/x-www-form-urlencoded; charset=utf-8",
       },
     ],
   ])("%s: triggers the stacks of its repository", async (_, body, headers) => {
-    const answer = await sendHook(bench.port, { body, headers });
-    expect([answer.status, answer.body]).toEqual([
+    const response = await sendWebhook(fixture.port, { body, headers });
+    expect([response.status, response.body]).toEqual([
       202,
       "Sync triggered for the stacks that use this repository.\n",
     ]);
-    expect(bench.rung).toEqual([
+    expect(fixture.triggered).toEqual([
       [
         "https://github.com/team/stack.git",
         "git@github.com:team/stack.git",
@@ -72,15 +72,15 @@ describe("a webhook with a valid signature", () => {
         "https://github.com/team/stack",
       ],
     ]);
-    expect([bench.outcomes, bench.logged]).toEqual([["rung"], []]);
+    expect([fixture.outcomes, fixture.logged]).toEqual([["rung"], []]);
   });
 
   test("GitLab: triggers the stacks of its repository", async () => {
-    const headers = gitlabHeaders(HOOK_SECRET);
-    expect(await sendHook(bench.port, { body: GITLAB_PUSH, headers })).toMatchObject({
+    const headers = gitlabHeaders(WEBHOOK_SECRET);
+    expect(await sendWebhook(fixture.port, { body: GITLAB_PUSH, headers })).toMatchObject({
       status: 202,
     });
-    expect(bench.rung[0]).toContain("https://gitlab.example/group/team/stack.git");
+    expect(fixture.triggered[0]).toContain("https://gitlab.example/group/team/stack.git");
   });
 
   test.each([
@@ -90,93 +90,103 @@ describe("a webhook with a valid signature", () => {
     ["an empty string", ""],
     ["a repository in an unknown format", '{"repository":"team/stack","project":[{"web_url":1}]}'],
   ])("with %s as its body: triggers all stacks", async (_, body) => {
-    const answer = await sendHook(bench.port, { body, headers: githubHeaders(HOOK_SECRET, body) });
-    expect([answer.status, bench.rung]).toEqual([202, [[]]]);
+    const response = await sendWebhook(fixture.port, {
+      body,
+      headers: githubHeaders(WEBHOOK_SECRET, body),
+    });
+    expect([response.status, fixture.triggered]).toEqual([202, [[]]]);
   });
 
   test("for a repository that no stack uses is reported, and logged once", async () => {
-    bench.called = 0;
+    fixture.matchingStackCount = 0;
     const body = JSON.stringify({
       repository: { html_url: "https://bot:hunter2@git.example/x\u202e" },
     });
-    const headers = githubHeaders(HOOK_SECRET, body);
-    const answer = await sendHook(bench.port, { body, headers });
-    await sendHook(bench.port, { body, headers });
-    expect([answer.status, answer.body]).toEqual([202, "No stack uses this repository.\n"]);
-    expect(bench.logged).toEqual([
+    const headers = githubHeaders(WEBHOOK_SECRET, body);
+    const response = await sendWebhook(fixture.port, { body, headers });
+    await sendWebhook(fixture.port, { body, headers });
+    expect([response.status, response.body]).toEqual([202, "No stack uses this repository.\n"]);
+    expect(fixture.logged).toEqual([
       'webhook ignored: no stack uses its repository; check source.url {"repository":"https://(credentials)@git.example/x\\\\u202e","from":"127.0.0.1"}',
     ]);
-    expect(bench.outcomes).toEqual(["no-stack", "no-stack"]);
+    expect(fixture.outcomes).toEqual(["no-stack", "no-stack"]);
   });
 
   test("of exactly 1 MiB is accepted", async () => {
     const body = Buffer.alloc(1024 * 1024, "x");
-    const headers = githubHeaders(HOOK_SECRET, body);
-    expect(await sendHook(bench.port, { body, headers })).toMatchObject({ status: 202 });
+    const headers = githubHeaders(WEBHOOK_SECRET, body);
+    expect(await sendWebhook(fixture.port, { body, headers })).toMatchObject({ status: 202 });
   });
 
   test("is accepted while a hundred other clients send their bodies slowly", async () => {
     const head = "POST /hooks/git HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n";
     const slow = `${head}X-Gitlab-Token: guess\r\nContent-Length: 1000\r\n\r\n{`;
-    const sockets = Array.from({ length: 100 }, () => connect(bench.port, "127.0.0.1"));
+    const sockets = Array.from({ length: 100 }, () => connect(fixture.port, "127.0.0.1"));
     onTestFinished(() => sockets.forEach((each) => each.destroy()));
     for (const each of sockets) each.on("error", () => undefined).write(slow);
     await Promise.all(sockets.slice(0, 30).map(async (each) => once(each, "close")));
-    const headers = githubHeaders(HOOK_SECRET, GITHUB_PUSH);
-    const answer = await sendHook(bench.port, { body: GITHUB_PUSH, headers });
-    expect(answer.status).toBe(202);
+    const headers = githubHeaders(WEBHOOK_SECRET, GITHUB_PUSH);
+    const response = await sendWebhook(fixture.port, { body: GITHUB_PUSH, headers });
+    expect(response.status).toBe(202);
   });
 
   test("is accepted when it is repeated, even a hundred times", async () => {
-    const headers = githubHeaders(HOOK_SECRET, GITHUB_PUSH);
+    const headers = githubHeaders(WEBHOOK_SECRET, GITHUB_PUSH);
     for (let count = 0; count < 5; count += 1) {
       const all = Array.from({ length: 20 }, async () =>
-        sendHook(bench.port, { body: GITHUB_PUSH, headers }),
+        sendWebhook(fixture.port, { body: GITHUB_PUSH, headers }),
       );
       expect(new Set((await Promise.all(all)).map(({ status }) => status))).toEqual(new Set([202]));
     }
-    expect(bench.rung).toHaveLength(100);
+    expect(fixture.triggered).toHaveLength(100);
   });
 });
 
 describe("a webhook without a valid signature", () => {
-  const other = "another secret";
+  const wrongSecret = "another secret";
   test.each([
     ["no signature header", {}, "unsigned"],
     ["GitHub's old SHA-1 alone", { "x-hub-signature": "sha1=abc" }, "unsigned"],
     [
       "a signature without its sha256= prefix",
-      { "x-hub-signature-256": hmacOf(HOOK_SECRET, "{}") },
+      { "x-hub-signature-256": hmacOf(WEBHOOK_SECRET, "{}") },
       "unsigned",
     ],
-    ["half a signature", { "x-gitea-signature": hmacOf(HOOK_SECRET, "{}").slice(32) }, "unsigned"],
+    [
+      "half a signature",
+      { "x-gitea-signature": hmacOf(WEBHOOK_SECRET, "{}").slice(32) },
+      "unsigned",
+    ],
     ["an empty token", { "x-gitlab-token": "" }, "unsigned"],
-    ["another secret at GitHub", githubHeaders(other, "{}"), "forged"],
-    ["another secret at Gitea", giteaHeaders(other, "{}"), "forged"],
-    ["another secret at Forgejo", forgejoHeaders(other, "{}"), "forged"],
-    ["another secret at GitLab", gitlabHeaders(other), "forged"],
-    ["a prefix of the token", gitlabHeaders(HOOK_SECRET.slice(0, -1)), "forged"],
-    ["the signature of another body", githubHeaders(HOOK_SECRET, "[]"), "forged"],
+    ["another secret at GitHub", githubHeaders(wrongSecret, "{}"), "forged"],
+    ["another secret at Gitea", giteaHeaders(wrongSecret, "{}"), "forged"],
+    ["another secret at Forgejo", forgejoHeaders(wrongSecret, "{}"), "forged"],
+    ["another secret at GitLab", gitlabHeaders(wrongSecret), "forged"],
+    ["a prefix of the token", gitlabHeaders(WEBHOOK_SECRET.slice(0, -1)), "forged"],
+    ["the signature of another body", githubHeaders(WEBHOOK_SECRET, "[]"), "forged"],
     ["an empty secret", githubHeaders("", "{}"), "forged"],
-    ["the HMAC as a token", gitlabHeaders(hmacOf(HOOK_SECRET, "{}")), "forged"],
+    ["the HMAC as a token", gitlabHeaders(hmacOf(WEBHOOK_SECRET, "{}")), "forged"],
   ])("%s: 401 without details", async (_, headers, outcome) => {
-    const answer = await sendHook(bench.port, { body: "{}", headers });
-    expect([answer.status, answer.body]).toEqual([401, "Missing or invalid webhook signature.\n"]);
-    expect([bench.rung, bench.outcomes]).toEqual([[], [outcome]]);
+    const response = await sendWebhook(fixture.port, { body: "{}", headers });
+    expect([response.status, response.body]).toEqual([
+      401,
+      "Missing or invalid webhook signature.\n",
+    ]);
+    expect([fixture.triggered, fixture.outcomes]).toEqual([[], [outcome]]);
   });
 
   test("is logged once a minute, with a count of the others", async () => {
-    const headers = gitlabHeaders(other);
+    const headers = gitlabHeaders(wrongSecret);
     for (let count = 0; count < 10; count += 1) {
-      await sendHook(bench.port, { headers });
+      await sendWebhook(fixture.port, { headers });
     }
-    expect(bench.logged).toEqual([
+    expect(fixture.logged).toEqual([
       'webhook rejected: its signature does not match the secret in agent.hooks {"from":"127.0.0.1"}',
     ]);
-    bench.nowMs = 60_000;
-    await sendHook(bench.port, { headers });
-    expect(bench.logged[1]).toMatch(/"moreSinceTheLast":9/);
-    expect(bench.logged.join()).not.toContain(other);
+    fixture.nowMs = 60_000;
+    await sendWebhook(fixture.port, { headers });
+    expect(fixture.logged[1]).toMatch(/"moreSinceTheLast":9/);
+    expect(fixture.logged.join()).not.toContain(wrongSecret);
   });
 
   test("is detected by a constant-time comparison", () => {
@@ -191,15 +201,15 @@ describe("a webhook without a valid signature", () => {
 
 describe("the secret", () => {
   test("is read again when the file changes", async () => {
-    const { port, folder, masked } = bench;
-    await sendHook(port, { headers: gitlabHeaders(HOOK_SECRET) });
+    const { port, folder, masked } = fixture;
+    await sendWebhook(port, { headers: gitlabHeaders(WEBHOOK_SECRET) });
     await writeFile(join(folder, "secret"), "the next, which is longer\n");
-    const answers = [
-      await sendHook(port, { headers: gitlabHeaders(HOOK_SECRET) }),
-      await sendHook(port, { headers: gitlabHeaders("the next, which is longer") }),
+    const responses = [
+      await sendWebhook(port, { headers: gitlabHeaders(WEBHOOK_SECRET) }),
+      await sendWebhook(port, { headers: gitlabHeaders("the next, which is longer") }),
     ];
-    expect(answers.map(({ status }) => status)).toEqual([401, 202]);
-    expect(new Set(masked)).toEqual(new Set([HOOK_SECRET, "the next, which is longer"]));
+    expect(responses.map(({ status }) => status)).toEqual([401, 202]);
+    expect(new Set(masked)).toEqual(new Set([WEBHOOK_SECRET, "the next, which is longer"]));
   });
 
   test.each([
@@ -208,17 +218,17 @@ describe("the secret", () => {
     ["missing", "no file", "cannot be read"],
   ] as const)(
     "that is %s rejects all webhooks, and is logged at startup",
-    async (_, secret, words) => {
-      const { port, folder, rung, logged } = await openWebhookFixture(secret);
+    async (_, secret, reason) => {
+      const { port, folder, triggered, logged } = await openWebhookFixture(secret);
       expect(logged).toEqual([
-        `rejecting all webhooks {"why":"the webhook secret file ${folder}/secret ${words}","code":"unauthorized"}`,
+        `rejecting all webhooks {"why":"the webhook secret file ${folder}/secret ${reason}","code":"unauthorized"}`,
       ]);
-      const answers = [
-        await sendHook(port, { headers: gitlabHeaders(" ") }),
-        await sendHook(port, { headers: githubHeaders("", "") }),
+      const responses = [
+        await sendWebhook(port, { headers: gitlabHeaders(" ") }),
+        await sendWebhook(port, { headers: githubHeaders("", "") }),
       ];
-      expect(answers.map(({ status }) => status)).toEqual([401, 503]);
-      expect(rung).toEqual([]);
+      expect(responses.map(({ status }) => status)).toEqual([401, 503]);
+      expect(triggered).toEqual([]);
     },
   );
 });

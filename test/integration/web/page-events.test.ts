@@ -8,18 +8,18 @@ import { type EventStream, openEventStream } from "../../support/web/event-strea
 import { httpRequest } from "../../support/web/http-request.ts";
 import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 
-const closing: (() => Promise<void> | void)[] = [];
+const cleanups: (() => Promise<void> | void)[] = [];
 
 afterEach(async () => {
-  await Promise.all(closing.splice(0).map(async (close) => close()));
+  await Promise.all(cleanups.splice(0).map(async (close) => close()));
 });
 
-interface Served extends FakeView {
+interface PageFixture extends FakeView {
   readonly port: number;
   readonly stop: () => Promise<void>;
 }
 
-async function serve(pace: Partial<HubTiming> = {}): Promise<Served> {
+async function serve(timing: Partial<HubTiming> = {}): Promise<PageFixture> {
   const fake = fakeView(shop("a"));
   const server = await startPageServer(
     { host: "127.0.0.1", port: 0 },
@@ -27,16 +27,16 @@ async function serve(pace: Partial<HubTiming> = {}): Promise<Served> {
       view: fake.view,
       assets: new Map(),
       now: () => NOW_MS,
-      timing: { coalesceMs: 10, heartbeatMs: 60_000, ...pace },
+      timing: { coalesceMs: 10, heartbeatMs: 60_000, ...timing },
     },
   );
-  closing.push(async () => server.close());
+  cleanups.push(async () => server.close());
   return { ...fake, port: server.port, stop: async () => server.close() };
 }
 
 async function listen(port: number, path = "/events", headers = {}): Promise<EventStream> {
   const stream = await openEventStream(port, path, headers);
-  closing.push(() => {
+  cleanups.push(() => {
     stream.close();
   });
   return stream;
@@ -48,7 +48,7 @@ function shop(...names: readonly string[]): PageDocument {
 }
 
 /** Lists the events so far. A frame with only the changes is a `delta frame`. */
-function brief({ events }: EventStream): readonly string[] {
+function eventTypes({ events }: EventStream): readonly string[] {
   return events.map(({ event, data }) => {
     if (event !== "frame") return event;
     return data.includes('"kept"') ? "delta frame" : "whole frame";
@@ -56,16 +56,16 @@ function brief({ events }: EventStream): readonly string[] {
 }
 
 /** Waits for `count` events, and summarises them. */
-async function came(stream: EventStream, count: number): Promise<readonly string[]> {
+async function waitForEvents(stream: EventStream, count: number): Promise<readonly string[]> {
   await expect.poll(() => stream.events.length).toBeGreaterThanOrEqual(count);
-  return brief(stream);
+  return eventTypes(stream);
 }
 
 describe("/events", () => {
   test("starts with the whole page, and forbids caching and content sniffing", async () => {
     const { port } = await serve();
     const stream = await listen(port);
-    expect(await came(stream, 1)).toEqual(["whole frame"]);
+    expect(await waitForEvents(stream, 1)).toEqual(["whole frame"]);
     expect([
       stream.status,
       stream.headers["content-type"],
@@ -79,11 +79,11 @@ describe("/events", () => {
   test("sends a change to all readers, coalesces a burst, and sends nothing if the page is unchanged", async () => {
     const { port, show } = await serve();
     const streams = [await listen(port), await listen(port)];
-    await Promise.all(streams.map(async (stream) => came(stream, 1)));
+    await Promise.all(streams.map(async (stream) => waitForEvents(stream, 1)));
     show(shop("a"));
     for (const name of ["b", "c", "d"]) show(shop("a", name));
-    await Promise.all(streams.map(async (stream) => came(stream, 2)));
-    expect(streams.map(brief)).toEqual(streams.map(() => ["whole frame", "delta frame"]));
+    await Promise.all(streams.map(async (stream) => waitForEvents(stream, 2)));
+    expect(streams.map(eventTypes)).toEqual(streams.map(() => ["whole frame", "delta frame"]));
     expect(streams.map(({ events }) => events[1]?.data.includes("ConfigMap/shop/d"))).toEqual([
       true,
       true,
@@ -108,9 +108,9 @@ describe("/events", () => {
     const html = await httpRequest(port, "/");
     const id = /data-frame="([^"]+)"/.exec(html.body)?.[1] ?? "";
     const stream = await open(id, port);
-    expect(await came(stream, 1)).toEqual(["beat"]);
+    expect(await waitForEvents(stream, 1)).toEqual(["beat"]);
     show(shop("a", "b"));
-    expect(await came(stream, 2)).toEqual(["beat", "delta frame"]);
+    expect(await waitForEvents(stream, 2)).toEqual(["beat", "delta frame"]);
   });
 
   test.each([["older%20frame"], ["1-1"], [""], ["%00"]])(
@@ -118,14 +118,18 @@ describe("/events", () => {
     async (id) => {
       const { port, show } = await serve();
       show(shop("a", "b"));
-      expect(await came(await listen(port, `/events?frame=${id}`), 1)).toEqual(["whole frame"]);
+      expect(await waitForEvents(await listen(port, `/events?frame=${id}`), 1)).toEqual([
+        "whole frame",
+      ]);
     },
   );
 
   test("sends heartbeats repeatedly", async () => {
     const { port } = await serve({ heartbeatMs: 20 });
     const stream = await listen(port);
-    await expect.poll(() => brief(stream).slice(0, 3)).toEqual(["whole frame", "beat", "beat"]);
+    await expect
+      .poll(() => eventTypes(stream).slice(0, 3))
+      .toEqual(["whole frame", "beat", "beat"]);
     expect(stream.events[1]?.data).toBe(`{"nowMs":${NOW_MS}}`);
   });
 
@@ -159,7 +163,7 @@ describe("/events", () => {
   test("closing the server ends the streams cleanly, and stops watching", async () => {
     const { port, stop, watchers } = await serve();
     const stream = await listen(port);
-    expect(await came(stream, 1)).toEqual(["whole frame"]);
+    expect(await waitForEvents(stream, 1)).toEqual(["whole frame"]);
     await stop();
     await expect.poll(() => stream.isComplete()).toBe(true);
     expect(watchers()).toBe(0);

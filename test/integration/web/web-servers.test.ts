@@ -13,13 +13,13 @@ import { pageOf, pageStack } from "../../support/web/page-builder.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 
-const open: RunningServer[] = [];
+const openServers: RunningServer[] = [];
 
 afterEach(async () => {
-  await Promise.all(open.splice(0).map(async (server) => server.close()));
+  await Promise.all(openServers.splice(0).map(async (server) => server.close()));
 });
 
-async function probes(isReady = true, stuck: readonly string[] = []): Promise<number> {
+async function startProbes(isReady = true, stuck: readonly string[] = []): Promise<number> {
   const [port] = await freePorts(1);
   const server = await startProbesServer(
     { ...LOOPBACK, port },
@@ -32,14 +32,14 @@ async function probes(isReady = true, stuck: readonly string[] = []): Promise<nu
       },
     },
   );
-  open.push(server);
+  openServers.push(server);
   return server.port;
 }
 
-async function page(): Promise<number> {
+async function startPage(): Promise<number> {
   const shop = stackStatus({ drift: [driftStatus("ConfigMap/shop/<b>")] });
   const server = await startPageServer(LOOPBACK, optionsOf(pageOf(pageStack(shop))));
-  open.push(server);
+  openServers.push(server);
   return server.port;
 }
 
@@ -63,18 +63,18 @@ describe("the probes", () => {
     ["POST", "/healthz", true, 405, "Method not allowed. Use GET or HEAD.\n"],
     ["DELETE", "/metrics", true, 405, "Method not allowed. Use GET or HEAD.\n"],
   ] as const)("%s %s (ready: %s) -> %s", async (...[method, path, isReady, status, body]) => {
-    const answer = await httpRequest(await probes(isReady), path, { method });
-    expect([answer.status, answer.body]).toEqual([status, body]);
+    const response = await httpRequest(await startProbes(isReady), path, { method });
+    expect([response.status, response.body]).toEqual([status, body]);
   });
 
   test("metrics have the content type of their format", async () => {
-    const answer = await httpRequest(await probes(), "/metrics");
-    expect(answer.headers["content-type"]).toBe("text/plain; version=0.0.4");
+    const response = await httpRequest(await startProbes(), "/metrics");
+    expect(response.headers["content-type"]).toBe("text/plain; version=0.0.4");
   });
 
   test("an oversized header is refused", async () => {
-    const answer = await httpRequest(await probes(), `/${"x".repeat(20_000)}`);
-    expect(answer.status).toBe(431);
+    const response = await httpRequest(await startProbes(), `/${"x".repeat(20_000)}`);
+    expect(response.status).toBe(431);
   });
 });
 
@@ -84,14 +84,14 @@ describe("the page", () => {
     ["/assets/page.css", "text/css; charset=utf-8", "p{}"],
     ["/status.json", "application/json; charset=utf-8", "ConfigMap/shop/<b>"],
   ])("%s serves the status, read-only and without external resources", async (path, type, text) => {
-    const answer = await httpRequest(await page(), path);
-    expect([answer.status, answer.headers["content-type"]]).toEqual([200, type]);
-    expect(answer.body).toContain(text);
-    expect(answer.headers["content-security-policy"]).toBe(
+    const response = await httpRequest(await startPage(), path);
+    expect([response.status, response.headers["content-type"]]).toEqual([200, type]);
+    expect(response.body).toContain(text);
+    expect(response.headers["content-security-policy"]).toBe(
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
     );
-    expect(answer.headers["x-content-type-options"]).toBe("nosniff");
-    expect(answer.headers["access-control-allow-origin"]).toBeUndefined();
+    expect(response.headers["x-content-type-options"]).toBe("nosniff");
+    expect(response.headers["access-control-allow-origin"]).toBeUndefined();
   });
 
   test.each([
@@ -102,8 +102,8 @@ describe("the page", () => {
     "/favicon.ico",
     "//evil.example/",
   ])("%s is not found", async (path) => {
-    const answer = await httpRequest(await page(), path);
-    expect([answer.status, answer.body]).toEqual([
+    const response = await httpRequest(await startPage(), path);
+    expect([response.status, response.body]).toEqual([
       404,
       "Not found. Available paths: /, /events and /status.json.\n",
     ]);
@@ -119,13 +119,13 @@ describe("the page", () => {
     ["192.168.0.1", 421],
     ["a b", 421],
   ])("a request with the Host header %s gets %s", async (host, status) => {
-    const port = await page();
-    const answers = await Promise.all(
+    const port = await startPage();
+    const responses = await Promise.all(
       ["/", "/status.json", "/assets/page.css", "/x"].map(async (path) =>
         httpRequest(port, path, { host }),
       ),
     );
-    expect(answers.map((answer) => answer.status)).toEqual([
+    expect(responses.map((response) => response.status)).toEqual([
       status,
       status,
       status,
@@ -136,7 +136,7 @@ describe("the page", () => {
 
 describe("an address that cannot be listened on", () => {
   test("a port in use names the address and the key", async () => {
-    const port = await probes();
+    const port = await startProbes();
     await expect(
       startPageServer({ host: "127.0.0.1", port }, optionsOf(pageOf())),
     ).rejects.toMatchObject({
@@ -159,69 +159,73 @@ describe("an address that cannot be listened on", () => {
 
 describe("closing", () => {
   test("ends idle and half-sent connections, and frees the port", async () => {
-    const port = await probes();
-    const sockets = await Promise.all([halfSent(port), halfSent(port)]);
-    const [server] = open.splice(0);
+    const port = await startProbes();
+    const sockets = await Promise.all([sendPartialRequest(port), sendPartialRequest(port)]);
+    const [server] = openServers.splice(0);
     await server?.close();
-    await Promise.all(sockets.map(ended));
+    await Promise.all(sockets.map(waitForClose));
     await expect(listenOnce(port)).resolves.toBe("free");
   });
 
   test("above the connection limit, the oldest connection without a complete request is dropped", async () => {
-    const port = await probes();
+    const port = await startProbes();
     const sockets: Socket[] = [];
     for (let count = 0; count < 100; count += 1) {
-      sockets.push(await halfSent(port));
+      sockets.push(await sendPartialRequest(port));
     }
     const [first, second] = sockets;
     if (first === undefined || second === undefined) throw new Error("no sockets");
     expect(await httpRequest(port, "/healthz")).toMatchObject({ status: 200 });
-    await ended(first);
+    await waitForClose(first);
     expect(second.closed).toBe(false);
     for (const socket of sockets) socket.destroy();
   });
 
   test("a new connection is dropped while all others are being served", async () => {
-    let asked = 0;
-    const { port } = await startAndKeep(async () => {
-      asked += 1;
+    let requestCount = 0;
+    const { port } = await startWithHandler(async () => {
+      requestCount += 1;
       return new Promise(() => {});
     });
-    const sockets = await Promise.all(Array.from({ length: 100 }, async () => halfSent(port)));
+    const sockets = await Promise.all(
+      Array.from({ length: 100 }, async () => sendPartialRequest(port)),
+    );
     for (const socket of sockets) socket.write("Host: x\r\n\r\n");
-    await expect.poll(() => asked).toBe(100);
+    await expect.poll(() => requestCount).toBe(100);
     await expect(httpRequest(port, "/")).rejects.toThrow(/hang up|ECONNRESET/);
     for (const socket of sockets) socket.destroy();
   });
 
   test("a connection with a second request in flight does not count as idle after the first response", async () => {
-    const answers: (() => void)[] = [];
-    const { port } = await startAndKeep(
+    const responses: (() => void)[] = [];
+    const { port } = await startWithHandler(
       async () =>
         new Promise((resolve) => {
-          answers.push(() => resolve({ status: 200, contentType: "text/plain", body: "ok" }));
+          responses.push(() => resolve({ status: 200, contentType: "text/plain", body: "ok" }));
         }),
     );
-    const busy = await halfSent(port);
+    const busy = await sendPartialRequest(port);
     busy.write("Host: x\r\n\r\nGET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
-    await expect.poll(() => answers.length).toBe(2);
+    await expect.poll(() => responses.length).toBe(2);
     const first = new Promise((resolve) => busy.once("data", resolve));
-    answers[0]?.();
+    responses[0]?.();
     await first;
-    const sockets = await Promise.all(Array.from({ length: 100 }, async () => halfSent(port)));
-    await Promise.race(sockets.map(ended));
+    const sockets = await Promise.all(
+      Array.from({ length: 100 }, async () => sendPartialRequest(port)),
+    );
+    await Promise.race(sockets.map(waitForClose));
     expect(busy.closed).toBe(false);
     for (const socket of [busy, ...sockets]) socket.destroy();
   });
 });
 
-async function startAndKeep(answer: ServerOptions["handle"]): Promise<RunningServer> {
-  const server = await startServer({ listen: LOOPBACK, key: "agent.page", handle: answer });
-  open.push(server);
+async function startWithHandler(response: ServerOptions["handle"]): Promise<RunningServer> {
+  const server = await startServer({ listen: LOOPBACK, key: "agent.page", handle: response });
+  openServers.push(server);
   return server;
 }
 
-async function halfSent(port: number): Promise<Socket> {
+async function sendPartialRequest(port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, "127.0.0.1", () => {
       socket.write("GET /healthz HTTP/1.1\r\n", () => resolve(socket));
@@ -230,7 +234,7 @@ async function halfSent(port: number): Promise<Socket> {
   });
 }
 
-async function ended(socket: Socket): Promise<void> {
+async function waitForClose(socket: Socket): Promise<void> {
   if (socket.closed) return;
   await new Promise<void>((resolve) => {
     socket.once("close", () => resolve());
@@ -247,11 +251,11 @@ async function listenOnce(port: number): Promise<string> {
 }
 
 test("/healthz fails and names a loop that is stuck", async () => {
-  const answer = await httpRequest(
-    await probes(true, ["the source loop of stack shop"]),
+  const response = await httpRequest(
+    await startProbes(true, ["the source loop of stack shop"]),
     "/healthz",
   );
-  expect([answer.status, answer.body.trim()]).toEqual([
+  expect([response.status, response.body.trim()]).toEqual([
     503,
     "stuck: the source loop of stack shop",
   ]);

@@ -29,11 +29,12 @@ export class CheckedPlanner {
   *planInSteps(snapshot: Snapshot, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
     const plan = yield* this.#planner.planInSteps(snapshot, changed);
     if (changed === "all") return plan;
-    const earlier = {
-      keys: () => snapshot.earlier.keys(),
-      get: (key: string) => snapshot.earlier.get(key) ?? this.#findUnasked(key, plan),
+    const earlierManifests = {
+      keys: () => snapshot.earlierManifests.keys(),
+      get: (key: string) =>
+        snapshot.earlierManifests.get(key) ?? this.#findCachedManifest(key, plan),
     };
-    assertSame(plan, planPass({ ...snapshot, earlier }));
+    assertSame(plan, planPass({ ...snapshot, earlierManifests }));
     return plan;
   }
 
@@ -48,8 +49,8 @@ export class CheckedPlanner {
    * Finds an earlier revision's manifest for the full plan, if the incremental planner sent no
    * query because it has the manifest cached.
    */
-  #findUnasked(text: string, { queries }: Plan): Manifest | undefined {
-    const [key, commit] = text.split("\n");
+  #findCachedManifest(lookupKey: string, { queries }: Plan): Manifest | undefined {
+    const [key, commit] = lookupKey.split("\n");
     if (queries.some(({ type: ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
       return undefined;
     }

@@ -7,9 +7,9 @@ import type { Association } from "../../../src/core/rollout/graph/associations/a
 import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
 import {
   type DesiredSpec,
-  isHidden,
+  hasHiddenPods,
   manifestOf,
-  type Role,
+  type ObjectIdentity,
   type SimEdge,
   type SimKind,
   versionText,
@@ -20,7 +20,7 @@ import type { Random } from "./random.ts";
 export interface Commit {
   readonly revision: string;
   /** The spec of each object by index, or `undefined` if the object is not in Git. */
-  readonly edits: readonly (DesiredSpec | undefined)[];
+  readonly specs: readonly (DesiredSpec | undefined)[];
   readonly manifests: readonly Manifest[];
   readonly desired: DesiredState;
 }
@@ -42,20 +42,20 @@ const VERSION_MAX = 4;
  * Generates two to six objects. Small stacks are more likely, because they find more bugs per
  * second.
  */
-export function drawRoles(dice: Random): readonly Role[] {
-  const count = dice.chance(0.9) ? 2 + dice.int(2) : 2 + dice.int(5);
-  return Array.from({ length: count }, (_, index) => ({ index, kind: dice.pick(KINDS) }));
+export function drawIdentities(random: Random): readonly ObjectIdentity[] {
+  const count = random.chance(0.9) ? 2 + random.int(2) : 2 + random.int(5);
+  return Array.from({ length: count }, (_, index) => ({ index, kind: random.pick(KINDS) }));
 }
 
-export function drawVersion(dice: Random): number {
-  return 1 + dice.int(VERSION_MAX);
+export function drawVersion(random: Random): number {
+  return 1 + random.int(VERSION_MAX);
 }
 
 export interface CommitOptions {
   /** The versions are compatible with each other. */
   readonly isSatisfiable: boolean;
   /** No rollout hangs forever. */
-  readonly isGood: boolean;
+  readonly isHealthy: boolean;
   /** All objects are removed, as by a wrong source path. */
   readonly isEmpty?: boolean;
   /**
@@ -63,153 +63,178 @@ export interface CommitOptions {
    * be no valid order: a target is downgraded after its dependents, and those may wait for a
    * dependent whose range needs the lower version.
    */
-  readonly running?: readonly number[];
+  readonly runningVersions?: readonly number[];
 }
 
 export function drawCommit(
-  dice: Random,
-  roles: readonly Role[],
-  { before, ...asked }: CommitOptions & { readonly before: Commit | undefined },
+  random: Random,
+  identities: readonly ObjectIdentity[],
+  { before, ...options }: CommitOptions & { readonly before: Commit | undefined },
 ): Commit {
-  if (asked.isEmpty === true) return commitOf(roles, roles.map(noSpec));
-  const isOfConfigs = before !== undefined && !isEmpty(before.edits) && dice.chance(0.1);
-  return isOfConfigs
-    ? drawConfigs(dice, roles, { before, asked })
-    : drawChanges(dice, roles, { before, asked });
+  if (options.isEmpty === true) return commitOf(identities, identities.map(noSpec));
+  const isConfigOnly = before !== undefined && !isEmpty(before.specs) && random.chance(0.1);
+  return isConfigOnly
+    ? drawConfigCommit(random, identities, { before, options })
+    : drawSpecCommit(random, identities, { before, options });
 }
 
 /** Changes most specs a little, removes some objects and restores others. */
-function drawChanges(
-  dice: Random,
-  roles: readonly Role[],
-  { before, asked }: { readonly before: Commit | undefined; readonly asked: CommitOptions },
+function drawSpecCommit(
+  random: Random,
+  identities: readonly ObjectIdentity[],
+  { before, options }: { readonly before: Commit | undefined; readonly options: CommitOptions },
 ): Commit {
-  const wishes: (DesiredSpec | undefined)[] = [];
-  const cut = before !== undefined && dice.chance(0.15) ? drawCut(dice, before) : undefined;
-  for (const role of roles) {
-    const last = before?.edits[role.index];
-    const one = { role, last, cut, edits: wishes, asked };
-    const goes = isToGo(dice, one, before === undefined);
+  const specs: (DesiredSpec | undefined)[] = [];
+  const edgeRemoval =
+    before !== undefined && random.chance(0.15) ? drawEdgeRemoval(random, before) : undefined;
+  for (const identity of identities) {
+    const last = before?.specs[identity.index];
+    const specOptions = { identity, last, edgeRemoval, specs, options };
+    const isOmitted = drawIsOmitted(random, specOptions, before === undefined);
     // An empty source is not satisfiable, because the agent deletes nothing for it.
-    const isKept = asked.isSatisfiable && wishes.length === roles.length - 1 && isEmpty(wishes);
-    wishes.push(goes && !isKept ? undefined : drawOne(dice, one));
+    const isKept =
+      options.isSatisfiable && specs.length === identities.length - 1 && isEmpty(specs);
+    specs.push(isOmitted && !isKept ? undefined : drawNextSpec(random, specOptions));
   }
-  return commitOf(roles, wishes);
+  return commitOf(identities, specs);
 }
 
 /** Changes only configuration. Versions and edges stay as they are, if they are compatible. */
-function drawConfigs(
-  dice: Random,
-  roles: readonly Role[],
-  { before, asked }: { readonly before: Commit; readonly asked: CommitOptions },
+function drawConfigCommit(
+  random: Random,
+  identities: readonly ObjectIdentity[],
+  { before, options }: { readonly before: Commit; readonly options: CommitOptions },
 ): Commit {
-  const wishes: (DesiredSpec | undefined)[] = [];
-  for (const { index } of roles) {
-    const last = before.edits[index];
-    const moved = dice.chance(0.8) ? 1 + dice.int(CONFIGS - 1) : 0;
-    const wish = last && { ...last, config: (last.config + moved) % CONFIGS };
-    const good = wish && asked.isGood ? { ...wish, isBad: false, isPaused: false } : wish;
-    wishes.push(good && asked.isSatisfiable ? lowered(good, wishes, asked) : good);
+  const specs: (DesiredSpec | undefined)[] = [];
+  for (const { index } of identities) {
+    const last = before.specs[index];
+    const configOffset = random.chance(0.8) ? 1 + random.int(CONFIGS - 1) : 0;
+    const desiredSpec = last && { ...last, config: (last.config + configOffset) % CONFIGS };
+    const good =
+      desiredSpec && options.isHealthy
+        ? { ...desiredSpec, neverGetsReady: false, isPaused: false }
+        : desiredSpec;
+    specs.push(good && options.isSatisfiable ? limitToTargets(good, specs, options) : good);
   }
-  return commitOf(roles, wishes);
+  return commitOf(identities, specs);
 }
 
 function noSpec(): undefined {
   return undefined;
 }
 
-function isEmpty(wishes: readonly (DesiredSpec | undefined)[]): boolean {
-  return wishes.every((wish) => wish === undefined);
+function isEmpty(specs: readonly (DesiredSpec | undefined)[]): boolean {
+  return specs.every((desiredSpec) => desiredSpec === undefined);
 }
 
 /**
  * Whether the commit omits the object. Existing objects usually stay, and removed ones sometimes
  * return. The target of a removed edge stays, so that it can be downgraded.
  */
-function isToGo(dice: Random, { role, last, cut }: SpecOptions, isFirst: boolean): boolean {
-  const stays = dice.chance(isFirst || last !== undefined ? 0.87 : 0.35);
-  if (cut?.target === role.index) return false;
-  return !stays || (cut?.isWhole === true && cut.dependent === role.index);
+function drawIsOmitted(
+  random: Random,
+  { identity, last, edgeRemoval }: SpecOptions,
+  isFirst: boolean,
+): boolean {
+  const stays = random.chance(isFirst || last !== undefined ? 0.87 : 0.35);
+  if (edgeRemoval?.target === identity.index) return false;
+  return (
+    !stays || (edgeRemoval?.removesDependent === true && edgeRemoval.dependent === identity.index)
+  );
 }
 
 interface SpecOptions {
-  readonly role: Role;
+  readonly identity: ObjectIdentity;
   readonly last: DesiredSpec | undefined;
-  readonly cut: Cut | undefined;
+  readonly edgeRemoval: EdgeRemoval | undefined;
   /** The specs of the objects with a lower index. */
-  readonly edits: readonly (DesiredSpec | undefined)[];
-  readonly asked: CommitOptions;
+  readonly specs: readonly (DesiredSpec | undefined)[];
+  readonly options: CommitOptions;
 }
 
-function drawOne(dice: Random, one: SpecOptions): DesiredSpec {
-  const { role, last, cut, asked } = one;
-  const drawn = withCut(dice, { role, last, cut }, drawSpec(dice, role, last));
-  const wish = asked.isGood ? { ...drawn, isBad: false, isPaused: false } : drawn;
-  return asked.isSatisfiable ? satisfiable(dice, wish, one) : wish;
+function drawNextSpec(random: Random, specOptions: SpecOptions): DesiredSpec {
+  const { identity, last, edgeRemoval, options } = specOptions;
+  const randomSpec = withEdgeRemoval(
+    random,
+    { identity, last, edgeRemoval },
+    drawSpec(random, identity, last),
+  );
+  const desiredSpec = options.isHealthy
+    ? { ...randomSpec, neverGetsReady: false, isPaused: false }
+    : randomSpec;
+  return options.isSatisfiable ? makeSatisfiable(random, desiredSpec, specOptions) : desiredSpec;
 }
 
 /**
  * A change that removes an edge, or the whole dependent, and downgrades the target in the same
  * commit.
  */
-interface Cut {
+interface EdgeRemoval {
   readonly dependent: number;
   readonly target: number;
-  readonly isWhole: boolean;
+  readonly removesDependent: boolean;
 }
 
-function drawCut(dice: Random, { edits: wishes }: Commit): Cut | undefined {
-  const pairs = wishes.flatMap((wish, dependent) =>
-    (wish?.edges ?? []).map(({ target }) => ({ dependent, target })),
+function drawEdgeRemoval(random: Random, { specs }: Commit): EdgeRemoval | undefined {
+  const pairs = specs.flatMap((desiredSpec, dependent) =>
+    (desiredSpec?.edges ?? []).map(({ target }) => ({ dependent, target })),
   );
   const [first, ...rest] = pairs;
   if (first === undefined) return undefined;
-  return { ...dice.pick([first, ...rest]), isWhole: dice.chance(0.5) };
+  return { ...random.pick([first, ...rest]), removesDependent: random.chance(0.5) };
 }
 
-function withCut(
-  dice: Random,
-  { role, last, cut }: Pick<SpecOptions, "role" | "last" | "cut">,
-  wish: DesiredSpec,
+function withEdgeRemoval(
+  random: Random,
+  { identity, last, edgeRemoval }: Pick<SpecOptions, "identity" | "last" | "edgeRemoval">,
+  desiredSpec: DesiredSpec,
 ): DesiredSpec {
-  if (cut?.target === role.index) return { ...wish, version: 1 + dice.int(last?.version ?? 1) };
-  if (cut?.dependent !== role.index) return wish;
-  return { ...wish, edges: wish.edges.filter(({ target }) => target !== cut.target) };
-}
-
-function drawSpec(dice: Random, role: Role, last: DesiredSpec | undefined): DesiredSpec {
-  const base = last ?? firstSpec(dice, role);
+  if (edgeRemoval?.target === identity.index)
+    return { ...desiredSpec, version: 1 + random.int(last?.version ?? 1) };
+  if (edgeRemoval?.dependent !== identity.index) return desiredSpec;
   return {
-    version: dice.chance(0.5) ? drawVersion(dice) : base.version,
-    config: dice.chance(0.3) ? dice.int(CONFIGS) : base.config,
-    replicas: dice.chance(0.07) ? 0 : Math.max(base.replicas, 1),
-    isBad: dice.chance(0.08),
-    isPaused: role.kind === "Deployment.apps" && dice.chance(0.06),
-    edges: dice.chance(0.2) ? drawEdges(dice, role) : base.edges,
+    ...desiredSpec,
+    edges: desiredSpec.edges.filter(({ target }) => target !== edgeRemoval.target),
   };
 }
 
-function firstSpec(dice: Random, role: Role): DesiredSpec {
+function drawSpec(
+  random: Random,
+  identity: ObjectIdentity,
+  last: DesiredSpec | undefined,
+): DesiredSpec {
+  const base = last ?? firstSpec(random, identity);
   return {
-    version: drawVersion(dice),
-    config: dice.int(CONFIGS),
-    replicas: 1 + dice.int(3),
-    isBad: false,
+    version: random.chance(0.5) ? drawVersion(random) : base.version,
+    config: random.chance(0.3) ? random.int(CONFIGS) : base.config,
+    replicas: random.chance(0.07) ? 0 : Math.max(base.replicas, 1),
+    neverGetsReady: random.chance(0.08),
+    isPaused: identity.kind === "Deployment.apps" && random.chance(0.06),
+    edges: random.chance(0.2) ? drawEdges(random, identity) : base.edges,
+  };
+}
+
+function firstSpec(random: Random, identity: ObjectIdentity): DesiredSpec {
+  return {
+    version: drawVersion(random),
+    config: random.int(CONFIGS),
+    replicas: 1 + random.int(3),
+    neverGetsReady: false,
     isPaused: false,
-    edges: drawEdges(dice, role),
+    edges: drawEdges(random, identity),
   };
 }
 
 const OTHER_GATES = ["rolled-out", "rolled-out", "exists", "range"] as const;
 
-function drawEdges(dice: Random, { index }: Role): readonly SimEdge[] {
+function drawEdges(random: Random, { index }: ObjectIdentity): readonly SimEdge[] {
   const edges: SimEdge[] = [];
   for (let target = 0; target < index; target += 1) {
     const isNear = target === index - 1;
-    if (!dice.chance(isNear ? 0.92 : 0.4)) continue;
-    const from = drawVersion(dice);
-    const gate = dice.chance(0.6) ? "lockstep" : dice.pick(OTHER_GATES);
-    edges.push({ target, gate, from, to: from + dice.int(3) });
+    if (!random.chance(isNear ? 0.92 : 0.4)) continue;
+    const from = drawVersion(random);
+    const gate = random.chance(0.6) ? "lockstep" : random.pick(OTHER_GATES);
+    edges.push({ target, gate, from, to: from + random.int(3) });
   }
   return edges;
 }
@@ -218,33 +243,39 @@ function drawEdges(dice: Random, { index }: Role): readonly SimEdge[] {
  * Limits the version to that of the targets, and sometimes raises it to theirs. Otherwise all
  * objects would sink to the lowest version.
  */
-function satisfiable(
-  dice: Random,
-  wish: DesiredSpec,
-  { edits: wishes, asked }: SpecOptions,
+function makeSatisfiable(
+  random: Random,
+  desiredSpec: DesiredSpec,
+  { specs, options }: SpecOptions,
 ): DesiredSpec {
-  const limits = limitsOf(wish, wishes);
-  const isRaised = limits.length > 0 && dice.chance(0.4);
-  const raised = isRaised ? { ...wish, version: Math.min(VERSION_MAX, ...limits) } : wish;
-  return lowered(raised, wishes, asked);
+  const limits = targetVersions(desiredSpec, specs);
+  const isRaised = limits.length > 0 && random.chance(0.4);
+  const raised = isRaised
+    ? { ...desiredSpec, version: Math.min(VERSION_MAX, ...limits) }
+    : desiredSpec;
+  return limitToTargets(raised, specs, options);
 }
 
 /** Limits the version to that of the targets, and drops edges to missing objects. */
-function lowered(
-  wish: DesiredSpec,
+function limitToTargets(
+  desiredSpec: DesiredSpec,
   earlier: readonly (DesiredSpec | undefined)[],
-  { running = [] }: CommitOptions,
+  { runningVersions = [] }: CommitOptions,
 ): DesiredSpec {
-  const known = wish.edges.filter(({ target }) => earlier[target] !== undefined);
-  const edges = known.map((edge) => {
+  const validEdges = desiredSpec.edges.filter(({ target }) => earlier[target] !== undefined);
+  const edges = validEdges.map((edge) => {
     const version = earlier[edge.target]?.version ?? edge.from;
-    const to = Math.max(edge.to, version, running[edge.target] ?? version);
+    const to = Math.max(edge.to, version, runningVersions[edge.target] ?? version);
     return { ...edge, from: Math.min(edge.from, version), to };
   });
-  return { ...wish, version: Math.min(wish.version, ...limitsOf(wish, earlier)), edges };
+  return {
+    ...desiredSpec,
+    version: Math.min(desiredSpec.version, ...targetVersions(desiredSpec, earlier)),
+    edges,
+  };
 }
 
-function limitsOf(
+function targetVersions(
   { edges }: DesiredSpec,
   earlier: readonly (DesiredSpec | undefined)[],
 ): readonly number[] {
@@ -256,36 +287,41 @@ function limitsOf(
 /** One shared empty list, because the catalogue is resolved once per list. */
 const NO_ASSOCIATIONS: readonly Association[] = [];
 
-function commitOf(roles: readonly Role[], wishes: readonly (DesiredSpec | undefined)[]): Commit {
-  const manifests = wishes.flatMap((wish, index) => {
-    const role = roles[index];
-    return role === undefined || wish === undefined ? [] : [manifestOf(role, wish, roles)];
+function commitOf(
+  identities: readonly ObjectIdentity[],
+  specs: readonly (DesiredSpec | undefined)[],
+): Commit {
+  const manifests = specs.flatMap((desiredSpec, index) => {
+    const identity = identities[index];
+    return identity === undefined || desiredSpec === undefined
+      ? []
+      : [manifestOf(identity, desiredSpec, identities)];
   });
   const revision = hash("sha1", JSON.stringify(manifests));
   const sorted = manifests.toSorted((a, b) => (objectKey(a.id) < objectKey(b.id) ? -1 : 1));
   const graph = buildGraph({ manifests: sorted, associations: NO_ASSOCIATIONS });
-  return { revision, edits: wishes, manifests, desired: { revision, manifests: sorted, graph } };
+  return { revision, specs, manifests, desired: { revision, manifests: sorted, graph } };
 }
 
 /** Generates a user's edit of a live spec. */
-export function drawEdit(dice: Random, role: Role): JsonObject {
-  const what = dice.int(10);
-  if (what < 6) return editVersion(role, drawVersion(dice));
-  if (what < 8) return editConfig(role, `edited-${dice.int(3)}`);
-  if (what < 9 && role.kind === "Deployment.apps") return { spec: { paused: true } };
-  const replicas = dice.int(3);
-  return { spec: isHidden(role) ? { count: replicas } : { replicas } };
+export function drawEdit(random: Random, identity: ObjectIdentity): JsonObject {
+  const roll = random.int(10);
+  if (roll < 6) return editVersion(identity, drawVersion(random));
+  if (roll < 8) return editConfig(identity, `edited-${random.int(3)}`);
+  if (roll < 9 && identity.kind === "Deployment.apps") return { spec: { paused: true } };
+  const replicas = random.int(3);
+  return { spec: hasHiddenPods(identity) ? { count: replicas } : { replicas } };
 }
 
-export function editVersion(role: Role, number: number): JsonObject {
+export function editVersion(identity: ObjectIdentity, number: number): JsonObject {
   const version = versionText(number);
-  return isHidden(role)
+  return hasHiddenPods(identity)
     ? { spec: { version } }
     : { spec: { template: { metadata: { labels: { "app.kubernetes.io/version": version } } } } };
 }
 
-function editConfig(role: Role, config: string): JsonObject {
-  return isHidden(role)
+function editConfig(identity: ObjectIdentity, config: string): JsonObject {
+  return hasHiddenPods(identity)
     ? { spec: { config } }
     : { spec: { template: { metadata: { annotations: { config } } } } };
 }

@@ -16,7 +16,7 @@ import { idFrom } from "../../support/plan/graph-builders.ts";
 export type SimKind = "Elasticsearch" | "Kibana" | "StatefulSet.apps" | "Deployment.apps";
 
 /** The identity of a simulated object. */
-export interface Role {
+export interface ObjectIdentity {
   readonly index: number;
   readonly kind: SimKind;
 }
@@ -36,22 +36,22 @@ export interface DesiredSpec {
   readonly config: number;
   readonly replicas: number;
   /** Its new pods never get ready. */
-  readonly isBad: boolean;
+  readonly neverGetsReady: boolean;
   readonly isPaused: boolean;
   readonly edges: readonly SimEdge[];
 }
 
 const NAMESPACE = "shop";
 
-const ids = new WeakMap<Role, ObjectId>();
+const ids = new WeakMap<ObjectIdentity, ObjectId>();
 
-export function idOfRole(role: Role): ObjectId {
-  const known = ids.get(role) ?? idFrom(`${role.kind}/${NAMESPACE}/o${role.index}`);
-  ids.set(role, known);
-  return known;
+export function objectIdOf(identity: ObjectIdentity): ObjectId {
+  const cached = ids.get(identity) ?? idFrom(`${identity.kind}/${NAMESPACE}/o${identity.index}`);
+  ids.set(identity, cached);
+  return cached;
 }
 
-export function isHidden({ kind }: Role): boolean {
+export function hasHiddenPods({ kind }: ObjectIdentity): boolean {
   return kind === "Elasticsearch" || kind === "Kibana";
 }
 
@@ -60,16 +60,20 @@ export function versionText(version: number): string {
 }
 
 /** Identifies the pod template. Pods with another revision are old. */
-function revisionOf(wish: DesiredSpec): string {
-  return `r${wish.version}-${wish.config}-${wish.isBad ? "bad" : "good"}`;
+function revisionOf(desiredSpec: DesiredSpec): string {
+  return `r${desiredSpec.version}-${desiredSpec.config}-${desiredSpec.neverGetsReady ? "bad" : "good"}`;
 }
 
-export function manifestOf(role: Role, wish: DesiredSpec, roles: readonly Role[]): Manifest {
-  const id = idOfRole(role);
+export function manifestOf(
+  identity: ObjectIdentity,
+  desiredSpec: DesiredSpec,
+  identities: readonly ObjectIdentity[],
+): Manifest {
+  const id = objectIdOf(identity);
   const apiVersion = `${id.group}/v1`;
-  const reference = referenceOf(role, wish, roles);
-  const others = wish.edges.filter((edge) => edge.target !== reference);
-  const after = others.map((edge) => afterText(edge, roles)).join(", ");
+  const reference = referenceOf(identity, desiredSpec, identities);
+  const others = desiredSpec.edges.filter((edge) => edge.target !== reference);
+  const after = others.map((edge) => afterText(edge, identities)).join(", ");
   const metadata: JsonObject = {
     name: id.name,
     namespace: NAMESPACE,
@@ -77,42 +81,51 @@ export function manifestOf(role: Role, wish: DesiredSpec, roles: readonly Role[]
     ...(after === "" ? {} : { annotations: { "lockstep.dev/after": after } }),
   };
   const ref = reference === undefined ? {} : { elasticsearchRef: { name: `o${reference}` } };
-  const spec = isHidden(role)
-    ? { version: versionText(wish.version), count: wish.replicas, config: revisionOf(wish), ...ref }
-    : workloadSpec(id.name, wish);
+  const spec = hasHiddenPods(identity)
+    ? {
+        version: versionText(desiredSpec.version),
+        count: desiredSpec.replicas,
+        config: revisionOf(desiredSpec),
+        ...ref,
+      }
+    : workloadSpec(id.name, desiredSpec);
   const body: JsonObject = { apiVersion, kind: id.kind, metadata, spec };
   return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
 
 /** Finds the target of the first lockstep edge that a built-in reference field can express. */
-function referenceOf(role: Role, wish: DesiredSpec, roles: readonly Role[]): number | undefined {
-  if (role.kind !== "Kibana") return undefined;
-  return wish.edges.find(
-    ({ target, gate }) => gate === "lockstep" && roles[target]?.kind === "Elasticsearch",
+function referenceOf(
+  identity: ObjectIdentity,
+  desiredSpec: DesiredSpec,
+  identities: readonly ObjectIdentity[],
+): number | undefined {
+  if (identity.kind !== "Kibana") return undefined;
+  return desiredSpec.edges.find(
+    ({ target, gate }) => gate === "lockstep" && identities[target]?.kind === "Elasticsearch",
   )?.target;
 }
 
-function afterText(edge: SimEdge, roles: readonly Role[]): string {
-  const target = roles[edge.target];
+function afterText(edge: SimEdge, identities: readonly ObjectIdentity[]): string {
+  const target = identities[edge.target];
   if (target === undefined) throw new Error(`no object ${edge.target}`);
-  const { group, kind, name } = idOfRole(target);
+  const { group, kind, name } = objectIdOf(target);
   const range = `>=${versionText(edge.from)} <=${versionText(edge.to)}`;
   return `${kind}.${group}/${name}@${edge.gate === "range" ? range : edge.gate}`;
 }
 
-function workloadSpec(app: string, wish: DesiredSpec): JsonObject {
-  const labels = { app, "app.kubernetes.io/version": versionText(wish.version) };
+function workloadSpec(app: string, desiredSpec: DesiredSpec): JsonObject {
+  const labels = { app, "app.kubernetes.io/version": versionText(desiredSpec.version) };
   return {
-    replicas: wish.replicas,
-    ...(wish.isPaused ? { paused: true } : {}),
+    replicas: desiredSpec.replicas,
+    ...(desiredSpec.isPaused ? { paused: true } : {}),
     selector: { matchLabels: { app } },
-    template: { metadata: { labels, annotations: { config: revisionOf(wish) } } },
+    template: { metadata: { labels, annotations: { config: revisionOf(desiredSpec) } } },
   };
 }
 
 /** The `LiveSpec.revision` of an object with this spec. */
-export function revisionText(wish: DesiredSpec): string {
-  return `${versionText(wish.version)} ${revisionOf(wish)}`;
+export function revisionText(desiredSpec: DesiredSpec): string {
+  return `${versionText(desiredSpec.version)} ${revisionOf(desiredSpec)}`;
 }
 
 /** The parsed live spec, regardless of its author. */
@@ -120,7 +133,7 @@ export interface LiveSpec {
   readonly version: number;
   readonly revision: string;
   readonly replicas: number;
-  readonly isBad: boolean;
+  readonly neverGetsReady: boolean;
   readonly isPaused: boolean;
   /** The dependencies that it declares, with any gate. */
   readonly targets: readonly number[];
@@ -129,11 +142,11 @@ export interface LiveSpec {
 const specs = new WeakMap<JsonObject, LiveSpec>();
 
 export function readSpec(live: JsonObject): LiveSpec {
-  const known = specs.get(live);
-  if (known !== undefined) return known;
-  const read = parseSpec(live);
-  specs.set(live, read);
-  return read;
+  const cached = specs.get(live);
+  if (cached !== undefined) return cached;
+  const parsedSpec = parseSpec(live);
+  specs.set(live, parsedSpec);
+  return parsedSpec;
 }
 
 function parseSpec(live: JsonObject): LiveSpec {
@@ -148,7 +161,7 @@ function parseSpec(live: JsonObject): LiveSpec {
     version: Number(version.split(".")[1]),
     revision: `${version} ${config}`,
     replicas: numberAt(live, "spec", "count") ?? numberAt(live, "spec", "replicas") ?? 1,
-    isBad: config.endsWith("bad"),
+    neverGetsReady: config.endsWith("bad"),
     isPaused: valueAt(live, "spec", "paused") === true,
     targets: targetsOf(live),
   };
@@ -165,6 +178,6 @@ function targetsOf(live: JsonObject): readonly number[] {
   );
   const after = isOurs ? (textAt(live, "metadata", "annotations", AFTER) ?? "") : "";
   const reference = textAt(live, "spec", "elasticsearchRef", "name") ?? "";
-  const texts = [...after.matchAll(/\/o(\d+)@/g), ...reference.matchAll(/^o(\d+)$/g)];
-  return texts.map(([, index]) => Number(index));
+  const matches = [...after.matchAll(/\/o(\d+)@/g), ...reference.matchAll(/^o(\d+)$/g)];
+  return matches.map(([, index]) => Number(index));
 }

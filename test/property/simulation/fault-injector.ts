@@ -1,36 +1,36 @@
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
-import { LateRequests, serveLateRequests } from "./late-requests.ts";
+import { LateRequests, serveLateRequest } from "./late-requests.ts";
 import type { Random } from "./random.ts";
 import { Killed, type RequestLine, WRITES } from "./sim-port.ts";
 
 /** Injects failed requests, and kills the agent in the middle of a request. */
 export class FaultInjector {
-  readonly late = new LateRequests();
-  isCalm = false;
-  readonly #dice: Random;
-  #killIn: number | undefined;
-  #refusing: string | undefined;
+  readonly lateRequests = new LateRequests();
+  isStopped = false;
+  readonly #random: Random;
+  #requestsUntilKill: number | undefined;
+  #rejectedKey: string | undefined;
 
-  constructor(dice: Random) {
-    this.#dice = dice;
+  constructor(random: Random) {
+    this.#random = random;
   }
 
   /** Stops injecting faults. */
-  calmDown(): void {
-    this.isCalm = true;
-    this.#killIn = undefined;
-    this.#refusing = undefined;
-    this.late.arrive();
+  stop(): void {
+    this.isStopped = true;
+    this.#requestsUntilKill = undefined;
+    this.#rejectedKey = undefined;
+    this.lateRequests.serveAll();
   }
 
   /** Kills the process at one of its next requests. */
-  kill(): void {
-    this.#killIn = this.#dice.int(14);
+  scheduleKill(): void {
+    this.#requestsUntilKill = this.#random.int(14);
   }
 
   /** Starts rejecting writes of this object, or stops if writes are already being rejected. */
-  refuse(key: string): void {
-    this.#refusing = this.#refusing === undefined ? key : undefined;
+  toggleRejection(key: string): void {
+    this.#rejectedKey = this.#rejectedKey === undefined ? key : undefined;
   }
 
   /**
@@ -38,13 +38,13 @@ export class FaultInjector {
    * served later.
    * @throws {Killed}
    */
-  mayDie(line: RequestLine, port: { isDead: boolean }): void {
+  maybeKill(line: RequestLine, port: { isDead: boolean }): void {
     if (!this.#isTimeToDie(line)) return;
-    this.#killIn = undefined;
+    this.#requestsUntilKill = undefined;
     port.isDead = true;
-    const fate = WRITES.has(line.verb) ? this.#dice.int(3) : 0;
-    if (fate === 1) serveLateRequests(line.send);
-    if (fate === 2) this.late.add(line.send);
+    const outcome = WRITES.has(line.verb) ? this.#random.int(3) : 0;
+    if (outcome === 1) serveLateRequest(line.send);
+    if (outcome === 2) this.lateRequests.add(line.send);
     throw new Killed();
   }
 
@@ -52,9 +52,9 @@ export class FaultInjector {
    * Rejects the request if writes of its object are set to fail.
    * @throws {ClusterError}
    */
-  mayRefuse({ verb, key }: RequestLine): void {
-    if (key !== this.#refusing || !REFUSED.has(verb)) return;
-    const isFinal = verb !== "dry-run" && this.#dice.chance(0.5);
+  maybeReject({ verb, key }: RequestLine): void {
+    if (key !== this.#rejectedKey || !REJECTABLE_VERBS.has(verb)) return;
+    const isFinal = verb !== "dry-run" && this.#random.chance(0.5);
     throw new ClusterError(isFinal ? "invalid" : "throttled", `${key}: injected failure`);
   }
 
@@ -63,11 +63,11 @@ export class FaultInjector {
    * rare to be hit otherwise.
    */
   #isTimeToDie({ verb }: RequestLine): boolean {
-    if (verb === "delete" && !this.isCalm && this.#dice.chance(0.15)) return true;
-    if (this.#killIn === undefined) return false;
-    this.#killIn -= 1;
-    return this.#killIn < 0;
+    if (verb === "delete" && !this.isStopped && this.#random.chance(0.15)) return true;
+    if (this.#requestsUntilKill === undefined) return false;
+    this.#requestsUntilKill -= 1;
+    return this.#requestsUntilKill < 0;
   }
 }
 
-const REFUSED: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "dry-run", "delete"]);
+const REJECTABLE_VERBS: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "dry-run", "delete"]);

@@ -12,15 +12,15 @@ export class LateRequests {
     this.#waiting.push(send);
   }
 
-  arrive(): void {
+  serveAll(): void {
     const all = this.#waiting;
     this.#waiting = [];
-    for (const send of all) serveLateRequests(send);
+    for (const send of all) serveLateRequest(send);
   }
 }
 
 /** Serves a request whose sender is dead, and discards any API error. */
-export function serveLateRequests(send: () => void): void {
+export function serveLateRequest(send: () => void): void {
   try {
     send();
   } catch (error) {

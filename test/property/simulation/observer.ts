@@ -4,16 +4,16 @@ import { readSpec, type SimEdge } from "./desired-spec.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
 
 /** The state of an object at one moment. */
-export interface Moment {
+export interface ObjectState {
   readonly serial: number;
-  readonly isThere: boolean;
+  readonly isActive: boolean;
   /** The version in the live spec, or -Infinity if the object is absent. */
-  readonly spec: number;
+  readonly specVersion: number;
   /** The lowest and highest versions of its pods. Without pods, Infinity and -Infinity. */
-  readonly lowest: number;
-  readonly highest: number;
+  readonly lowestPodVersion: number;
+  readonly highestPodVersion: number;
   /** The lowest running version according to the status, for kinds whose pods are not visible. */
-  readonly said: number;
+  readonly reportedVersion: number;
   readonly isSettled: boolean;
   readonly revision: string;
   /** The object no longer exists. A terminating one still does. */
@@ -25,7 +25,7 @@ export interface Moment {
 }
 
 /** The version and revision of an object in Git. */
-export interface Wanted {
+export interface DesiredVersion {
   readonly version: number;
   readonly revision: string;
 }
@@ -34,7 +34,7 @@ export interface Wanted {
 export interface ObservedWrite {
   readonly object: SimObject;
   /** The object's state just before the write. */
-  readonly before: Moment;
+  readonly before: ObjectState;
   /** The version that was written. */
   readonly version: number;
   /** The object's edges at the commit that was active when the write was planned. */
@@ -42,7 +42,7 @@ export interface ObservedWrite {
   /** Live objects with a lockstep edge to it. */
   readonly dependents: readonly SimObject[];
   readonly target: (index: number) => SimObject | undefined;
-  readonly wanted: (index: number) => Wanted | undefined;
+  readonly desiredVersion: (index: number) => DesiredVersion | undefined;
   /**
    * The server's serial number when the agent last read an object. The agent cannot have seen later
    * changes.
@@ -61,122 +61,136 @@ export interface ObservedWrite {
  * atomically.
  */
 export class Observer {
-  readonly #history = new Map<SimObject, Moment[]>();
+  readonly #history = new Map<SimObject, ObjectState[]>();
 
-  note(object: SimObject, serial: number): void {
+  record(object: SimObject, serial: number): void {
     const list = this.#history.get(object) ?? [];
-    list.push(momentOf(object, serial));
+    list.push(currentState(object, serial));
     this.#history.set(object, list);
   }
 
   /** Drops the history once no pending write can depend on it. */
-  forget(): void {
+  trimHistory(): void {
     for (const [object, list] of this.#history) this.#history.set(object, list.slice(-1));
   }
 
-  judge(write: ObservedWrite): readonly string[] {
+  checkWrite(write: ObservedWrite): readonly string[] {
     const { version } = write;
     const name = nameOf(write.object);
     // Excludes the state that this write produced, which must not excuse the write.
-    const before = this.since(write.object, write.readAt(write.object)).filter(
+    const before = this.statesSince(write.object, write.readAt(write.object)).filter(
       ({ serial }) => serial <= write.before.serial,
     );
-    const ceil = Math.max(write.before.spec, write.before.highest, ...before.map(ceilAt));
-    const floor = Math.min(write.before.spec, write.before.lowest, write.before.said);
+    const ceil = Math.max(
+      write.before.specVersion,
+      write.before.highestPodVersion,
+      ...before.map(highestVersion),
+    );
+    const floor = Math.min(
+      write.before.specVersion,
+      write.before.lowestPodVersion,
+      write.before.reportedVersion,
+    );
     return [
-      ...(version > ceil ? this.#judgeRise(write, version) : []),
-      ...(write.before.isThere && version < floor ? this.#judgeFall(write, version) : []),
-      ...(write.isChange ? this.#judgeGates(write) : []),
+      ...(version > ceil ? this.#checkUpgrade(write, version) : []),
+      ...(write.before.isActive && version < floor ? this.#checkDowngrade(write, version) : []),
+      ...(write.isChange ? this.#checkGates(write) : []),
     ].map((text) => `${name} to ${version}: ${text}`);
   }
 
-  #judgeRise(write: ObservedWrite, version: number): readonly string[] {
+  #checkUpgrade(write: ObservedWrite, version: number): readonly string[] {
     return write.edges.flatMap(({ target: index, gate }) => {
       const target = write.target(index);
       if (gate !== "lockstep" || target === undefined) return [];
-      const since = this.since(target, write.readAt(target));
-      const spec = Math.max(...since.map((each) => (each.isThere ? each.spec : -1)));
-      const pods = Math.max(...since.map((each) => (each.isThere ? each.lowest : -1)));
+      const since = this.statesSince(target, write.readAt(target));
+      const spec = Math.max(...since.map((each) => (each.isActive ? each.specVersion : -1)));
+      const pods = Math.max(...since.map((each) => (each.isActive ? each.lowestPodVersion : -1)));
       const floor = Math.min(spec, pods);
       return floor < version ? [`rises above ${nameOf(target)}, which runs ${floor}`] : [];
     });
   }
 
-  #judgeFall(write: ObservedWrite, version: number): readonly string[] {
+  #checkDowngrade(write: ObservedWrite, version: number): readonly string[] {
     return write.dependents.flatMap((object) => {
-      const since = this.since(object, write.readAt(object));
-      const spec = Math.min(...since.map((each) => each.spec));
-      const pods = Math.min(...since.map((each) => each.highest));
+      const since = this.statesSince(object, write.readAt(object));
+      const spec = Math.min(...since.map((each) => each.specVersion));
+      const pods = Math.min(...since.map((each) => each.highestPodVersion));
       const ceil = Math.max(spec, pods);
       return ceil > version ? [`falls below ${nameOf(object)}, which runs ${ceil}`] : [];
     });
   }
 
-  #judgeGates(write: ObservedWrite): readonly string[] {
-    const { said } = write.before;
-    const known = Number.isFinite(said) ? said : Number.NEGATIVE_INFINITY;
-    const isLower = write.version < Math.max(ceilAt(write.before), known);
+  #checkGates(write: ObservedWrite): readonly string[] {
+    const { reportedVersion } = write.before;
+    const reportedOrLowest = Number.isFinite(reportedVersion)
+      ? reportedVersion
+      : Number.NEGATIVE_INFINITY;
+    const isLower = write.version < Math.max(highestVersion(write.before), reportedOrLowest);
     return write.edges.flatMap((edge) => {
       const target = write.target(edge.target);
       if (target === undefined || (edge.gate === "lockstep" && isLower)) return [];
-      const since = this.since(target, write.readAt(target));
-      const wanted = write.wanted(edge.target);
-      const isGoingDown = since.some((each) => ceilAt(each) > (wanted?.version ?? ceilAt(each)));
+      const since = this.statesSince(target, write.readAt(target));
+      const wanted = write.desiredVersion(edge.target);
+      const isDowngrading = since.some(
+        (each) => highestVersion(each) > (wanted?.version ?? highestVersion(each)),
+      );
       // In a downgrade, dependents go first. The skew rule checks that order.
-      const isExcused = edge.gate !== "range" && isGoingDown;
-      return isExcused || since.some((each) => isOpen(edge, each, wanted?.revision))
+      const isExcused = edge.gate !== "range" && isDowngrading;
+      return isExcused || since.some((each) => isGateOpen(edge, each, wanted?.revision))
         ? []
         : [`is applied although ${nameOf(target)} is not ${edge.gate}`];
     });
   }
 
   /** The object's states since `serial`, including the one at that moment. */
-  since(object: SimObject, serial: number): readonly Moment[] {
+  statesSince(object: SimObject, serial: number): readonly ObjectState[] {
     const list = this.#history.get(object) ?? [];
     const first = list.findLastIndex((each) => each.serial <= serial);
     return list.slice(Math.max(first, 0));
   }
 }
 
-function isOpen(edge: SimEdge, moment: Moment, wanted: string | undefined): boolean {
-  if (!moment.isThere) return false;
+function isGateOpen(edge: SimEdge, state: ObjectState, wanted: string | undefined): boolean {
+  if (!state.isActive) return false;
   switch (edge.gate) {
     case "exists":
       return true;
     // The skew rule checks versions. This only checks that the target's own change has rolled out.
     case "lockstep":
     case "rolled-out":
-      return moment.isSettled && (wanted === undefined || moment.revision === wanted);
+      return state.isSettled && (wanted === undefined || state.revision === wanted);
     case "range":
       return (
-        Math.min(moment.spec, moment.lowest) >= edge.from &&
-        Math.max(moment.spec, moment.highest) <= edge.to
+        Math.min(state.specVersion, state.lowestPodVersion) >= edge.from &&
+        Math.max(state.specVersion, state.highestPodVersion) <= edge.to
       );
   }
 }
 
 /** The highest version in its spec or pods, or -Infinity if the object is absent. */
-export function ceilAt(moment: Moment): number {
-  return Math.max(moment.spec, moment.highest);
+export function highestVersion(state: ObjectState): number {
+  return Math.max(state.specVersion, state.highestPodVersion);
 }
 
-function nameOf({ role }: SimObject): string {
-  return `o${role.index}`;
+function nameOf({ identity }: SimObject): string {
+  return `o${identity.index}`;
 }
 
 /** The object's current state. */
-export function momentOf(object: SimObject, serial: number): Moment {
+export function currentState(object: SimObject, serial: number): ObjectState {
   const { live } = object;
-  if (live === undefined) return nothingAt(serial);
+  if (live === undefined) return absentState(serial);
   const spec = readSpec(live);
   const versions = podsOf(object).map((pod) => pod.version);
   return {
     serial,
-    isThere: !isTerminating(live),
-    spec: spec.version,
-    lowest: Math.min(...versions),
-    highest: Math.max(...versions),
-    said: Number(textAt(live, "status", "version")?.split(".")[1] ?? Number.POSITIVE_INFINITY),
+    isActive: !isTerminating(live),
+    specVersion: spec.version,
+    lowestPodVersion: Math.min(...versions),
+    highestPodVersion: Math.max(...versions),
+    reportedVersion: Number(
+      textAt(live, "status", "version")?.split(".")[1] ?? Number.POSITIVE_INFINITY,
+    ),
     isSettled: isSettled(object),
     revision: spec.revision,
     isGone: false,
@@ -188,15 +202,15 @@ export function momentOf(object: SimObject, serial: number): Moment {
 }
 
 /** The state of an absent object, which is below every version. */
-export function nothingAt(serial: number): Moment {
+export function absentState(serial: number): ObjectState {
   const none = Number.NEGATIVE_INFINITY;
   return {
     serial,
-    isThere: false,
-    spec: none,
-    lowest: none,
-    highest: none,
-    said: none,
+    isActive: false,
+    specVersion: none,
+    lowestPodVersion: none,
+    highestPodVersion: none,
+    reportedVersion: none,
     isSettled: false,
     revision: "",
     isGone: true,

@@ -4,7 +4,7 @@ import { previewStack } from "../../../src/agent/operations/preview.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { editObject } from "../../support/agent/server-side-apply.ts";
-import { short } from "../../support/plan/graph-builders.ts";
+import { withoutElasticGroups } from "../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../support/plan/snapshot-builder.ts";
 import { runs } from "../../support/runner/property-runs.ts";
 
@@ -73,8 +73,8 @@ function edit(fake: FakeStack, made: readonly Edit[]): void {
 async function sync(fake: FakeStack): Promise<void> {
   for (let made = 0; made < PASSES_MAX; made += 1) {
     await fake.stack.source.fetch();
-    const { requeues } = await fake.stack.pass();
-    if (!requeues) return;
+    const { needsRequeue } = await fake.stack.pass();
+    if (!needsRequeue) return;
   }
   throw new Error("the stack never settles");
 }
@@ -87,7 +87,7 @@ function plannedIn(status: StackStatus): readonly string[] {
       action === "apply" || action === "revert" || (action === "hold" && !stuck.has(id)),
   );
   const deleted = status.orphans.filter(({ id, action }) => action !== "keep" && !stuck.has(id));
-  return [...written, ...deleted].map(({ id }) => short(id)).toSorted();
+  return [...written, ...deleted].map(({ id }) => withoutElasticGroups(id)).toSorted();
 }
 
 /**
@@ -114,9 +114,9 @@ function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
   return stuck;
 }
 
-function writtenSince({ cluster }: FakeStack, mark: number): readonly string[] {
+function writtenSince({ cluster }: FakeStack, requestOffset: number): readonly string[] {
   const writes = cluster.requests
-    .slice(mark)
+    .slice(requestOffset)
     .filter((line) => /^(?:apply|patch|delete) /.test(line));
   const ids = writes.map((line) => line.replace(/^\w+ /, ""));
   return [...new Set(ids)].filter((id) => !id.includes("/agents/")).toSorted();
@@ -135,11 +135,11 @@ test("a plan lists exactly the objects that the following sync writes, and write
           ...filesOf(after, hasNamespace),
           "keep.yaml": configMapText("keep", "1"),
         });
-        const mark = fake.cluster.requests.length;
+        const requestOffset = fake.cluster.requests.length;
         const planned = plannedIn(await previewStack(openFakeStack({ like: fake }).stack));
-        expect(writtenSince(fake, mark)).toEqual([]);
+        expect(writtenSince(fake, requestOffset)).toEqual([]);
         await sync(fake);
-        expect(writtenSince(fake, mark)).toEqual(planned);
+        expect(writtenSince(fake, requestOffset)).toEqual(planned);
       },
     ),
     runs(200, { sample: 40 }),

@@ -20,14 +20,15 @@ const CHUNK = 250;
 
 /** The seed ranges of one test file. With `SIM_SEED`, only that seed, in the first file. */
 export function chunksOf(part: number): readonly SeedRange[] {
-  const only = numberFrom("SIM_SEED");
-  if (only !== undefined) return [{ from: only, to: part === 0 ? only + 1 : only }];
+  const singleSeed = numberFrom("SIM_SEED");
+  if (singleSeed !== undefined)
+    return [{ from: singleSeed, to: part === 0 ? singleSeed + 1 : singleSeed }];
   const size = Math.ceil((numberFrom("SIM_SEEDS") ?? SEEDS) / PARTS);
-  const [first, end] = [part * size, (part + 1) * size];
+  const [first, result] = [part * size, (part + 1) * size];
   const count = Math.ceil(size / CHUNK);
   return Array.from({ length: count }, (_, index) => ({
     from: first + index * CHUNK,
-    to: Math.min(first + (index + 1) * CHUNK, end),
+    to: Math.min(first + (index + 1) * CHUNK, result),
   }));
 }
 
@@ -40,11 +41,11 @@ export function chunksOf(part: number): readonly SeedRange[] {
 export async function runSeeds({ from, to }: SeedRange): Promise<readonly string[]> {
   const faults: string[] = [];
   for (let seed = from; seed < to; seed += 1) {
-    const end = await new Scenario(seed, { isTraced: false }).play().catch((cause: unknown) => {
+    const result = await new Scenario(seed, { isTraced: false }).run().catch((cause: unknown) => {
       throw new Error(`seed ${seed} threw`, { cause });
     });
-    for (const fault of end.faults) faults.push(`seed ${seed}: ${fault}`);
-    if (end.faults.length > 0) faults.push(...(await traceOnce(seed, faults.length)));
+    for (const fault of result.violations) faults.push(`seed ${seed}: ${fault}`);
+    if (result.violations.length > 0) faults.push(...(await traceOnce(seed, faults.length)));
   }
   if (numberFrom("SIM_SEED") !== undefined && from < to) await print(from);
   return faults;
@@ -52,14 +53,14 @@ export async function runSeeds({ from, to }: SeedRange): Promise<readonly string
 
 async function traceOnce(seed: number, faults: number): Promise<readonly string[]> {
   if (faults > 1) return [];
-  const { trace } = await new Scenario(seed, { isTraced: true }).play();
+  const { trace } = await new Scenario(seed, { isTraced: true }).run();
   return trace.slice(0, TRACE_LINES_MAX);
 }
 
 const TRACE_LINES_MAX = 400;
 
 async function print(seed: number): Promise<void> {
-  const { trace } = await new Scenario(seed, { isTraced: true }).play();
+  const { trace } = await new Scenario(seed, { isTraced: true }).run();
   process.stdout.write(`${trace.join("\n")}\n`);
 }
 

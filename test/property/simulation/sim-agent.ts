@@ -1,8 +1,8 @@
 import { hash } from "node:crypto";
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { type PassOutcome, Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
-import { makeSetup, type StackPorts } from "../../../src/agent/runtime/setup.ts";
-import type { CheckOut } from "../../../src/agent/source/checkout.ts";
+import { createSetup, type StackPorts } from "../../../src/agent/runtime/setup.ts";
+import type { CheckOutResult } from "../../../src/agent/source/checkout.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { SourceError } from "../../../src/core/model/base/errors.ts";
@@ -30,7 +30,7 @@ export interface SimAgent {
   /** The active commit. */
   commit: Commit | undefined;
   /** A pass has been requested, by a requeue or an event. */
-  looksAgain: boolean;
+  isPassRequested: boolean;
   requeueAtMs: number | undefined;
 }
 
@@ -44,7 +44,7 @@ stacks:
     apply: { preflight: false }
 `;
 
-type SetupInput = Parameters<typeof makeSetup>;
+type SetupInput = Parameters<typeof createSetup>;
 
 function parseStack(): readonly [SetupInput[0], SetupInput[1]] {
   const parsed = parseConfig(CONFIG, "agent.config.yaml");
@@ -67,10 +67,10 @@ class SimSource extends FakeSource {
     return { message: "change", author: "someone" };
   }
 
-  checkOut(revision: string): CheckOut {
+  checkOut(revision: string): CheckOutResult {
     const desired = this.commits.find((each) => each.revision === revision)?.desired;
     if (desired === undefined) throw new SourceError("lost-commit", `${revision} is lost`);
-    return { ok: true, value: { desired, warnings: [], leftOut: [], unknownKinds: [] } };
+    return { ok: true, value: { desired, warnings: [], skippedInputs: [], unknownKinds: [] } };
   }
 }
 
@@ -80,7 +80,7 @@ export function startAgent(
   clock: ClockPort,
 ): SimAgent {
   const source = new SimSource();
-  const setup = makeSetup(config, stackConfig, {
+  const setup = createSetup(config, stackConfig, {
     ports: portsOf({ port: process.port, source }, clock),
     openRenderers: () => PLAIN_RENDERERS,
     version: "0.0.0-test",
@@ -99,14 +99,14 @@ export function startAgent(
     },
   });
   stack.queue.requestPass = () => {
-    agent.looksAgain = true;
+    agent.isPassRequested = true;
   };
   const agent: SimAgent = {
     ...process,
     stack,
     source,
     commit: undefined,
-    looksAgain: true,
+    isPassRequested: true,
     requeueAtMs: undefined,
   };
   return agent;
@@ -119,7 +119,7 @@ function portsOf(
   return {
     cluster: port,
     source,
-    ledger: new FakeReportBranch(),
+    reportBranch: new FakeReportBranch(),
     external: { query: async () => ({ kind: "unpolled" }) },
     clock,
     log: { debug: nothing, info: nothing, warn: nothing, error: nothing },
@@ -153,10 +153,10 @@ export function takeCommit(agent: SimAgent, commits: readonly Commit[]): void {
 /** Runs one pass. @returns `undefined` if the process was killed during it. */
 export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined> {
   agent.port.deliver();
-  agent.looksAgain = false;
+  agent.isPassRequested = false;
   try {
     const outcome = await agent.stack.pass();
-    agent.looksAgain ||= outcome.requeues;
+    agent.isPassRequested ||= outcome.needsRequeue;
     agent.requeueAtMs = outcome.requeueAtMs;
     return outcome;
   } catch (error) {
@@ -168,14 +168,14 @@ export async function passOnce(agent: SimAgent): Promise<PassOutcome | undefined
 /** Whether the real loop would start a pass now. */
 export function isTriggered(agent: SimAgent, nowMs: number): boolean {
   agent.port.deliver();
-  const { looksAgain, requeueAtMs } = agent;
-  return looksAgain || (requeueAtMs !== undefined && requeueAtMs <= nowMs);
+  const { isPassRequested, requeueAtMs } = agent;
+  return isPassRequested || (requeueAtMs !== undefined && requeueAtMs <= nowMs);
 }
 
 /** Whether the agent's status shows everything as rolled out, and no pass is requested. */
-export function isAtRest({ looksAgain, stack }: SimAgent): boolean {
+export function isAtRest({ isPassRequested, stack }: SimAgent): boolean {
   return (
-    !looksAgain &&
+    !isPassRequested &&
     stack.status.orphans.length === 0 &&
     stack.status.objects.every(({ phase, blockers }) => phase === "Ready" && blockers.length === 0)
   );

@@ -9,7 +9,7 @@ export class SimClock implements ClockPort {
     return this.#nowMs;
   }
 
-  pass(byMs: number): void {
+  advance(byMs: number): void {
     this.#nowMs += byMs;
   }
 
@@ -23,7 +23,7 @@ export class SimClock implements ClockPort {
     return 0.5;
   }
 
-  ringDue(): void {
+  fireDueTimers(): void {
     for (const timer of [...this.#timers].filter(({ dueMs }) => dueMs <= this.#nowMs)) {
       this.#timers.delete(timer);
       timer.callback();

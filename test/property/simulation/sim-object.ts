@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { isTerminating, uidOf } from "../../../src/core/model/object/live-object.ts";
-import { type LiveSpec, type Role, readSpec } from "./desired-spec.ts";
+import { type LiveSpec, type ObjectIdentity, readSpec } from "./desired-spec.ts";
 
 /** A pod's true state. The API shows pods only for StatefulSets and Deployments. */
 export interface SimPod {
@@ -9,17 +9,17 @@ export interface SimPod {
   readonly version: number;
   readonly revision: string;
   readonly isReady: boolean;
-  readonly isGoing: boolean;
+  readonly isTerminating: boolean;
   /** The dependencies of its owner when the pod was created. */
   readonly targets: readonly number[];
 }
 
 /** An object's true state: what the server stores, and what runs. */
 export interface SimObject {
-  readonly role: Role;
+  readonly identity: ObjectIdentity;
   live: JsonObject | undefined;
   /** The operator's view of the object, which may lag behind the server. */
-  seen: JsonObject | undefined;
+  observed: JsonObject | undefined;
   pods: readonly SimPod[];
   replicaSets: readonly JsonObject[];
   /** Its operator does nothing. */
@@ -29,28 +29,28 @@ export interface SimObject {
   /** Its operator does not write the status. */
   isSilent: boolean;
   /** It has a finalizer that is slow to be removed. */
-  readonly isFinalized: boolean;
+  readonly hasFinalizer: boolean;
   /**
    * Its operator reports the new generation early, and keeps the old health until the new version
    * runs.
    */
-  readonly isHasty: boolean;
+  readonly reportsEarly: boolean;
 }
 
 export function newObject(
-  role: Role,
-  nature: Pick<SimObject, "isFinalized" | "isHasty">,
+  identity: ObjectIdentity,
+  traits: Pick<SimObject, "hasFinalizer" | "reportsEarly">,
 ): SimObject {
   return {
-    role,
+    identity,
     live: undefined,
-    seen: undefined,
+    observed: undefined,
     pods: [],
     replicaSets: [],
     isStuck: false,
     isHanging: false,
     isSilent: false,
-    ...nature,
+    ...traits,
   };
 }
 
@@ -69,16 +69,19 @@ export function isSettled(object: SimObject): boolean {
 
 /** Whether these pods match the spec and are ready. */
 export function isRunning(spec: LiveSpec, pods: readonly SimPod[]): boolean {
-  const staying = pods.filter((pod) => !pod.isGoing);
+  const activePods = pods.filter((pod) => !pod.isTerminating);
   return (
     !spec.isPaused &&
-    staying.length === spec.replicas &&
-    staying.every((pod) => pod.isReady) &&
+    activePods.length === spec.replicas &&
+    activePods.every((pod) => pod.isReady) &&
     pods.every((pod) => pod.revision === spec.revision)
   );
 }
 
 /** The name of a pod's ReplicaSet, derived from its template revision and its owner. */
-export function replicaSetName(role: Role, pod: Pick<SimPod, "revision" | "ownerUid">): string {
-  return `o${role.index}-${pod.revision.replaceAll(/[^a-z0-9]/g, "")}${pod.ownerUid}`;
+export function replicaSetName(
+  identity: ObjectIdentity,
+  pod: Pick<SimPod, "revision" | "ownerUid">,
+): string {
+  return `o${identity.index}-${pod.revision.replaceAll(/[^a-z0-9]/g, "")}${pod.ownerUid}`;
 }

@@ -6,107 +6,108 @@ import { podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-objec
 import { writeStatus } from "./sim-status.ts";
 
 /** Runs one step of the object's operator. @returns whether anything changed. */
-export function operate(object: SimObject, dice: Random): boolean {
+export function operate(object: SimObject, random: Random): boolean {
   if (object.isStuck) return false;
   const { live, pods } = object;
-  const stranger = pods.find(({ ownerUid }) => live === undefined || ownerUid !== uidOf(live));
-  if (stranger !== undefined && dice.chance(0.5)) {
-    object.pods = pods.filter((pod) => pod !== stranger);
-  } else if (live !== undefined) moveLive(object, live, dice);
+  const orphanedPod = pods.find(({ ownerUid }) => live === undefined || ownerUid !== uidOf(live));
+  if (orphanedPod !== undefined && random.chance(0.5)) {
+    object.pods = pods.filter((pod) => pod !== orphanedPod);
+  } else if (live !== undefined) reconcileLive(object, live, random);
   return object.live !== live || object.pods !== pods;
 }
 
-function moveLive(object: SimObject, live: JsonObject, dice: Random): void {
-  const { seen } = object;
-  if (isTerminating(live)) endObject(object, dice);
-  else if (seen === undefined || uidOf(seen) !== uidOf(live) || dice.chance(0.4)) {
-    object.seen = live;
-  } else if (dice.chance(object.isSilent ? 0.02 : 0.35)) {
-    object.live = writeStatus(object, { live, seen });
-  } else movePods(object, seen, dice);
+function reconcileLive(object: SimObject, live: JsonObject, random: Random): void {
+  const { observed } = object;
+  if (isTerminating(live)) continueDeletion(object, random);
+  else if (observed === undefined || uidOf(observed) !== uidOf(live) || random.chance(0.4)) {
+    object.observed = live;
+  } else if (random.chance(object.isSilent ? 0.02 : 0.35)) {
+    object.live = writeStatus(object, { live, observed });
+  } else rollPods(object, observed, random);
 }
 
 /** Foreground deletion: the object is removed after its last pod, and after its finalizer. */
-function endObject(object: SimObject, dice: Random): void {
+function continueDeletion(object: SimObject, random: Random): void {
   const [first] = podsOf(object);
-  if (first !== undefined) drop(object, first);
-  else if (!object.isHanging && (!object.isFinalized || dice.chance(0.1))) object.live = undefined;
+  if (first !== undefined) removePod(object, first);
+  else if (!object.isHanging && (!object.hasFinalizer || random.chance(0.1)))
+    object.live = undefined;
 }
 
-function drop(object: SimObject, gone: SimPod): void {
-  if (!object.isHanging) object.pods = object.pods.filter((pod) => pod !== gone);
+function removePod(object: SimObject, removedPod: SimPod): void {
+  if (!object.isHanging) object.pods = object.pods.filter((pod) => pod !== removedPod);
 }
 
-function change(object: SimObject, from: SimPod, to: Partial<SimPod>): void {
+function updatePod(object: SimObject, from: SimPod, to: Partial<SimPod>): void {
   object.pods = object.pods.map((pod) => (pod === from ? { ...pod, ...to } : pod));
 }
 
-function movePods(object: SimObject, seen: JsonObject, dice: Random): void {
-  const spec = readSpec(seen);
+function rollPods(object: SimObject, observed: JsonObject, random: Random): void {
+  const spec = readSpec(observed);
   const pods = podsOf(object);
-  const going = pods.find((pod) => pod.isGoing);
-  if (going !== undefined && dice.chance(0.4)) {
-    drop(object, going);
+  const terminatingPod = pods.find((pod) => pod.isTerminating);
+  if (terminatingPod !== undefined && random.chance(0.4)) {
+    removePod(object, terminatingPod);
     return;
   }
   if (spec.isPaused) return;
-  const staying = pods.filter((pod) => !pod.isGoing);
-  const old = staying.filter((pod) => pod.revision !== spec.revision);
-  const places = spec.replicas + (old.length > 0 ? surgeOf(object) : 0);
-  const end = choosePodToEnd({ staying, old, places });
-  const raw = staying.find((pod) => !pod.isReady);
+  const activePods = pods.filter((pod) => !pod.isTerminating);
+  const old = activePods.filter((pod) => pod.revision !== spec.revision);
+  const slotCount = spec.replicas + (old.length > 0 ? surgeOf(object) : 0);
+  const podToTerminate = choosePodToTerminate({ activePods, old, slotCount });
+  const unreadyPod = activePods.find((pod) => !pod.isReady);
   const [oldest] = old;
-  if (end !== undefined) change(object, end, { isGoing: true });
-  else if (raw !== undefined) start(object, raw, spec);
-  else if (oldest !== undefined && staying.length >= places) {
-    change(object, oldest, { isGoing: true });
-  } else if (countOf(object, { pods, staying }) < places) addPod(object, seen);
+  if (podToTerminate !== undefined) updatePod(object, podToTerminate, { isTerminating: true });
+  else if (unreadyPod !== undefined) markReady(object, unreadyPod, spec);
+  else if (oldest !== undefined && activePods.length >= slotCount) {
+    updatePod(object, oldest, { isTerminating: true });
+  } else if (countOf(object, { pods, activePods }) < slotCount) addPod(object, observed);
 }
 
 /** Chooses an unready pod of an older template, or a surplus pod. */
-function choosePodToEnd(of: {
-  readonly staying: readonly SimPod[];
+function choosePodToTerminate(podSets: {
+  readonly activePods: readonly SimPod[];
   readonly old: readonly SimPod[];
-  readonly places: number;
+  readonly slotCount: number;
 }): SimPod | undefined {
-  const broken = of.old.find((pod) => !pod.isReady);
-  if (broken !== undefined || of.staying.length <= of.places) return broken;
-  return of.old[0] ?? of.staying[0];
+  const broken = podSets.old.find((pod) => !pod.isReady);
+  if (broken !== undefined || podSets.activePods.length <= podSets.slotCount) return broken;
+  return podSets.old[0] ?? podSets.activePods[0];
 }
 
-function start(object: SimObject, raw: SimPod, spec: LiveSpec): void {
-  if (!spec.isBad) change(object, raw, { isReady: true });
+function markReady(object: SimObject, unreadyPod: SimPod, spec: LiveSpec): void {
+  if (!spec.neverGetsReady) updatePod(object, unreadyPod, { isReady: true });
 }
 
 /**
  * The number of extra pods during a rollout. A Deployment starts a new pod first, and the other
  * kinds stop an old one first.
  */
-function surgeOf({ role }: SimObject): number {
-  return role.kind === "Deployment.apps" ? 1 : 0;
+function surgeOf({ identity }: SimObject): number {
+  return identity.kind === "Deployment.apps" ? 1 : 0;
 }
 
 /** Counts the pods that occupy a replica slot. Terminating pods count, except in a Deployment. */
 function countOf(
   object: SimObject,
-  of: { readonly pods: readonly SimPod[]; readonly staying: readonly SimPod[] },
+  podSets: { readonly pods: readonly SimPod[]; readonly activePods: readonly SimPod[] },
 ): number {
-  return surgeOf(object) > 0 ? of.staying.length : of.pods.length;
+  return surgeOf(object) > 0 ? podSets.activePods.length : podSets.pods.length;
 }
 
-let serials = 0;
+let podSerial = 0;
 
-function addPod(object: SimObject, seen: JsonObject): void {
-  serials += 1;
-  const { version, revision, targets } = readSpec(seen);
-  const ownerUid = uidOf(seen);
-  const about = { serial: serials, ownerUid, version, revision, targets };
-  const pod = { ...about, isReady: false, isGoing: false };
+function addPod(object: SimObject, observed: JsonObject): void {
+  podSerial += 1;
+  const { version, revision, targets } = readSpec(observed);
+  const ownerUid = uidOf(observed);
+  const podFields = { serial: podSerial, ownerUid, version, revision, targets };
+  const pod = { ...podFields, isReady: false, isTerminating: false };
   object.pods = [...object.pods, pod];
-  if (object.role.kind !== "Deployment.apps") return;
-  const name = replicaSetName(object.role, pod);
+  if (object.identity.kind !== "Deployment.apps") return;
+  const name = replicaSetName(object.identity, pod);
   if (object.replicaSets.some((each) => valueAt(each, "metadata", "name") === name)) return;
-  object.replicaSets = [...object.replicaSets, replicaSetOf(seen, name)];
+  object.replicaSets = [...object.replicaSets, replicaSetOf(observed, name)];
 }
 
 function replicaSetOf(owner: JsonObject, name: string): JsonObject {

@@ -37,7 +37,10 @@ export interface PortHooks {
   /** Wraps each write that is not a dry run. */
   write(key: ObjectKey, request: JsonObject, send: () => JsonObject): JsonObject;
   /** Wraps each delete. */
-  remove(key: ObjectKey, request: { readonly isGuarded: boolean; readonly send: () => void }): void;
+  remove(
+    key: ObjectKey,
+    request: { readonly hasPreconditions: boolean; readonly send: () => void },
+  ): void;
 }
 
 export interface RequestLine {
@@ -54,7 +57,7 @@ export const WRITES: ReadonlySet<RequestLine["verb"]> = new Set(["apply", "patch
  * One agent process's connection to the cluster. Each watch may lag, but reads are always current.
  */
 export class SimPort implements ClusterPort {
-  readonly followings = new Set<SimWatch>();
+  readonly watches = new Set<SimWatch>();
   isDead = false;
   readonly #server: SimServer;
   readonly #hooks: PortHooks;
@@ -65,34 +68,34 @@ export class SimPort implements ClusterPort {
   }
 
   async findKind(kind: Parameters<ClusterPort["findKind"]>[0]): Promise<ServedKind> {
-    const isStatus = kind.group !== "";
+    const hasStatus = kind.group !== "";
     return Promise.resolve({
       group: kind.group,
       version: kind.version ?? "v1",
       kind: kind.kind,
       plural: `${kind.kind.toLowerCase()}s`,
       isNamespaced: true,
-      facts: { hasStatusSubresource: isStatus, declaresObservedGeneration: isStatus },
+      facts: { hasStatusSubresource: hasStatus, declaresObservedGeneration: hasStatus },
     });
   }
 
   async read(ref: ObjectRef): Promise<Observation> {
     const key = objectKey(ref.id);
-    await this.#ask("read", key);
+    await this.#request("read", key);
     this.#hooks.onRead(key);
     const object = this.#server.read(key);
     return object === undefined ? { kind: "absent" } : { kind: "present", object };
   }
 
   async readMany(refs: readonly ObjectRef[]): Promise<ReadonlyMap<ObjectKey, Observation>> {
-    const seen = await Promise.all(
+    const observed = await Promise.all(
       refs.map(async (ref) => [objectKey(ref.id), await this.read(ref)] as const),
     );
-    return new Map(seen);
+    return new Map(observed);
   }
 
   async list(selection: Selection): Promise<readonly JsonObject[]> {
-    await this.#ask("list", `${selection.kind} ${selection.labelSelector}`);
+    await this.#request("list", `${selection.kind} ${selection.labelSelector}`);
     return [...this.#server.select(selection).values()];
   }
 
@@ -101,8 +104,8 @@ export class SimPort implements ClusterPort {
   }
 
   async findKindsOf(labelSelector: string): Promise<KindSearchResult> {
-    await this.#ask("list", labelSelector);
-    return { kinds: this.#server.kindsOf(labelSelector), unknown: [], unanswered: [] };
+    await this.#request("list", labelSelector);
+    return { kinds: this.#server.kindsOf(labelSelector), forbiddenKinds: [], unavailableKinds: [] };
   }
 
   async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyResult> {
@@ -111,7 +114,7 @@ export class SimPort implements ClusterPort {
       isDryRun
         ? this.#server.apply(body, { isDryRun: true })
         : this.#hooks.write(key, body, () => this.#server.apply(body, { isDryRun: false }));
-    await this.#ask(isDryRun ? "dry-run" : "apply", key, send);
+    await this.#request(isDryRun ? "dry-run" : "apply", key, send);
     return { object: send(), isCreated: false };
   }
 
@@ -124,7 +127,7 @@ export class SimPort implements ClusterPort {
   }
 
   async probeCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    await this.#ask("probe", objectKey(ref.id));
+    await this.#request("probe", objectKey(ref.id));
     return body;
   }
 
@@ -143,31 +146,31 @@ export class SimPort implements ClusterPort {
       this.#server.patch(key, after);
       return after;
     };
-    await this.#ask("patch", key, send);
+    await this.#request("patch", key, send);
     return send();
   }
 
   async delete({ ref, uid, resourceVersion }: DeleteRequest): Promise<void> {
     const key = objectKey(ref.id);
-    const isGuarded = uid !== "" && resourceVersion !== "";
+    const hasPreconditions = uid !== "" && resourceVersion !== "";
     const send = (): void =>
       this.#hooks.remove(key, {
-        isGuarded,
+        hasPreconditions,
         send: () => this.#server.delete(key, { uid, resourceVersion }),
       });
-    await this.#ask("delete", key, send);
+    await this.#request("delete", key, send);
     send();
   }
 
   /** Updates each watch that is not lagging, and calls its handler. */
   deliver(): void {
-    for (const following of this.followings) following.deliver();
+    for (const watch of this.watches) watch.deliver();
   }
 
   watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
-    const following = new SimWatch(selection, this.#server, onChange);
-    this.followings.add(following);
-    return following;
+    const watch = new SimWatch(selection, this.#server, onChange);
+    this.watches.add(watch);
+    return watch;
   }
 
   async recordEvent(): Promise<void> {
@@ -175,14 +178,14 @@ export class SimPort implements ClusterPort {
   }
 
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number } {
-    return { reads: 0, writes: 0, watches: this.followings.size };
+    return { reads: 0, writes: 0, watches: this.watches.size };
   }
 
   async close(): Promise<void> {
     await Promise.resolve();
   }
 
-  async #ask(
+  async #request(
     verb: RequestLine["verb"],
     key: string,
     send: () => unknown = () => undefined,
@@ -218,7 +221,7 @@ export class SimWatch implements ResourceWatch {
     this.#seenSerial = this.#server.serial;
     const changed = syncMap(this.#objects, this.#server.select(this.selection));
     const version = this.#state.version + changed.length;
-    this.#state = { ...this.#state, resourceVersion: this.#server.newest(), version };
+    this.#state = { ...this.#state, resourceVersion: this.#server.resourceVersion(), version };
     for (const key of changed) this.#onChange?.(key);
   }
 
@@ -242,7 +245,7 @@ const EMPTY: WatchState = {
   kind: "synced",
   reason: "",
   objects: new Map(),
-  gone: new Map(),
+  deletedJobs: new Map(),
   resourceVersion: "0",
   version: 0,
   changedAtMs: 0,

@@ -15,7 +15,7 @@ import {
   isOutdated,
   replaceObject,
 } from "../../support/agent/server-side-apply.ts";
-import { idOfRole, isHidden, type Role, versionText } from "./desired-spec.ts";
+import { objectIdOf, hasHiddenPods, type ObjectIdentity, versionText } from "./desired-spec.ts";
 import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 
 /** The API server, which holds the true state. */
@@ -24,18 +24,18 @@ export class SimServer {
   readonly #keyed: readonly (readonly [ObjectKey, SimObject])[];
   readonly #byKey: ReadonlyMap<string, SimObject>;
   /** The agent's own objects. */
-  readonly #others = new Map<ObjectKey, JsonObject>();
-  #newest = 0;
+  readonly #agentObjects = new Map<ObjectKey, JsonObject>();
+  #resourceVersion = 0;
   /** A counter that increases with each change of a simulated object. */
   serial = 0;
   onChange: (object: SimObject) => void = () => undefined;
 
   constructor(
-    roles: readonly Role[],
-    drawNature: () => Pick<SimObject, "isFinalized" | "isHasty">,
+    identities: readonly ObjectIdentity[],
+    drawTraits: () => Pick<SimObject, "hasFinalizer" | "reportsEarly">,
   ) {
-    this.objects = roles.map((role) => newObject(role, drawNature()));
-    this.#keyed = this.objects.map((each) => [objectKey(idOfRole(each.role)), each]);
+    this.objects = identities.map((identity) => newObject(identity, drawTraits()));
+    this.#keyed = this.objects.map((each) => [objectKey(objectIdOf(each.identity)), each]);
     this.#byKey = new Map(this.#keyed);
   }
 
@@ -45,18 +45,18 @@ export class SimServer {
 
   read(key: ObjectKey): JsonObject | undefined {
     const object = this.#byKey.get(key);
-    return object === undefined ? this.#others.get(key) : object.live;
+    return object === undefined ? this.#agentObjects.get(key) : object.live;
   }
 
   /** Records a change. It must be called after each change of an object. */
-  touched(object: SimObject): void {
+  recordChange(object: SimObject): void {
     this.serial += 1;
-    if (object.live !== undefined) this.#note(object.live);
+    if (object.live !== undefined) this.#trackResourceVersion(object.live);
     this.onChange(object);
   }
 
-  newest(): string {
-    return String(this.#newest);
+  resourceVersion(): string {
+    return String(this.#resourceVersion);
   }
 
   /** A forced server-side apply. @throws {ClusterError} */
@@ -72,7 +72,7 @@ export class SimServer {
   /** Replaces the live object unconditionally. `undefined` removes it. */
   put(object: SimObject, live: JsonObject | undefined): void {
     object.live = live;
-    this.touched(object);
+    this.recordChange(object);
   }
 
   patch(key: ObjectKey, after: JsonObject): void {
@@ -92,33 +92,33 @@ export class SimServer {
   remove(object: SimObject, { isForeground }: { readonly isForeground: boolean }): void {
     const { live } = object;
     if (live === undefined) return;
-    if (!isForeground && !object.isFinalized) this.put(object, undefined);
+    if (!isForeground && !object.hasFinalizer) this.put(object, undefined);
     if (object.live === undefined || isTerminating(live)) return;
     // A harmless edit increases the resourceVersion.
     const marked = editObject(live, "kubectl", {
       metadata: { annotations: { "example.com/deleted": "yes" } },
     });
     const metadata = objectAt(marked, "metadata") ?? {};
-    const dated: JsonObject = {
+    const terminating: JsonObject = {
       ...marked,
       metadata: {
         ...metadata,
         deletionTimestamp: "2026-01-01T00:00:00Z",
-        ...(object.isFinalized ? { finalizers: ["example.com/slow"] } : {}),
+        ...(object.hasFinalizer ? { finalizers: ["example.com/slow"] } : {}),
       },
     };
-    const isHeld = object.isFinalized || podsOf(object).length > 0;
-    this.put(object, isHeld ? dated : undefined);
+    const isHeld = object.hasFinalizer || podsOf(object).length > 0;
+    this.put(object, isHeld ? terminating : undefined);
   }
 
   delete(key: ObjectKey, guard: { readonly uid: string; readonly resourceVersion: string }): void {
     const object = this.#byKey.get(key);
     const live = object?.live;
     if (object === undefined || live === undefined) return;
-    const isOther = guard.uid !== "" && guard.uid !== uidOf(live);
+    const hasOtherUid = guard.uid !== "" && guard.uid !== uidOf(live);
     const isNewer =
       guard.resourceVersion !== "" && guard.resourceVersion !== resourceVersionOf(live);
-    if (isOther || isNewer) throw new ClusterError("conflict", `${key}: has changed`);
+    if (hasOtherUid || isNewer) throw new ClusterError("conflict", `${key}: has changed`);
     this.remove(object, { isForeground: true });
   }
 
@@ -145,10 +145,10 @@ export class SimServer {
     return [...new Set(found)].toSorted();
   }
 
-  #all(kind: string): readonly Keyed[] {
+  #all(kind: string): readonly KeyedObject[] {
     switch (kind) {
       case "Pod":
-        return this.objects.filter(({ role }) => !isHidden(role)).flatMap(podBodies);
+        return this.objects.filter(({ identity }) => !hasHiddenPods(identity)).flatMap(podBodies);
       case "ReplicaSet":
         return this.objects.flatMap((each) => each.replicaSets.map(keyed));
       default:
@@ -164,38 +164,38 @@ export class SimServer {
       this.put(object, after);
       return;
     }
-    this.#others.set(key, after);
-    this.#note(after);
+    this.#agentObjects.set(key, after);
+    this.#trackResourceVersion(after);
   }
 
-  #note(object: JsonObject): void {
-    this.#newest = Math.max(this.#newest, Number(resourceVersionOf(object)));
+  #trackResourceVersion(object: JsonObject): void {
+    this.#resourceVersion = Math.max(this.#resourceVersion, Number(resourceVersionOf(object)));
   }
 }
 
-type Keyed = readonly [ObjectKey, JsonObject];
+type KeyedObject = readonly [ObjectKey, JsonObject];
 
-function keyed(object: JsonObject): Keyed {
+function keyed(object: JsonObject): KeyedObject {
   return [objectKey(idOf(object)), object];
 }
 
-const bodies = new WeakMap<SimPod, Keyed>();
+const bodies = new WeakMap<SimPod, KeyedObject>();
 /**
  * The Pod objects for each list of pods. They are cached because most lists do not change between
  * passes.
  */
-const bodiesOfAll = new WeakMap<readonly SimPod[], readonly Keyed[]>();
+const bodiesByPodList = new WeakMap<readonly SimPod[], readonly KeyedObject[]>();
 
-function podBodies({ role, pods }: SimObject): readonly Keyed[] {
-  const known = bodiesOfAll.get(pods);
-  if (known !== undefined) return known;
-  const made = pods.map((pod) => {
-    const body = bodies.get(pod) ?? keyed(podBody(role, pod));
+function podBodies({ identity, pods }: SimObject): readonly KeyedObject[] {
+  const cached = bodiesByPodList.get(pods);
+  if (cached !== undefined) return cached;
+  const podObjects = pods.map((pod) => {
+    const body = bodies.get(pod) ?? keyed(podBody(identity, pod));
     bodies.set(pod, body);
     return body;
   });
-  bodiesOfAll.set(pods, made);
-  return made;
+  bodiesByPodList.set(pods, podObjects);
+  return podObjects;
 }
 
 /** Whether an object has the label, and the value if one is given. */
@@ -204,15 +204,15 @@ function isLabelled(object: JsonObject, label: string, value: string | undefined
   return value === undefined ? found !== undefined : found === value;
 }
 
-function podBody(role: Role, pod: SimPod): JsonObject {
-  const name = `o${role.index}`;
-  const isOfSet = role.kind === "StatefulSet.apps";
-  const owner = isOfSet
+function podBody(identity: ObjectIdentity, pod: SimPod): JsonObject {
+  const name = `o${identity.index}`;
+  const isStatefulSet = identity.kind === "StatefulSet.apps";
+  const owner = isStatefulSet
     ? { kind: "StatefulSet", name, uid: pod.ownerUid, controller: true }
     : {
         kind: "ReplicaSet",
-        name: replicaSetName(role, pod),
-        uid: replicaSetName(role, pod),
+        name: replicaSetName(identity, pod),
+        uid: replicaSetName(identity, pod),
         controller: true,
       };
   const metadata: JsonObject = {
@@ -223,10 +223,10 @@ function podBody(role: Role, pod: SimPod): JsonObject {
     labels: {
       app: name,
       "app.kubernetes.io/version": versionText(pod.version),
-      ...(isOfSet ? { "controller-revision-hash": pod.revision } : {}),
+      ...(isStatefulSet ? { "controller-revision-hash": pod.revision } : {}),
     },
     ownerReferences: [owner],
-    ...(pod.isGoing ? { deletionTimestamp: "2026-01-01T00:00:00Z" } : {}),
+    ...(pod.isTerminating ? { deletionTimestamp: "2026-01-01T00:00:00Z" } : {}),
   };
   return { apiVersion: "v1", kind: "Pod", metadata, status: { phase: "Running" } };
 }

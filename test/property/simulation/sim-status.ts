@@ -6,7 +6,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { generationOf } from "../../../src/core/model/object/live-object.ts";
 import { withStatus } from "../../support/agent/server-side-apply.ts";
-import { isHidden, type LiveSpec, readSpec, versionText } from "./desired-spec.ts";
+import { hasHiddenPods, type LiveSpec, readSpec, versionText } from "./desired-spec.ts";
 import { isRunning, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 
 /**
@@ -16,24 +16,24 @@ import { isRunning, podsOf, type SimObject, type SimPod } from "./sim-object.ts"
  */
 export function writeStatus(
   object: SimObject,
-  { live, seen }: { readonly live: JsonObject; readonly seen: JsonObject },
+  { live, observed }: { readonly live: JsonObject; readonly observed: JsonObject },
 ): JsonObject {
-  const spec = readSpec(seen);
+  const spec = readSpec(observed);
   const before = objectAt(live, "status") ?? {};
-  const observedGeneration = generationOf(seen) ?? 0;
-  const whole = {
-    ...(mayBeHasty(object, before, spec) ? before : statusOf(object, spec)),
+  const observedGeneration = generationOf(observed) ?? 0;
+  const status = {
+    ...(keepsOldStatus(object, before, spec) ? before : statusOf(object, spec)),
     observedGeneration,
   };
-  return isJsonEqual(whole, before) ? live : withStatus(live, whole);
+  return isJsonEqual(status, before) ? live : withStatus(live, status);
 }
 
 /**
  * Whether the operator keeps its old status. This applies only to kinds whose pods are not visible,
  * while the reported version is the lowest running one and differs from the new one.
  */
-function mayBeHasty(object: SimObject, before: JsonObject, { version }: LiveSpec): boolean {
-  if (!object.isHasty || !isHidden(object.role)) return false;
+function keepsOldStatus(object: SimObject, before: JsonObject, { version }: LiveSpec): boolean {
+  if (!object.reportsEarly || !hasHiddenPods(object.identity)) return false;
   const lowest = lowestOf(podsOf(object));
   return lowest !== version && textAt(before, "version") === versionText(lowest);
 }
@@ -44,10 +44,10 @@ function lowestOf(pods: readonly SimPod[]): number {
 
 function statusOf(object: SimObject, spec: LiveSpec): JsonObject {
   const pods = podsOf(object);
-  return isHidden(object.role) ? hiddenStatus(pods, spec) : workloadStatus(pods, spec);
+  return hasHiddenPods(object.identity) ? elasticStatus(pods, spec) : workloadStatus(pods, spec);
 }
 
-function hiddenStatus(pods: readonly SimPod[], spec: LiveSpec): JsonObject {
+function elasticStatus(pods: readonly SimPod[], spec: LiveSpec): JsonObject {
   const isReady = isRunning(spec, pods);
   return {
     phase: isReady ? "Ready" : "ApplyingChanges",
@@ -58,12 +58,12 @@ function hiddenStatus(pods: readonly SimPod[], spec: LiveSpec): JsonObject {
 }
 
 function workloadStatus(pods: readonly SimPod[], spec: LiveSpec): JsonObject {
-  const staying = pods.filter((pod) => !pod.isGoing);
-  const ready = staying.filter((pod) => pod.isReady).length;
+  const activePods = pods.filter((pod) => !pod.isTerminating);
+  const ready = activePods.filter((pod) => pod.isReady).length;
   return {
     updateRevision: spec.revision,
-    replicas: staying.length,
-    updatedReplicas: staying.filter((pod) => pod.revision === spec.revision).length,
+    replicas: activePods.length,
+    updatedReplicas: activePods.filter((pod) => pod.revision === spec.revision).length,
     readyReplicas: ready,
     availableReplicas: ready,
     conditions: [{ type: "Available", status: ready >= spec.replicas ? "True" : "False" }],

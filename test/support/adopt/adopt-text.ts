@@ -6,7 +6,7 @@ import type { Json } from "../../../src/core/model/object/json.ts";
 
 export const FILE = "shop/all.yaml";
 /** The start of a manifest, with only a name. */
-export const HEAD = "apiVersion: example.dev/v1\nkind: Gadget\nmetadata: {name: a}\n";
+export const MANIFEST_HEADER = "apiVersion: example.dev/v1\nkind: Gadget\nmetadata: {name: a}\n";
 
 /** Parses the text, and throws if it is invalid. */
 export function manifestsOf(text: string, path = FILE): readonly Manifest[] {
@@ -29,9 +29,9 @@ function driftsOf(text: string, changes: readonly Change[]): readonly AdoptableD
   }));
 }
 
-/** The text after `HEAD` once the changes are adopted, or the reasons why they were rejected. */
+/** The text after `MANIFEST_HEADER` once the changes are adopted, or the reasons why they were rejected. */
 export function adopt(body: string, ...changes: readonly Change[]): string {
-  const head = body.includes("\r\n") ? HEAD.replaceAll("\n", "\r\n") : HEAD;
+  const head = body.includes("\r\n") ? MANIFEST_HEADER.replaceAll("\n", "\r\n") : MANIFEST_HEADER;
   const text = /kind"?:/.test(body) ? body : head + body;
   const drifts = driftsOf(text, changes);
   const plan = planAdoption({

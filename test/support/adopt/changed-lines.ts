@@ -3,7 +3,7 @@ import type { Step } from "../../../src/core/model/object/json.ts";
 import type { LiveEdit } from "./draw-live-edit.ts";
 
 /** A range of zero-based line numbers. */
-export interface Lines {
+export interface LineRange {
   readonly first: number;
   readonly last: number;
 }
@@ -12,11 +12,11 @@ export interface Lines {
  * The lines of the deepest node that exists on the edit's path, including its key. It uses the
  * plain YAML parser.
  */
-export function ownLines(text: string, edit: LiveEdit): Lines {
-  const { lines, way } = wayTo(text, edit);
+export function linesOfEditedNode(text: string, edit: LiveEdit): LineRange {
+  const { lines, ancestors } = findNodesOnPath(text, edit);
   // Removing the last member also changes the parent, which becomes `{}`.
-  const takesParent = edit.live === undefined && isOnly(way.at(-2)?.node);
-  const { node, start } = way.at(takesParent ? -2 : -1) ?? NOTHING;
+  const includesParent = edit.live === undefined && hasOneChild(ancestors.at(-2)?.node);
+  const { node, start } = ancestors.at(includesParent ? -2 : -1) ?? NO_NODE;
   const end = Math.max(rangeOf(node)[1], start);
   return {
     first: lineOf(lines, start),
@@ -26,50 +26,51 @@ export function ownLines(text: string, edit: LiveEdit): Lines {
 
 /** The comments between a key and its only child, if the edit removes that child. */
 export function commentsAbove(text: string, edit: LiveEdit): readonly string[] {
-  const { lines, way } = wayTo(text, edit);
-  const [parent = NOTHING, own = NOTHING] = way.slice(-2);
-  if (edit.live !== undefined || way.length <= edit.steps.length || !isOnly(parent.node)) return [];
+  const { lines, ancestors } = findNodesOnPath(text, edit);
+  const [parent = NO_NODE, child = NO_NODE] = ancestors.slice(-2);
+  if (edit.live !== undefined || ancestors.length <= edit.steps.length || !hasOneChild(parent.node))
+    return [];
   return text
     .split(/\r?\n/)
-    .slice(lineOf(lines, parent.start) + 1, lineOf(lines, own.start))
+    .slice(lineOf(lines, parent.start) + 1, lineOf(lines, child.start))
     .filter((line) => /^\s*#/.test(line));
 }
 
-function wayTo(
+function findNodesOnPath(
   text: string,
   edit: LiveEdit,
-): { readonly lines: LineCounter; readonly way: readonly Found[] } {
+): { readonly lines: LineCounter; readonly ancestors: readonly LocatedNode[] } {
   const lines = new LineCounter();
   const documents = parseAllDocuments(text, {
     schema: "failsafe",
     uniqueKeys: false,
     lineCounter: lines,
   });
-  const way: Found[] = [{ node: documents[edit.document]?.contents, start: 0 }];
+  const ancestors: LocatedNode[] = [{ node: documents[edit.document]?.contents, start: 0 }];
   for (const step of edit.steps) {
-    const next = findBelow(way.at(-1)?.node, step);
+    const next = findChild(ancestors.at(-1)?.node, step);
     if (next === undefined) break;
-    way.push(next);
+    ancestors.push(next);
   }
-  return { lines, way };
+  return { lines, ancestors };
 }
 
-function isOnly(parent: unknown): boolean {
+function hasOneChild(parent: unknown): boolean {
   return (isMap(parent) || isSeq(parent)) && parent.items.length === 1;
 }
 
-interface Found {
+interface LocatedNode {
   readonly node: unknown;
   readonly start: number;
 }
 
-const NOTHING: Found = { node: undefined, start: 0 };
+const NO_NODE: LocatedNode = { node: undefined, start: 0 };
 
 function lineOf(lines: LineCounter, offset: number): number {
   return lines.linePos(offset).line - 1;
 }
 
-function findBelow(node: unknown, step: Step): Found | undefined {
+function findChild(node: unknown, step: Step): LocatedNode | undefined {
   if (isSeq(node) && typeof step === "number") {
     const item: unknown = node.items[step];
     return item === undefined ? undefined : { node: item, start: rangeOf(item)[0] };
@@ -88,26 +89,28 @@ function rangeOf(node: unknown): readonly [number, number] {
  * The first and last changed line of the old text. If lines were only added, `first` is greater
  * than `last`.
  */
-export function changedLines(before: string, after: string): Lines {
-  const [old = [], now = []] = [before, after].map((text) => text.split(/\r?\n/));
+export function changedLines(before: string, after: string): LineRange {
+  const [old = [], current = []] = [before, after].map((text) => text.split(/\r?\n/));
   let first = 0;
-  while (first < old.length && first < now.length && isSame(old[first], now[first])) first += 1;
-  let left = 0;
+  while (first < old.length && first < current.length && isSameLine(old[first], current[first]))
+    first += 1;
+  let commonSuffixCount = 0;
   while (
-    left < Math.min(old.length, now.length) - first &&
-    old.at(-1 - left) === now.at(-1 - left)
+    commonSuffixCount < Math.min(old.length, current.length) - first &&
+    old.at(-1 - commonSuffixCount) === current.at(-1 - commonSuffixCount)
   ) {
-    left += 1;
+    commonSuffixCount += 1;
   }
-  return { first, last: old.length - left - 1 };
+  return { first, last: old.length - commonSuffixCount - 1 };
 }
 
 /**
  * Compares two lines, ignoring a trailing comma, which a flow collection gains or loses when its
  * last member changes.
  */
-function isSame(old: string | undefined, now: string | undefined): boolean {
+function isSameLine(old: string | undefined, current: string | undefined): boolean {
   return (
-    old === now || old?.replace(/,(?=\s*(?:#.*)?$)/, "") === now?.replace(/,(?=\s*(?:#.*)?$)/, "")
+    old === current ||
+    old?.replace(/,(?=\s*(?:#.*)?$)/, "") === current?.replace(/,(?=\s*(?:#.*)?$)/, "")
   );
 }

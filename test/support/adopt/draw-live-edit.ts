@@ -9,7 +9,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import type { Draw } from "./draw-yaml.ts";
 
-const TEXTS: readonly string[] =
+const STRING_VALUES: readonly string[] =
   "web yes no on 0644 1e3 ~ null 2001-01-01 12:30 << = - # a:b {x [y &z *q !t"
     .split(" ")
     .concat(
@@ -34,7 +34,7 @@ const TEXTS: readonly string[] =
       "cr\r\nlf",
       "x\n y\n",
     );
-const OTHERS: readonly Json[] = [
+const NON_STRING_VALUES: readonly Json[] = [
   0,
   1,
   -3,
@@ -65,27 +65,27 @@ export function drawLiveEdit(draw: Draw, values: readonly Json[]): LiveEdit {
   const document = draw(fc.nat, { max: values.length - 1 });
   const value = values[document] ?? null;
   const isList = valueAt(value, "kind") === "List";
-  let place: Place = {
+  let position: Position = {
     steps: isList ? ["items", 0, "spec"] : ["spec"],
     path: [{ kind: "field", name: "spec" }],
     isItem: false,
     depth: 0,
   };
   for (;;) {
-    const here = valueAt(value, ...place.steps) ?? null;
-    const edit = drawAddition(draw, here, place) ?? drawChange(draw, here, place);
+    const current = valueAt(value, ...position.steps) ?? null;
+    const edit = drawAddition(draw, current, position) ?? drawChange(draw, current, position);
     if (edit !== undefined) return { document, ...edit };
-    const step = draw(() => fc.constantFrom(...stepsBelow(here, place)));
-    place = {
-      steps: [...place.steps, step],
-      path: [...place.path, typeof step === "string" ? field(step) : itemOf(here, step)],
+    const step = draw(() => fc.constantFrom(...childSteps(current, position)));
+    position = {
+      steps: [...position.steps, step],
+      path: [...position.path, typeof step === "string" ? field(step) : itemOf(current, step)],
       isItem: typeof step === "number",
-      depth: place.depth + 1,
+      depth: position.depth + 1,
     };
   }
 }
 
-interface Place extends Pick<LiveEdit, "steps" | "path"> {
+interface Position extends Pick<LiveEdit, "steps" | "path"> {
   /** Whether this is an item of a list that is keyed by name. */
   readonly isItem: boolean;
   readonly depth: number;
@@ -93,25 +93,27 @@ interface Place extends Pick<LiveEdit, "steps" | "path"> {
 
 type Edit = Omit<LiveEdit, "document">;
 
-function drawAddition(draw: Draw, here: Json, { steps, path }: Place): Edit | undefined {
+function drawAddition(draw: Draw, current: Json, { steps, path }: Position): Edit | undefined {
   if (draw(fc.nat, { max: 9 }) > 0) return undefined;
-  if (isJsonObject(here)) {
+  if (isJsonObject(current)) {
     const name = draw(() => fc.constantFrom("new", "other name", "true", "1.5", "x.y/z"));
-    if (Object.hasOwn(here, name)) return undefined;
-    return { steps: [...steps, name], path: [...path, field(name)], live: drawLive(draw) };
+    if (Object.hasOwn(current, name)) return undefined;
+    return { steps: [...steps, name], path: [...path, field(name)], live: drawLiveValue(draw) };
   }
-  if (!isJsonList(here) || keyedItems(here).length === 0) return undefined;
+  if (!isJsonList(current) || namedItemIndexes(current).length === 0) return undefined;
   const keys = new Map([["name", "added"]]);
-  const live = { name: "added", v: drawLive(draw) };
-  return { steps: [...steps, here.length], path: [...path, { kind: "key", keys }], live };
+  const live = { name: "added", v: drawLiveValue(draw) };
+  return { steps: [...steps, current.length], path: [...path, { kind: "key", keys }], live };
 }
 
-function drawChange(draw: Draw, here: Json, place: Place): Edit | undefined {
-  const { steps, path, isItem, depth } = place;
-  const move = draw(fc.nat, { max: 9 });
-  if (depth === 0 || (stepsBelow(here, place).length > 0 && move > 2)) return undefined;
-  if (move === 2) return { steps, path, live: undefined };
-  const live = isItem ? { name: valueAt(here, "name") ?? "", v: drawLive(draw) } : drawLive(draw);
+function drawChange(draw: Draw, current: Json, position: Position): Edit | undefined {
+  const { steps, path, isItem, depth } = position;
+  const roll = draw(fc.nat, { max: 9 });
+  if (depth === 0 || (childSteps(current, position).length > 0 && roll > 2)) return undefined;
+  if (roll === 2) return { steps, path, live: undefined };
+  const live = isItem
+    ? { name: valueAt(current, "name") ?? "", v: drawLiveValue(draw) }
+    : drawLiveValue(draw);
   return { steps, path, live };
 }
 
@@ -119,9 +121,9 @@ function drawChange(draw: Draw, here: Json, place: Place): Edit | undefined {
  * The keys or indexes below a value that can be edited. A list item's name is excluded, because it
  * identifies the item.
  */
-function stepsBelow(here: Json, { isItem }: Place): readonly Step[] {
-  if (!isJsonObject(here)) return keyedItems(here);
-  return Object.keys(here).filter((key) => !isItem || key !== "name");
+function childSteps(current: Json, { isItem }: Position): readonly Step[] {
+  if (!isJsonObject(current)) return namedItemIndexes(current);
+  return Object.keys(current).filter((key) => !isItem || key !== "name");
 }
 
 function field(name: string): PathElement {
@@ -133,11 +135,13 @@ function itemOf(list: Json, index: number): PathElement {
 }
 
 /** The indexes of a list, if all its items have a name. */
-function keyedItems(value: Json): readonly number[] {
+function namedItemIndexes(value: Json): readonly number[] {
   const names = isJsonList(value) ? value.map((item) => valueAt(item, "name")) : [];
   return names.every((name) => typeof name === "string") ? [...names.keys()] : [];
 }
 
-function drawLive(draw: Draw): Json {
-  return draw(() => fc.oneof(fc.constantFrom(...TEXTS), fc.constantFrom(...OTHERS)));
+function drawLiveValue(draw: Draw): Json {
+  return draw(() =>
+    fc.oneof(fc.constantFrom(...STRING_VALUES), fc.constantFrom(...NON_STRING_VALUES)),
+  );
 }

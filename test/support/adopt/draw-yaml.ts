@@ -10,19 +10,19 @@ export type Draw = fc.GeneratorValue;
 export function drawYaml(draw: Draw): string {
   const count = draw(fc.integer, { min: 1, max: 3 });
   const documents = Array.from({ length: count }, (_, index) => drawDocument(draw, index));
-  const starts = draw(() =>
+  const prefix = draw(() =>
     fc.constantFrom("", "---\n", "# first\n---  # start\n", "%YAML 1.2\n---\n"),
   );
-  const between = draw(() =>
+  const separator = draw(() =>
     fc.constantFrom("---\n", "--- # next\n# \tcomment\n", "\n---\n\n", "...\n---\n"),
   );
-  const text = starts + documents.join(between);
-  const ended = chance(draw, 5) ? text.trimEnd() : text;
-  const broken = chance(draw, 4) ? ended.replaceAll("\n", "\r\n") : ended;
-  return chance(draw, 8) ? `\uFEFF${broken}` : broken;
+  const text = prefix + documents.join(separator);
+  const trimmedText = chance(draw, 5) ? text.trimEnd() : text;
+  const withLineEndings = chance(draw, 4) ? trimmedText.replaceAll("\n", "\r\n") : trimmedText;
+  return chance(draw, 8) ? `\uFEFF${withLineEndings}` : withLineEndings;
 }
 
-interface Pen {
+interface GeneratorState {
   readonly draw: Draw;
   /** Anchors whose nodes are complete, so that aliases can refer to them. */
   readonly anchors: { readonly name: string; readonly isMap: boolean }[];
@@ -33,14 +33,14 @@ interface Pen {
 }
 
 /** A generated YAML value: the text after its key or dash, and the lines below. */
-interface Drawn {
-  readonly beside: string;
-  readonly below: readonly string[];
+interface YamlValue {
+  readonly inlineText: string;
+  readonly nestedLines: readonly string[];
   readonly isList: boolean;
 }
 
 function drawDocument(draw: Draw, index: number): string {
-  const pen: Pen = {
+  const state: GeneratorState = {
     draw,
     anchors: [],
     dash: chance(draw, 2) ? 2 : 0,
@@ -53,27 +53,33 @@ function drawDocument(draw: Draw, index: number): string {
     "metadata:",
     `  name: gadget-${String(index)}`,
     ...(chance(draw, 2) ? ["  labels: {app: web, 'tier': \"1\"}"] : []),
-    ...noted(pen),
+    ...drawCommentLines(state),
     "spec:",
-    ...moved(mapLines(pen, 3), pen.indent),
+    ...indentLines(mapLines(state, 3), state.indent),
   ];
   if (!chance(draw, 6)) return `${object.join("\n")}\n`;
-  const [first = "", ...rest] = object;
-  const list = ["apiVersion: v1", "kind: List", "items:", `- ${first}`, ...moved(rest, 2)];
+  const [first = "", ...otherLines] = object;
+  const list = [
+    "apiVersion: v1",
+    "kind: List",
+    "items:",
+    `- ${first}`,
+    ...indentLines(otherLines, 2),
+  ];
   return `${list.join("\n")}\n`;
 }
 
 /** Returns true once in `outOf` draws. */
-function chance(draw: Draw, of: number): boolean {
-  return draw(fc.nat, { max: of - 1 }) === 0;
+function chance(draw: Draw, outOf: number): boolean {
+  return draw(fc.nat, { max: outOf - 1 }) === 0;
 }
 
-function moved(lines: readonly string[], columns: number): readonly string[] {
+function indentLines(lines: readonly string[], columns: number): readonly string[] {
   return lines.map((line) => (line === "" ? line : " ".repeat(columns) + line));
 }
 
 /** Draws comment lines, a blank line, or nothing. */
-function noted({ draw }: Pen): readonly string[] {
+function drawCommentLines({ draw }: GeneratorState): readonly string[] {
   return draw(() =>
     fc.constantFrom<readonly string[]>(
       [],
@@ -88,73 +94,86 @@ function noted({ draw }: Pen): readonly string[] {
   );
 }
 
-function behind({ draw }: Pen): string {
+function drawTrailingComment({ draw }: GeneratorState): string {
   return draw(() => fc.constantFrom("", "", "", " # why", "  #\ttab"));
 }
 
 const KEYS = ["a", "b", "c", "d-e", "f.g/h", '"yes"', "'1'", '"p q"', "ü"];
 
-function drawKeys({ draw }: Pen): readonly string[] {
+function drawKeys({ draw }: GeneratorState): readonly string[] {
   return draw(() => fc.uniqueArray(fc.constantFrom(...KEYS), { minLength: 1, maxLength: 4 }));
 }
 
-function mapLines(pen: Pen, depth: number): readonly string[] {
-  const merge = pen.anchors.findLast(({ isMap }) => isMap);
-  const first = merge !== undefined && chance(pen.draw, 3) ? [`<<: *${merge.name}`] : [];
+function mapLines(state: GeneratorState, depth: number): readonly string[] {
+  const merge = state.anchors.findLast(({ isMap }) => isMap);
+  const first = merge !== undefined && chance(state.draw, 3) ? [`<<: *${merge.name}`] : [];
   return [
     ...first,
-    ...drawKeys(pen).flatMap((key) => [...noted(pen), ...memberLines(pen, key, depth)]),
+    ...drawKeys(state).flatMap((key) => [
+      ...drawCommentLines(state),
+      ...memberLines(state, key, depth),
+    ]),
   ];
 }
 
-function memberLines(pen: Pen, key: string, depth: number): readonly string[] {
-  const { beside, below, isList } = drawValue(pen, depth);
-  const columns = isList ? pen.dash : pen.indent;
-  return [`${key}:${beside === "" ? "" : ` ${beside}`}${behind(pen)}`, ...moved(below, columns)];
+function memberLines(state: GeneratorState, key: string, depth: number): readonly string[] {
+  const { inlineText, nestedLines, isList } = drawValue(state, depth);
+  const columns = isList ? state.dash : state.indent;
+  return [
+    `${key}:${inlineText === "" ? "" : ` ${inlineText}`}${drawTrailingComment(state)}`,
+    ...indentLines(nestedLines, columns),
+  ];
 }
 
 /** Draws a block list, whose items are either maps with a name or scalars. */
-function listLines(pen: Pen, depth: number): readonly string[] {
-  const count = pen.draw(fc.integer, { min: 1, max: 3 });
-  const isKeyed = pen.draw(fc.boolean);
+function listLines(state: GeneratorState, depth: number): readonly string[] {
+  const count = state.draw(fc.integer, { min: 1, max: 3 });
+  const isKeyed = state.draw(fc.boolean);
   return Array.from({ length: count }, (_, index) => index).flatMap((index) => {
-    if (!isKeyed) return [...noted(pen), `- ${drawScalar(pen)}${behind(pen)}`];
-    const rest = chance(pen.draw, 4) ? [] : mapLines(pen, depth - 1);
-    const own = rest.filter((line) => !line.startsWith("<<"));
-    return [...noted(pen), `- name: n${String(index)}${behind(pen)}`, ...moved(own, 2)];
+    if (!isKeyed)
+      return [...drawCommentLines(state), `- ${drawScalar(state)}${drawTrailingComment(state)}`];
+    const otherLines = chance(state.draw, 4) ? [] : mapLines(state, depth - 1);
+    const linesWithoutMerge = otherLines.filter((line) => !line.startsWith("<<"));
+    return [
+      ...drawCommentLines(state),
+      `- name: n${String(index)}${drawTrailingComment(state)}`,
+      ...indentLines(linesWithoutMerge, 2),
+    ];
   });
 }
 
-function drawValue(pen: Pen, depth: number): Drawn {
-  const { draw } = pen;
+function drawValue(state: GeneratorState, depth: number): YamlValue {
+  const { draw } = state;
   const kind = draw(fc.nat, { max: depth > 0 ? 11 : 6 });
-  const alias = pen.anchors.at(-1);
+  const alias = state.anchors.at(-1);
   if (kind === 0 && alias !== undefined) return inline(`*${alias.name}`);
-  const name = chance(draw, 5) ? `x${String(pen.anchorCount++)}` : undefined;
-  const drawn = plainValue(pen, kind, depth);
-  if (name === undefined) return drawn;
-  const isMap = drawn.beside.startsWith("{") || (drawn.beside === "" && !drawn.isList && kind > 6);
-  pen.anchors.push({ name, isMap });
-  return { ...drawn, beside: `&${name} ${drawn.beside}`.trimEnd() };
+  const name = chance(draw, 5) ? `x${String(state.anchorCount++)}` : undefined;
+  const value = plainValue(state, kind, depth);
+  if (name === undefined) return value;
+  const isMap =
+    value.inlineText.startsWith("{") || (value.inlineText === "" && !value.isList && kind > 6);
+  state.anchors.push({ name, isMap });
+  return { ...value, inlineText: `&${name} ${value.inlineText}`.trimEnd() };
 }
 
 /** Draws a value without an anchor. `kind` is 0-3 scalar, 4 block text, 5-6 flow, 7-8 list, else map. */
-function plainValue(pen: Pen, kind: number, depth: number): Drawn {
-  if (kind <= 3) return inline(drawScalar(pen));
-  if (kind === 4) return drawBlockText(pen);
-  if (kind === 5) return inline(drawFlow(pen, 2));
-  if (kind === 6) return { beside: "{", below: ["a: 1, # one", 'b: "x"', "}"], isList: false };
-  if (kind <= 8) return { beside: "", below: listLines(pen, depth), isList: true };
-  return { beside: "", below: mapLines(pen, depth - 1), isList: false };
+function plainValue(state: GeneratorState, kind: number, depth: number): YamlValue {
+  if (kind <= 3) return inline(drawScalar(state));
+  if (kind === 4) return drawBlockText(state);
+  if (kind === 5) return inline(drawFlow(state, 2));
+  if (kind === 6)
+    return { inlineText: "{", nestedLines: ["a: 1, # one", 'b: "x"', "}"], isList: false };
+  if (kind <= 8) return { inlineText: "", nestedLines: listLines(state, depth), isList: true };
+  return { inlineText: "", nestedLines: mapLines(state, depth - 1), isList: false };
 }
 
-function inline(beside: string): Drawn {
-  return { beside, below: [], isList: false };
+function inline(inlineText: string): YamlValue {
+  return { inlineText, nestedLines: [], isList: false };
 }
 
-function drawBlockText({ draw }: Pen): Drawn {
+function drawBlockText({ draw }: GeneratorState): YamlValue {
   const head = draw(() => fc.constantFrom("|", "|-", "|+", ">", ">-"));
-  const below = draw(() =>
+  const nestedLines = draw(() =>
     fc.constantFrom(
       ["one"],
       ["one", "two"],
@@ -162,7 +181,7 @@ function drawBlockText({ draw }: Pen): Drawn {
       ["# no comment", "  deeper", "end"],
     ),
   );
-  return { beside: head, below, isList: false };
+  return { inlineText: head, nestedLines, isList: false };
 }
 
 const SCALARS: readonly string[] =
@@ -179,16 +198,16 @@ const SCALARS: readonly string[] =
       '"ü€"',
     );
 
-function drawScalar({ draw }: Pen): string {
+function drawScalar({ draw }: GeneratorState): string {
   return draw(() => fc.constantFrom(...SCALARS));
 }
 
-function drawFlow(pen: Pen, depth: number): string {
-  const { draw } = pen;
+function drawFlow(state: GeneratorState, depth: number): string {
+  const { draw } = state;
   const pad = draw(() => fc.constantFrom("", " "));
   const count = draw(fc.nat, { max: 3 });
   const values = Array.from({ length: count }, () =>
-    depth > 0 && chance(draw, 4) ? drawFlow(pen, depth - 1) : drawScalar(pen),
+    depth > 0 && chance(draw, 4) ? drawFlow(state, depth - 1) : drawScalar(state),
   );
   if (count === 0) return draw(() => fc.constantFrom("{}", "[]", "{ }", "[ ]"));
   if (draw(fc.boolean)) return `[${pad}${values.join(", ")}${pad}]`;

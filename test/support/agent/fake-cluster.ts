@@ -22,7 +22,7 @@ import type {
   WatchHandler,
   WatchState,
 } from "../../../src/ports/cluster-port.ts";
-import { short } from "../plan/graph-builders.ts";
+import { withoutElasticGroups } from "../plan/graph-builders.ts";
 import { createObject } from "./fake-create.ts";
 import { findFakeKind, findFakeKinds, isSelected } from "./fake-kinds.ts";
 import { applyObject, isOutdated, patchOwners } from "./server-side-apply.ts";
@@ -40,19 +40,19 @@ export class FakeCluster implements ClusterPort {
   /** Namespaces in which objects can be created. */
   readonly namespaces = new Set(["shop"]);
   /** Kinds (`Boat.sea.example`) that are not served. */
-  readonly notServed = new ObservedSet(() => this.#stateChanged());
+  readonly unservedKinds = new ObservedSet(() => this.#notifyStateChange());
   /** Kinds whose list currently fails. */
-  readonly listForbidden = new ObservedSet(() => this.#stateChanged());
-  #listRefusal: "forbidden" | "unreachable" = "forbidden";
+  readonly unlistableKinds = new ObservedSet(() => this.#notifyStateChange());
+  #listErrorCode: "forbidden" | "unreachable" = "forbidden";
   /**
    * Groups whose aggregated API server does not respond. Their kinds must also be in `unservedKinds`.
    */
-  readonly silent = new Set<string>();
+  readonly unavailableGroups = new Set<string>();
   #isListing = false;
   /** While true, watches deliver no changes. */
   isWatchBehind = false;
   onRequest: (line: string) => void | Promise<void> = () => undefined;
-  readonly #followings = new Set<FakeFollowing>();
+  readonly #watches = new Set<FakeWatch>();
 
   /** While true, the initial lists have not completed. */
   get isListing(): boolean {
@@ -61,35 +61,35 @@ export class FakeCluster implements ClusterPort {
 
   set isListing(value: boolean) {
     this.#isListing = value;
-    this.#stateChanged();
+    this.#notifyStateChange();
   }
 
-  get listRefusal(): "forbidden" | "unreachable" {
-    return this.#listRefusal;
+  get listErrorCode(): "forbidden" | "unreachable" {
+    return this.#listErrorCode;
   }
 
-  set listRefusal(value: "forbidden" | "unreachable") {
-    this.#listRefusal = value;
-    this.#stateChanged();
+  set listErrorCode(value: "forbidden" | "unreachable") {
+    this.#listErrorCode = value;
+    this.#notifyStateChange();
   }
 
   /** Stores an object as if another client had written it. */
   put(object: JsonObject): void {
     this.objects.set(objectKey(idOf(object)), object);
-    this.#changed();
+    this.#deliverChanges();
   }
 
   remove(id: string): void {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a key that does not exist removes nothing
     this.objects.delete(id as ObjectKey);
-    this.#changed();
+    this.#deliverChanges();
   }
 
   /** Delivers the changes that watches held back, and completes the lists. */
   catchUp(): void {
     this.isWatchBehind = false;
     this.isListing = false;
-    for (const following of this.#followings) following.relist();
+    for (const watch of this.#watches) watch.relist();
   }
 
   /** The write requests so far, without events. */
@@ -98,27 +98,27 @@ export class FakeCluster implements ClusterPort {
   }
 
   async findKind(kind: Parameters<ClusterPort["findKind"]>[0]): Promise<ServedKind | undefined> {
-    return Promise.resolve(findFakeKind(kind, this.notServed));
+    return Promise.resolve(findFakeKind(kind, this.unservedKinds));
   }
 
   async read(ref: ObjectRef): Promise<Observation> {
-    await this.#ask(`read ${short(objectKey(ref.id))}`);
-    if (this.notServed.has(kindKey(ref.id))) return { kind: "not-served" };
+    await this.#recordRequest(`read ${withoutElasticGroups(objectKey(ref.id))}`);
+    if (this.unservedKinds.has(kindKey(ref.id))) return { kind: "not-served" };
     const object = this.objects.get(objectKey(ref.id));
     return object === undefined ? { kind: "absent" } : { kind: "present", object };
   }
 
   async readMany(
     refs: readonly ObjectRef[],
-    read = async (ref: ObjectRef) => this.#readOrNot(ref),
+    read = async (ref: ObjectRef) => this.#readOrUnreadable(ref),
   ): Promise<ReadonlyMap<ObjectKey, Observation>> {
-    const seen = await Promise.all(
+    const observations = await Promise.all(
       refs.map(async (ref) => [objectKey(ref.id), await read(ref)] as const),
     );
-    return new Map(seen);
+    return new Map(observations);
   }
 
-  async #readOrNot(ref: ObjectRef): Promise<Observation> {
+  async #readOrUnreadable(ref: ObjectRef): Promise<Observation> {
     try {
       return await this.read(ref);
     } catch (error) {
@@ -128,8 +128,8 @@ export class FakeCluster implements ClusterPort {
   }
 
   async list(selection: Selection): Promise<readonly JsonObject[]> {
-    await this.#ask(`list ${selection.kind}`);
-    return [...this.selected(selection).values()];
+    await this.#recordRequest(`list ${selection.kind}`);
+    return [...this.select(selection).values()];
   }
 
   async readCapabilities(): ReturnType<ClusterPort["readCapabilities"]> {
@@ -137,13 +137,13 @@ export class FakeCluster implements ClusterPort {
   }
 
   async findKindsOf(labelSelector: string, group?: string): Promise<KindSearchResult> {
-    await this.#ask("find kinds");
+    await this.#recordRequest("find kinds");
     return findFakeKinds(this, labelSelector, group);
   }
 
   async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyResult> {
     const key = objectKey(ref.id);
-    await this.#ask(`${isDryRun ? "dry-run" : "apply"} ${short(key)}`);
+    await this.#recordRequest(`${isDryRun ? "dry-run" : "apply"} ${withoutElasticGroups(key)}`);
     const live = this.objects.get(key);
     if (isOutdated(live, body)) throw new ClusterError("conflict", `${key}: is another by now`);
     if (ref.id.namespace !== "" && !this.namespaces.has(ref.id.namespace)) {
@@ -161,7 +161,7 @@ export class FakeCluster implements ClusterPort {
     readonly ref: ObjectRef;
     readonly body: JsonObject;
   }): Promise<JsonObject> {
-    await this.#ask(`create ${short(objectKey(request.ref.id))}`);
+    await this.#recordRequest(`create ${withoutElasticGroups(objectKey(request.ref.id))}`);
     const object = createObject(this, request);
     this.put(object);
     return object;
@@ -171,7 +171,7 @@ export class FakeCluster implements ClusterPort {
     readonly ref: ObjectRef;
     readonly body: JsonObject;
   }): Promise<JsonObject> {
-    await this.#ask(`probe ${short(objectKey(request.ref.id))}`);
+    await this.#recordRequest(`probe ${withoutElasticGroups(objectKey(request.ref.id))}`);
     return request.body;
   }
 
@@ -180,7 +180,7 @@ export class FakeCluster implements ClusterPort {
     readonly patch: readonly JsonPatchOperation[];
   }): Promise<JsonObject> {
     const key = objectKey(request.ref.id);
-    await this.#ask(`patch ${short(key)}`);
+    await this.#recordRequest(`patch ${withoutElasticGroups(key)}`);
     const live = this.objects.get(key);
     const version = request.patch.find(({ path }) => path === "/metadata/resourceVersion")?.value;
     if (live === undefined || version !== resourceVersionOf(live)) {
@@ -193,7 +193,7 @@ export class FakeCluster implements ClusterPort {
 
   async delete({ ref, uid, resourceVersion }: DeleteRequest): Promise<void> {
     const key = objectKey(ref.id);
-    await this.#ask(`delete ${short(key)}`);
+    await this.#recordRequest(`delete ${withoutElasticGroups(key)}`);
     const live = this.objects.get(key);
     if (live === undefined) throw new ClusterError("conflict", `${key}: is gone`);
     if (uidOf(live) !== uid || resourceVersionOf(live) !== resourceVersion) {
@@ -203,33 +203,35 @@ export class FakeCluster implements ClusterPort {
   }
 
   watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
-    const following = new FakeFollowing(selection, this, onChange);
-    this.#followings.add(following);
-    return following;
+    const watch = new FakeWatch(selection, this, onChange);
+    this.#watches.add(watch);
+    return watch;
   }
 
   async recordEvent(event: ClusterEvent): Promise<void> {
     this.events.push(event);
-    await this.#ask(`event ${event.reason} ${short(objectKey(event.regarding.id))}`);
+    await this.#recordRequest(
+      `event ${event.reason} ${withoutElasticGroups(objectKey(event.regarding.id))}`,
+    );
   }
 
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number } {
     const writes = this.writes().length;
-    return { reads: this.requests.length - writes, writes, watches: this.#followings.size };
+    return { reads: this.requests.length - writes, writes, watches: this.#watches.size };
   }
 
   async close(): Promise<void> {
     await Promise.resolve();
   }
 
-  selected({
+  select({
     apiVersion,
     kind,
     namespace,
     labelSelector,
     name,
   }: Selection): ReadonlyMap<ObjectKey, JsonObject> {
-    const found = [...this.objects].filter(([, object]) => {
+    const matches = [...this.objects].filter(([, object]) => {
       const id = idOf(object);
       return (
         object["apiVersion"] === apiVersion &&
@@ -239,21 +241,21 @@ export class FakeCluster implements ClusterPort {
         (labelSelector === "" || isSelected(object, labelSelector))
       );
     });
-    return new Map(found);
+    return new Map(matches);
   }
 
-  async #ask(line: string): Promise<void> {
+  async #recordRequest(line: string): Promise<void> {
     this.requests.push(line);
     await this.onRequest(line);
   }
 
-  #changed(): void {
+  #deliverChanges(): void {
     if (this.isWatchBehind) return;
-    for (const following of this.#followings) following.deliver();
+    for (const watch of this.#watches) watch.deliver();
   }
 
-  #stateChanged(): void {
-    for (const following of this.#followings) following.checkState();
+  #notifyStateChange(): void {
+    for (const watch of this.#watches) watch.checkState();
   }
 }
 
@@ -272,9 +274,9 @@ class ObservedSet extends Set<string> {
   }
 
   override delete(value: string): boolean {
-    const had = super.delete(value);
+    const wasDeleted = super.delete(value);
     this.#onChange();
-    return had;
+    return wasDeleted;
   }
 
   override clear(): void {
@@ -284,20 +286,20 @@ class ObservedSet extends Set<string> {
 }
 
 /** The newest resourceVersion among the objects. */
-function newestIn(objects: Iterable<JsonObject>): string {
+function newestResourceVersion(objects: Iterable<JsonObject>): string {
   const versions = [...objects].map((object) => Number(resourceVersionOf(object)));
   return String(Math.max(0, ...versions));
 }
 
-class FakeFollowing implements ResourceWatch {
+class FakeWatch implements ResourceWatch {
   readonly selection: Selection;
   readonly #cluster: FakeCluster;
   #onChange: WatchHandler | undefined;
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  readonly #gone = new Map<ObjectKey, JsonObject>();
+  readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
   #resourceVersion = "";
   #version = 0;
-  #announced = "";
+  #lastStateKey = "";
 
   constructor(selection: Selection, cluster: FakeCluster, onChange: WatchHandler) {
     this.selection = selection;
@@ -308,13 +310,13 @@ class FakeFollowing implements ResourceWatch {
 
   state(): WatchState {
     const kind = this.#kind();
-    const code = kind === "unreadable" ? this.#cluster.listRefusal : undefined;
+    const code = kind === "unreadable" ? this.#cluster.listErrorCode : undefined;
     return {
       kind,
       reason: code ?? "",
       code,
       objects: this.#objects,
-      gone: this.#gone,
+      deletedJobs: this.#deletedJobs,
       resourceVersion: this.#resourceVersion,
       version: this.#version,
       changedAtMs: 0,
@@ -322,18 +324,18 @@ class FakeFollowing implements ResourceWatch {
   }
 
   deliver(): void {
-    for (const key of this.#take()) this.#onChange?.(key);
+    for (const key of this.#refresh()) this.#onChange?.(key);
   }
 
   checkState(): void {
     const { kind, reason } = this.state();
-    if (this.#announced === kind + reason) return;
-    this.#announced = kind + reason;
+    if (this.#lastStateKey === kind + reason) return;
+    this.#lastStateKey = kind + reason;
     this.relist();
   }
 
   relist(): void {
-    this.#take();
+    this.#refresh();
     this.#version += 1;
     this.#onChange?.(undefined);
   }
@@ -346,21 +348,22 @@ class FakeFollowing implements ResourceWatch {
     const group = this.selection.apiVersion.split("/").slice(0, -1).join("/");
     const key = kindKey({ group, kind: this.selection.kind });
     if (this.#cluster.isListing) return "syncing";
-    if (this.#cluster.notServed.has(key)) return "not-served";
-    return this.#cluster.listForbidden.has(key) ? "unreadable" : "synced";
+    if (this.#cluster.unservedKinds.has(key)) return "not-served";
+    return this.#cluster.unlistableKinds.has(key) ? "unreadable" : "synced";
   }
 
   /**
    * Refreshes the cached objects, and returns the keys that changed. A kind whose list fails keeps
    * its last known objects.
    */
-  #take(): readonly ObjectKey[] {
+  #refresh(): readonly ObjectKey[] {
     if (this.#kind() === "unreadable") return [];
-    this.#resourceVersion = newestIn(this.#cluster.objects.values());
+    this.#resourceVersion = newestResourceVersion(this.#cluster.objects.values());
     const objects =
-      this.#kind() === "not-served" ? new Map() : this.#cluster.selected(this.selection);
+      this.#kind() === "not-served" ? new Map() : this.#cluster.select(this.selection);
     if (this.selection.kind === "Job") {
-      for (const [key, job] of this.#objects) if (!objects.has(key)) this.#gone.set(key, job);
+      for (const [key, job] of this.#objects)
+        if (!objects.has(key)) this.#deletedJobs.set(key, job);
     }
     const changed = syncMap(this.#objects, objects);
     this.#version += changed.length;

@@ -5,19 +5,19 @@ import type { ExternalPort, ExternalQuery } from "../../../src/ports/external-po
 /** In-memory targets outside the cluster. */
 export class FakeExternal implements ExternalPort {
   /** The names of the Secrets used in queries so far. */
-  readonly asked: string[] = [];
-  answer: (query: ExternalQuery) => ExternalResult | Promise<ExternalResult> = () => ({
+  readonly queriedSecrets: string[] = [];
+  respond: (query: ExternalQuery) => ExternalResult | Promise<ExternalResult> = () => ({
     kind: "unreachable",
     error: "not-connected",
   });
 
   async query(query: ExternalQuery): Promise<ExternalResult> {
-    this.asked.push(textAt(query.secret, "metadata", "name") ?? "");
-    return await this.answer(query);
+    this.queriedSecrets.push(textAt(query.secret, "metadata", "name") ?? "");
+    return await this.respond(query);
   }
 
   /** Makes every later query return this version. */
-  says(version: string): void {
-    this.answer = () => ({ kind: "version", version });
+  setVersion(version: string): void {
+    this.respond = () => ({ kind: "version", version });
   }
 }

@@ -21,13 +21,13 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   readonly limits = { body: 10_000, title: 200, description: 140 };
   readonly pulls: PullRequest[] = [];
   /** The write requests, in order. */
-  readonly changes: string[] = [];
-  reads = 0;
+  readonly writes: string[] = [];
+  requestCount = 0;
   /** The posted commit statuses as `commit state description`, oldest first. */
   readonly statuses: string[] = [];
   readonly labels: string[] = [];
   /** The latest commit on the pull request's branch. */
-  offer: (ProposalChange & ProposalTip) | undefined;
+  branchTip: (ProposalChange & ProposalTip) | undefined;
   error: ForgeError | undefined;
   /** Called before each request. */
   onRequest: (name: string) => void | Promise<void> = () => undefined;
@@ -39,96 +39,98 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
     this.#source = source;
   }
 
-  async findPullRequest(wanted: PullRequestQuery): Promise<PullRequest | undefined> {
-    await this.#ask("find");
-    return choosePullRequest(this.pulls.toReversed(), wanted);
+  async findPullRequest(query: PullRequestQuery): Promise<PullRequest | undefined> {
+    await this.#recordRequest("find");
+    return choosePullRequest(this.pulls.toReversed(), query);
   }
 
   async createPullRequest({ base, title, body }: NewPullRequest): Promise<PullRequest> {
-    await this.#ask("create");
+    await this.#recordRequest("create");
     const number = this.pulls.length + 1;
-    const headCommit = this.offer?.commit ?? "";
+    const headCommit = this.branchTip?.commit ?? "";
     const url = `https://forge.example/team/stack/pulls/${number}`;
-    const made: PullRequest = { number, url, state: "open", headCommit, base, title, body };
-    this.pulls.push(made);
-    this.changes.push(`create ${number}: ${title}`);
-    return made;
+    const pullRequest: PullRequest = { number, url, state: "open", headCommit, base, title, body };
+    this.pulls.push(pullRequest);
+    this.writes.push(`create ${number}: ${title}`);
+    return pullRequest;
   }
 
   async updatePullRequest(number: number, content: { title: string; body: string }): Promise<void> {
-    await this.#ask("update");
-    this.change(number, content);
-    this.changes.push(`update ${number}: ${content.title}`);
+    await this.#recordRequest("update");
+    this.editPullRequest(number, content);
+    this.writes.push(`update ${number}: ${content.title}`);
   }
 
   async addLabels(_: number, labels: readonly string[]): Promise<void> {
-    await this.#ask("label");
+    await this.#recordRequest("label");
     this.labels.push(...labels);
   }
 
   async findFilePage({ branch, path }: BranchFile): Promise<string | undefined> {
-    await this.#ask("page");
+    await this.#recordRequest("page");
     return `https://forge.example/team/stack/src/branch/${branch}/${path}`;
   }
 
   async comment(number: number): Promise<void> {
-    await this.#ask("comment");
-    this.changes.push(`comment ${number}`);
+    await this.#recordRequest("comment");
+    this.writes.push(`comment ${number}`);
   }
 
   async closePullRequest(number: number): Promise<void> {
-    await this.#ask("close");
-    this.change(number, { state: "closed" });
-    this.changes.push(`close ${number}`);
+    await this.#recordRequest("close");
+    this.editPullRequest(number, { state: "closed" });
+    this.writes.push(`close ${number}`);
   }
 
   async setCommitStatus(commit: string, status: CommitStatus): Promise<void> {
-    await this.#ask("status");
+    await this.#recordRequest("status");
     this.#newestStatuses.set(`${commit} ${status.context}`, status);
     this.statuses.push(`${commit.slice(0, 7)} ${status.state} ${status.description}`);
   }
 
   async findCommitStatus(commit: string, context: string): Promise<CommitStatus | undefined> {
-    await this.#ask("read status");
+    await this.#recordRequest("read status");
     return this.#newestStatuses.get(`${commit} ${context}`);
   }
 
   /** Changes a pull request as a user or the forge would. */
-  change(number: number, content: Partial<PullRequest>): void {
+  editPullRequest(number: number, content: Partial<PullRequest>): void {
     const index = this.pulls.findIndex((each) => each.number === number);
-    const known = this.pulls[index];
-    if (known !== undefined) this.pulls[index] = { ...known, ...content };
+    const existing = this.pulls[index];
+    if (existing !== undefined) this.pulls[index] = { ...existing, ...content };
   }
 
   async findTip(): Promise<ProposalTip | undefined> {
-    await this.#ask("tip");
-    return this.offer;
+    await this.#recordRequest("tip");
+    return this.branchTip;
   }
 
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
-    await this.#ask("rebuild");
-    const { offer } = this;
-    const isMoved = change.base !== this.#source.tip || change.expected !== offer?.commit;
-    if (isMoved) return { kind: "lost" };
-    const isSame = offer?.base === change.base && textOf(offer.files) === textOf(change.files);
-    if (isSame) return { kind: "same", commit: offer.commit };
+    await this.#recordRequest("rebuild");
+    const { branchTip } = this;
+    const hasMoved = change.base !== this.#source.tip || change.expected !== branchTip?.commit;
+    if (hasMoved) return { kind: "lost" };
+    const isSame =
+      branchTip?.base === change.base &&
+      serializeFiles(branchTip.files) === serializeFiles(change.files);
+    if (isSame) return { kind: "same", commit: branchTip.commit };
     this.#commits += 1;
-    this.offer = { ...change, commit: `offer-${this.#commits}`, isOurs: true };
-    this.changes.push(`push ${[...change.files.keys()].join(", ")}`);
-    return { kind: "pushed", commit: this.offer.commit };
+    this.branchTip = { ...change, commit: `offer-${this.#commits}`, isOurs: true };
+    this.writes.push(`push ${[...change.files.keys()].join(", ")}`);
+    return { kind: "pushed", commit: this.branchTip.commit };
   }
 
   async close(): Promise<void> {
     await Promise.resolve();
   }
 
-  async #ask(name: string): Promise<void> {
-    this.reads += 1;
+  async #recordRequest(name: string): Promise<void> {
+    this.requestCount += 1;
     await this.onRequest(name);
     if (this.error !== undefined) throw this.error;
   }
 }
 
-function textOf(files: ReadonlyMap<string, string>): string {
+function serializeFiles(files: ReadonlyMap<string, string>): string {
   return JSON.stringify([...files]);
 }

@@ -8,27 +8,33 @@ import type { FakeCluster } from "./fake-cluster.ts";
  * Finds the kinds of a fake cluster whose objects match the selector, in one API group or in all.
  */
 export function findFakeKinds(
-  cluster: Pick<FakeCluster, "objects" | "listForbidden" | "listRefusal" | "silent">,
+  cluster: Pick<FakeCluster, "objects" | "unlistableKinds" | "listErrorCode" | "unavailableGroups">,
   labelSelector: string,
   group: string | undefined,
 ): KindSearchResult {
-  function isMeant(kind: string): boolean {
+  function isInGroup(kind: string): boolean {
     return group === undefined || parseKind(kind).group === group;
   }
-  const labelled = [...cluster.objects.values()].filter((each) => isSelected(each, labelSelector));
-  const found = [...new Set(labelled.map((object) => kindKey(idOf(object))))].toSorted();
-  const hidden = [...cluster.listForbidden].filter(isMeant).toSorted();
-  const silent = [...cluster.silent].map((each) => `*.${each}`).filter(isMeant);
-  const isForbidden = cluster.listRefusal === "forbidden";
+  const labelledObjects = [...cluster.objects.values()].filter((each) =>
+    isSelected(each, labelSelector),
+  );
+  const kindsWithMembers = [
+    ...new Set(labelledObjects.map((object) => kindKey(idOf(object)))),
+  ].toSorted();
+  const unlistableKinds = [...cluster.unlistableKinds].filter(isInGroup).toSorted();
+  const unavailableKinds = [...cluster.unavailableGroups]
+    .map((each) => `*.${each}`)
+    .filter(isInGroup);
+  const isForbidden = cluster.listErrorCode === "forbidden";
   return {
-    kinds: found.filter(
+    kinds: kindsWithMembers.filter(
       (kind) =>
-        isMeant(kind) &&
-        !cluster.listForbidden.has(kind) &&
-        !cluster.silent.has(parseKind(kind).group),
+        isInGroup(kind) &&
+        !cluster.unlistableKinds.has(kind) &&
+        !cluster.unavailableGroups.has(parseKind(kind).group),
     ),
-    unknown: isForbidden ? hidden : [],
-    unanswered: [...(isForbidden ? [] : hidden), ...silent],
+    forbiddenKinds: isForbidden ? unlistableKinds : [],
+    unavailableKinds: [...(isForbidden ? [] : unlistableKinds), ...unavailableKinds],
   };
 }
 

@@ -2,15 +2,15 @@ import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import type { LeasePort, LeaseState } from "../../../src/ports/lease-port.ts";
 
 /** A Lease whose state the test sets. With `undefined`, the server is unreachable. */
-export function fakeLease(states: {
+export function fakeLease(leaseState: {
   now: LeaseState | undefined;
 }): LeasePort & { released: boolean } {
   return {
     released: false,
     async hold() {
       await Promise.resolve();
-      if (states.now === undefined) throw new ClusterError("unreachable", "down");
-      return states.now;
+      if (leaseState.now === undefined) throw new ClusterError("unreachable", "down");
+      return leaseState.now;
     },
     async release() {
       await Promise.resolve();

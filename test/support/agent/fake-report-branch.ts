@@ -13,7 +13,7 @@ export class FakeReportBranch implements ReportBranchPort {
   /** While set, every request fails with this error. */
   error: SourceError | undefined;
   /** Each commit waits for this promise, so that a test can delay it. */
-  gate: Promise<void> = Promise.resolve();
+  commitBarrier: Promise<void> = Promise.resolve();
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
     this.requests.push("read");
@@ -24,7 +24,7 @@ export class FakeReportBranch implements ReportBranchPort {
 
   async commit({ files, message }: ReportBranchChange): Promise<string | undefined> {
     this.requests.push("commit");
-    await this.gate;
+    await this.commitBarrier;
     if (this.error !== undefined) throw this.error;
     if ([...files].every(([path, text]) => this.files.get(path) === text)) return undefined;
     for (const [path, text] of files) this.files.set(path, text);

@@ -45,17 +45,17 @@ export class FakeSource implements SourcePort {
   }
 
   /** Removes a commit, as a force-push or a replaced repository would. */
-  forget(commit: string): void {
+  removeCommit(commit: string): void {
     this.#trees.delete(commit);
   }
 
   async findTip(): Promise<string> {
-    await this.#ask("tip");
+    await this.#recordRequest("tip");
     return this.tip;
   }
 
   async readTree(commit: string): Promise<readonly TreeEntry[]> {
-    await this.#ask(`tree ${commit.slice(0, 7)}`);
+    await this.#recordRequest(`tree ${commit.slice(0, 7)}`);
     const tree = this.#trees.get(commit);
     if (tree === undefined) throw new SourceError("lost-commit", `${commit} is lost`);
     return tree;
@@ -70,12 +70,12 @@ export class FakeSource implements SourcePort {
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    await this.#ask("blob");
+    await this.#recordRequest("blob");
     return this.#blobs.get(blob) ?? Buffer.alloc(0);
   }
 
   async readText(blob: string): Promise<string> {
-    await this.#ask("blob");
+    await this.#recordRequest("blob");
     return this.#blobs.get(blob)?.toString() ?? "";
   }
 
@@ -99,7 +99,7 @@ export class FakeSource implements SourcePort {
     await Promise.resolve();
   }
 
-  async #ask(line: string): Promise<void> {
+  async #recordRequest(line: string): Promise<void> {
     this.requests.push(line);
     await this.onRequest(line);
     if (this.error !== undefined) throw this.error;

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
-import { makeSetup } from "../../../src/agent/runtime/setup.ts";
+import { createSetup } from "../../../src/agent/runtime/setup.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { Memos } from "../../../src/core/model/base/memoize.ts";
@@ -22,7 +22,7 @@ export interface FakeStack {
   readonly stack: Reconciler;
   readonly cluster: FakeCluster;
   readonly source: FakeSource;
-  readonly ledger: FakeReportBranch;
+  readonly reportBranch: FakeReportBranch;
   readonly external: FakeExternal;
   readonly forge: FakeForge;
   readonly clock: FakeClock;
@@ -38,7 +38,7 @@ export interface FakeStack {
  * model a restart or another stack of the same agent.
  */
 export function openFakeStack(
-  written: {
+  options: {
     readonly config?: readonly string[];
     readonly like?: FakeStack;
     readonly name?: string;
@@ -47,48 +47,51 @@ export function openFakeStack(
     /** A second stack in the configuration, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
     /** The registry that the stacks of one agent share. */
-    readonly family?: StackRegistry;
+    readonly registry?: StackRegistry;
   } = {},
 ): FakeStack {
-  const { cluster, source, ledger: reportBranch, clock, forge } = written.like ?? openOutside();
+  const { cluster, source, reportBranch, clock, forge } = options.like ?? openFakePorts();
   const external = new FakeExternal();
   const warnings: string[] = [];
   const infos: string[] = [];
-  const { config, stackConfig } = configOf(written.name ?? "shop", {
-    lines: written.config ?? [],
-    sibling: written.sibling?.name,
+  const { config, stackConfig } = configOf(options.name ?? "shop", {
+    lines: options.config ?? [],
+    sibling: options.sibling?.name,
   });
-  const setup = makeSetup(config, stackConfig, {
+  const setup = createSetup(config, stackConfig, {
     ports: {
       cluster,
       source,
-      ledger: reportBranch,
+      reportBranch,
       external,
       clock,
-      log: logInto(warnings, infos),
+      log: recordingLog(warnings, infos),
       metrics: NO_METRICS,
       contentKeys,
       proposals: stackConfig.reports.pullRequest && { forge, branch: forge },
       digest,
-      promotion: written.promotion,
+      promotion: options.promotion,
     },
     version: "0.0.0-test",
     memos: new Memos(),
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
 
-    openRenderers: () => written.renderers ?? PLAIN_RENDERERS,
-    openOtherSource: () => written.sibling?.source ?? source,
+    openRenderers: () => options.renderers ?? PLAIN_RENDERERS,
+    openOtherSource: () => options.sibling?.source ?? source,
   });
-  const stack = new Reconciler(setup, written.family ?? new StackRegistry());
-  return { stack, cluster, source, ledger: reportBranch, external, forge, clock, warnings, infos };
+  const stack = new Reconciler(setup, options.registry ?? new StackRegistry());
+  return { stack, cluster, source, reportBranch, external, forge, clock, warnings, infos };
 }
 
-function openOutside(): Pick<FakeStack, "cluster" | "source" | "ledger" | "clock" | "forge"> {
+function openFakePorts(): Pick<
+  FakeStack,
+  "cluster" | "source" | "reportBranch" | "clock" | "forge"
+> {
   const cluster = new FakeCluster();
   cluster.namespaces.add("agents");
   const source = new FakeSource();
   const forge = new FakeForge(source);
-  return { cluster, source, forge, ledger: new FakeReportBranch(), clock: new FakeClock() };
+  return { cluster, source, forge, reportBranch: new FakeReportBranch(), clock: new FakeClock() };
 }
 
 /** The manifest of a ConfigMap whose `data.x` has this value. */
@@ -109,8 +112,8 @@ function configOf(
   name: string,
   { lines, sibling }: { readonly lines: readonly string[]; readonly sibling: string | undefined },
 ): {
-  readonly config: Parameters<typeof makeSetup>[0];
-  readonly stackConfig: Parameters<typeof makeSetup>[1];
+  readonly config: Parameters<typeof createSetup>[0];
+  readonly stackConfig: Parameters<typeof createSetup>[1];
 } {
   const text = [
     "cluster: { name: demo, connect: kubeconfig }",
@@ -138,12 +141,12 @@ const NO_METRICS = {
   contested: () => undefined,
 };
 
-function logInto(warnings: string[], infos: string[]): LogPort {
-  function note(message: string): void {
+function recordingLog(warnings: string[], infos: string[]): LogPort {
+  function logWarning(message: string): void {
     warnings.push(message);
   }
-  function inform(message: string): void {
+  function logInfo(message: string): void {
     infos.push(message);
   }
-  return { debug: () => undefined, info: inform, warn: note, error: note };
+  return { debug: () => undefined, info: logInfo, warn: logWarning, error: logWarning };
 }

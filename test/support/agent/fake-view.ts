@@ -9,12 +9,12 @@ export interface FakeView {
   readonly watchers: () => number;
 }
 
-export function fakeView(first: PageDocument): FakeView {
+export function fakeView(initialDocument: PageDocument): FakeView {
   const listeners = new Set<() => void>();
-  let shown = first;
+  let document = initialDocument;
   return {
     view: {
-      read: () => shown,
+      read: () => document,
       watch(onChange) {
         listeners.add(onChange);
         return () => {
@@ -23,7 +23,7 @@ export function fakeView(first: PageDocument): FakeView {
       },
     },
     show(next) {
-      shown = next;
+      document = next;
       for (const listener of listeners) listener();
     },
     watchers: () => listeners.size,

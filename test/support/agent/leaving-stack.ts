@@ -4,22 +4,22 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
 /** Describes a test stack for `lockstep release`. `cluster` replaces its connection. */
-export function leavingStack(
+export function stackToRelease(
   { stack: { setup }, lease }: TestStack,
-  cluster: ClusterPort = setup.ports.ownCluster,
+  cluster: ClusterPort = setup.ports.agentCluster,
 ): StackToRelease {
   const { config, stateId, rules } = setup;
   return {
     name: config.name,
     applySetId: rules.applySetId,
-    earlierSets: rules.earlierSets,
+    earlierApplySetIds: rules.earlierApplySetIds,
     stateId,
     earlierNames: config.renamedFrom,
     manager: rules.manager,
     renamedFrom: rules.renamedFrom,
     ports: {
       cluster: new ScopedCluster(cluster, setup.policy, []),
-      ownCluster: cluster,
+      agentCluster: cluster,
       lease,
       clock: setup.ports.clock,
     },

@@ -1,10 +1,10 @@
 import type { ProposedDrift } from "../../../src/core/drift/proposals/proposal.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
-import { found, proposed } from "../documents/proposal-builder.ts";
+import { proposalCandidate, proposedDrift } from "../documents/proposal-builder.ts";
 import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";
 
 /** The default of `reports.every`. */
-export const EVERY_MS = 300_000;
+export const REPORT_INTERVAL_MS = 300_000;
 
 /** The configuration of a stack that proposes drift in a pull request. */
 export const PROPOSAL_CONFIG: readonly string[] = [
@@ -22,15 +22,15 @@ export const PROPOSAL_CONFIG: readonly string[] = [
  * A stack with the ConfigMap `a`, whose `/data/x` is `1` in Git. `configLines` adds lines to
  * `reports.pullRequest`.
  */
-export async function openProposalStack(...keys: readonly string[]): Promise<FakeStack> {
-  const context = openFakeStack({
-    config: [...PROPOSAL_CONFIG, ...keys.map((key) => `    ${key}`)],
+export async function openProposalStack(...configLines: readonly string[]): Promise<FakeStack> {
+  const fake = openFakeStack({
+    config: [...PROPOSAL_CONFIG, ...configLines.map((key) => `    ${key}`)],
   });
-  context.source.commit({ "a.yaml": configMapText("a", "1") });
-  await pass(context);
-  await context.stack.pullRequests.settle();
-  context.forge.changes.splice(0);
-  return context;
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  await pass(fake);
+  await fake.stack.pullRequests.settle();
+  fake.forge.writes.splice(0);
+  return fake;
 }
 
 /** Fetches, then runs exactly one pass. */
@@ -40,41 +40,41 @@ export async function pass({ stack }: FakeStack): Promise<void> {
 }
 
 /** Publishes a user's change of `/data/x` to `live` as reverted, and waits for the pull request. */
-export async function revert(context: FakeStack, live: string): Promise<void> {
-  await revertAll(context, [proposed("x", { live })]);
+export async function publishReverted(fake: FakeStack, live: string): Promise<void> {
+  await publishAllReverted(fake, [proposedDrift("x", { live })]);
 }
 
 /** Publishes these drifts as reverted, and waits for the pull request. */
-export async function revertAll(
+export async function publishAllReverted(
   { stack }: FakeStack,
   drifts: readonly ProposedDrift[],
 ): Promise<void> {
-  const reverted = drifts.map((drift) => found(drift, "reverted"));
-  stack.pullRequests.publish({ found: reverted, judged: new Set() });
+  const candidates = drifts.map((drift) => proposalCandidate(drift, "reverted"));
+  stack.pullRequests.publish({ proposalCandidates: candidates, checkedKeys: new Set() });
   await stack.pullRequests.settle();
 }
 
 /** Restarts the agent, keeping the cluster, repository and forge. */
-export async function restartAgent(context: FakeStack): Promise<FakeStack> {
-  const { stack } = context;
+export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
+  const { stack } = fake;
   for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder]) {
     part.stop();
   }
-  context.forge.onRequest = () => undefined;
-  const again = openFakeStack({ config: PROPOSAL_CONFIG, like: context });
-  await pass(again);
-  await again.stack.pullRequests.settle();
-  return again;
+  fake.forge.onRequest = () => undefined;
+  const restartedStack = openFakeStack({ config: PROPOSAL_CONFIG, like: fake });
+  await pass(restartedStack);
+  await restartedStack.stack.pullRequests.settle();
+  return restartedStack;
 }
 
 /** Publishes these drifts as observed, and waits for the pull request. */
-export async function snapshot(
+export async function publishObserved(
   { stack }: FakeStack,
   ...drifts: readonly ProposedDrift[]
 ): Promise<void> {
   stack.pullRequests.publish({
-    found: drifts.map((drift) => found(drift, "observed")),
-    judged: new Set<string>([objectKey(proposed("x").id)]),
+    proposalCandidates: drifts.map((drift) => proposalCandidate(drift, "observed")),
+    checkedKeys: new Set<string>([objectKey(proposedDrift("x").id)]),
   });
   await stack.pullRequests.settle();
 }

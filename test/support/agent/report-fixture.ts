@@ -8,14 +8,14 @@ import type { FakeReportBranch } from "./fake-report-branch.ts";
 export const JSON_FILE = "drift-reports/demo/shop.json";
 
 /** One reverted drift for each ConfigMap name. */
-export function drifts(...names: readonly string[]): readonly DriftStatus[] {
+export function revertedDrifts(...names: readonly string[]): readonly DriftStatus[] {
   return names.map((name) =>
     driftStatus(`ConfigMap/shop/${name}`, { path: "/data/x", live: redactStored(name) }),
   );
 }
 
 /** A summary of the stored report, such as `found: a reverted, b gone`. */
-export function stored(reportBranch: FakeReportBranch): string {
+export function summarizeStoredReport(reportBranch: FakeReportBranch): string {
   const report = parseReport(JSON.parse(reportBranch.files.get(JSON_FILE) ?? "null"));
   if (report === undefined) return "no report";
   const entries = report.entries.map(({ id, state }) => `${id.split("/").at(-1)} ${state}`);

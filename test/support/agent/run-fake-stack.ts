@@ -4,7 +4,7 @@ import type { StackStatus } from "../../../src/core/report/documents/status-docu
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { FakeStack } from "./fake-stack.ts";
 
-export interface Running {
+export interface RunningStack {
   /** The number of passes so far. */
   passes(): number;
   /** The status after each pass. */
@@ -19,18 +19,18 @@ export interface Running {
 }
 
 /** Runs the stack until the test ends. */
-export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): Running {
-  const ended = new AbortController();
+export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): RunningStack {
+  const abortController = new AbortController();
   const statuses: StackStatus[] = [];
   const holders: string[] = [];
-  const schedule: (() => void)[] = [];
+  const tickCallbacks: (() => void)[] = [];
   const loop = runStack(stack, {
-    signal: ended.signal,
+    signal: abortController.signal,
     schedule: {
       repeat(_expression, callback) {
-        schedule.push(callback);
+        tickCallbacks.push(callback);
         return () => {
-          schedule.length = 0;
+          tickCallbacks.length = 0;
         };
       },
     },
@@ -42,13 +42,13 @@ export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): Ru
     },
   });
   async function stop(): Promise<void> {
-    ended.abort();
+    abortController.abort();
     await clock.pass(0);
     await loop;
   }
   onTestFinished(stop);
   function tick(): void {
-    for (const callback of schedule) callback();
+    for (const callback of tickCallbacks) callback();
   }
   return { passes: () => statuses.length, statuses, holders, tick, stop };
 }

@@ -26,17 +26,17 @@ export function applyObject(
   manager = "lockstep",
 ): JsonObject {
   const before = live ?? newObject(config);
-  const after = applyAs(manager, trackedPart(before), withoutOwners(trackedPart(config)));
+  const after = applyAs(manager, trackedPart(before), withoutManagedFields(trackedPart(config)));
   return joinParts(before, after, { isNew: live === undefined });
 }
 
 /** Models an apply without field ownership, for an object that has only one writer. */
 export function replaceObject(live: JsonObject | undefined, config: JsonObject): JsonObject {
   const { apiVersion = "", kind = "", metadata: _, ...content } = config;
-  const given = objectAt(withoutOwners(config), "metadata") ?? {};
+  const configMetadata = objectAt(withoutManagedFields(config), "metadata") ?? {};
   const { resourceVersion: _old, ...identity } =
     objectAt(live ?? newObject(config), "metadata") ?? {};
-  const metadata = { ...identity, ...given };
+  const metadata = { ...identity, ...configMetadata };
   const { resourceVersion: __, ...before } = objectAt(live ?? {}, "metadata") ?? {};
   const isSame =
     live !== undefined &&
@@ -49,16 +49,16 @@ export function replaceObject(live: JsonObject | undefined, config: JsonObject):
 /** Models a merge patch by a manager. `null` removes a field. It cannot write the status. */
 export function editObject(live: JsonObject, manager: string, patch: JsonObject): JsonObject {
   const tracked = trackedPart(live);
-  const after = updateAs(manager, tracked, mergePatch(withoutOwners(tracked), patch));
+  const after = updateAs(manager, tracked, mergePatch(withoutManagedFields(tracked), patch));
   return joinParts(live, after, { isNew: false });
 }
 
 /** The last resourceVersion issued. All objects share this counter. */
-let versions = 100;
+let lastResourceVersion = 100;
 
 function nextVersion(): string {
-  versions += 1;
-  return String(versions);
+  lastResourceVersion += 1;
+  return String(lastResourceVersion);
 }
 
 function newObject(config: JsonObject): JsonObject {
@@ -78,17 +78,17 @@ function newObject(config: JsonObject): JsonObject {
 
 /** The fields that managers can own, without identity, status and subresource entries. */
 function trackedPart(object: JsonObject): JsonObject {
-  const { apiVersion: _, kind: __, status: ___, metadata: ____, ...rest } = object;
+  const { apiVersion: _, kind: __, status: ___, metadata: ____, ...content } = object;
   const metadata = objectAt(object, "metadata") ?? {};
-  const kept = ["labels", "annotations"].flatMap((key) => {
+  const keptMetadata = ["labels", "annotations"].flatMap((key) => {
     const value = valueAt(metadata, key);
     return value === undefined ? [] : [[key, value] as const];
   });
   const managedFields = listAt(metadata, "managedFields").filter((each) => !isOfSubresource(each));
-  return { ...rest, metadata: { ...Object.fromEntries(kept), managedFields } };
+  return { ...content, metadata: { ...Object.fromEntries(keptMetadata), managedFields } };
 }
 
-function withoutOwners(tracked: JsonObject): JsonObject {
+function withoutManagedFields(tracked: JsonObject): JsonObject {
   const {
     managedFields: _,
     resourceVersion: __,
@@ -103,32 +103,32 @@ function joinParts(
   { isNew }: { readonly isNew: boolean },
 ): JsonObject {
   const { labels: _, annotations: __, ...identity } = objectAt(before, "metadata") ?? {};
-  const { metadata: ___, ...rest } = after;
+  const { metadata: ___, ...content } = after;
   const { apiVersion = "", kind = "", status } = before;
-  const kept = objectAt(withoutOwners(after), "metadata");
-  const metadata = { ...identity, ...kept, ...ownersOf(before, after) };
-  const body = { apiVersion, kind, ...rest, ...(status === undefined ? {} : { status }) };
+  const keptMetadata = objectAt(withoutManagedFields(after), "metadata");
+  const metadata = { ...identity, ...keptMetadata, ...managedFieldsOf(before, after) };
+  const body = { apiVersion, kind, ...content, ...(status === undefined ? {} : { status }) };
   if (!isNew && isJsonEqual({ ...body, metadata }, before)) return before;
-  const isMoved = isNew || !isJsonEqual(valueAt(before, "spec"), valueAt(rest, "spec"));
-  const generation = (generationOf(before) ?? 1) + (isMoved ? 1 : 0);
+  const hasSpecChanged = isNew || !isJsonEqual(valueAt(before, "spec"), valueAt(content, "spec"));
+  const generation = (generationOf(before) ?? 1) + (hasSpecChanged ? 1 : 0);
   return { ...body, metadata: { ...metadata, generation, resourceVersion: nextVersion() } };
 }
 
 /**
  * The `managedFields` after a write, with the old resourceVersion so that a no-op compares equal.
  */
-function ownersOf(before: JsonObject, after: JsonObject): JsonObject {
-  const own = listAt(after, "metadata", "managedFields").filter(isJsonObject);
-  const dated = own.map((entry) => ({
+function managedFieldsOf(before: JsonObject, after: JsonObject): JsonObject {
+  const mainEntries = listAt(after, "metadata", "managedFields").filter(isJsonObject);
+  const datedEntries = mainEntries.map((entry) => ({
     ...entry,
     apiVersion: before["apiVersion"] ?? "",
     time: "2026-01-01T00:00:00Z",
   }));
-  const others = listAt(before, "metadata", "managedFields").filter(isOfSubresource);
+  const otherEntries = listAt(before, "metadata", "managedFields").filter(isOfSubresource);
   const resourceVersion = resourceVersionOf(before);
   return {
     ...(resourceVersion === "" ? {} : { resourceVersion }),
-    managedFields: [...dated, ...others],
+    managedFields: [...datedEntries, ...otherEntries],
   };
 }
 
@@ -137,15 +137,17 @@ function isOfSubresource(entry: Json): boolean {
 }
 
 function mergePatch(value: JsonObject, patch: JsonObject): JsonObject {
-  const removed = new Set(Object.keys(patch).filter((key) => patch[key] === null));
-  const kept = Object.entries(value).filter(([key]) => !removed.has(key));
-  const set = Object.entries(patch).flatMap(([key, part]): (readonly [string, Json])[] => {
-    if (part === null) return [];
-    const present = valueAt(value, key);
-    const isMerged = isJsonObject(part) && isJsonObject(present);
-    return [[key, isMerged ? mergePatch(present, part) : part]];
-  });
-  return { ...Object.fromEntries(kept), ...Object.fromEntries(set) };
+  const removedKeys = new Set(Object.keys(patch).filter((key) => patch[key] === null));
+  const keptMetadata = Object.entries(value).filter(([key]) => !removedKeys.has(key));
+  const patchedEntries = Object.entries(patch).flatMap(
+    ([key, part]): (readonly [string, Json])[] => {
+      if (part === null) return [];
+      const currentValue = valueAt(value, key);
+      const isMerged = isJsonObject(part) && isJsonObject(currentValue);
+      return [[key, isMerged ? mergePatch(currentValue, part) : part]];
+    },
+  );
+  return { ...Object.fromEntries(keptMetadata), ...Object.fromEntries(patchedEntries) };
 }
 
 /** The live object as the server would store it with this status, written by its controller. */
@@ -162,27 +164,31 @@ export function withStatus(live: JsonObject, status: JsonObject): JsonObject {
     },
     subresource: "status",
   };
-  const others = listAt(metadata, "managedFields").filter((each) => !isOfSubresource(each));
+  const otherEntries = listAt(metadata, "managedFields").filter((each) => !isOfSubresource(each));
   return {
     ...live,
     status,
-    metadata: { ...metadata, managedFields: [...others, entry], resourceVersion: nextVersion() },
+    metadata: {
+      ...metadata,
+      managedFields: [...otherEntries, entry],
+      resourceVersion: nextVersion(),
+    },
   };
 }
 
 /** The live object after a JSON patch. Throws if the patch is invalid for it. */
 export function patchOwners(live: JsonObject, patch: readonly Operation[]): JsonObject {
   const patched = jsonPatch.applyPatch(live, [...patch], true, false).newDocument;
-  const kept = objectAt(patched, "metadata", "annotations") ?? {};
-  const removed = Object.keys(objectAt(live, "metadata", "annotations") ?? {}).filter(
-    (key) => !(key in kept),
+  const keptMetadata = objectAt(patched, "metadata", "annotations") ?? {};
+  const removedKeys = Object.keys(objectAt(live, "metadata", "annotations") ?? {}).filter(
+    (key) => !(key in keptMetadata),
   );
   const metadata = { ...objectAt(patched, "metadata"), resourceVersion: nextVersion() };
-  if (removed.length === 0) return { ...patched, metadata };
+  if (removedKeys.length === 0) return { ...patched, metadata };
   // The server also drops a removed field from managedFields, which `editObject` models.
   const annotations = objectAt(live, "metadata", "annotations") ?? {};
   return editObject({ ...patched, metadata: { ...metadata, annotations } }, "lockstep", {
-    metadata: { annotations: Object.fromEntries(removed.map((key) => [key, null])) },
+    metadata: { annotations: Object.fromEntries(removedKeys.map((key) => [key, null])) },
   });
 }
 

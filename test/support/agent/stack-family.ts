@@ -8,16 +8,16 @@ import { commitFiles, type Files, makeRepository } from "../git/git-repository.t
 import { openTestStack, type TestStack } from "../stack/test-stack.ts";
 
 /** Two stacks of one agent, each with its own repository. */
-export interface StackFamily {
+export interface StackPair {
   readonly names: readonly [string, string];
   readonly repositories: ReadonlyMap<string, string>;
-  readonly open: StackRegistry;
+  readonly registry: StackRegistry;
   /** Commits to the second stack's repository. */
   readonly commitSecond: (files: Files) => Promise<string>;
 }
 
 /** Prepares two stacks without opening them. The second repository has no manifests. */
-export async function makeFamily(): Promise<StackFamily> {
+export async function makeStackPair(): Promise<StackPair> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-family-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   const suffix = randomBytes(4).toString("hex");
@@ -27,17 +27,17 @@ export async function makeFamily(): Promise<StackFamily> {
   return {
     names,
     repositories: new Map([[names[1], repository]]),
-    open: new StackRegistry(),
+    registry: new StackRegistry(),
     commitSecond: async (files) => commitFiles(repository, { files }),
   };
 }
 
-export async function openFirst(family: StackFamily): Promise<TestStack> {
+export async function openFirst(family: StackPair): Promise<TestStack> {
   return openTestStack({ name: family.names[0], family });
 }
 
 /** Opens the second stack, in the namespace of the first. */
-export async function openSecond(family: StackFamily, first: TestStack): Promise<TestStack> {
+export async function openSecond(family: StackPair, first: TestStack): Promise<TestStack> {
   const { namespace, agentNamespace, repository: url } = first;
   const [, name] = family.names;
   return openTestStack({

@@ -19,14 +19,17 @@ export function readConfig(text: string): ReturnType<typeof parseConfig> {
 export function briefConfig(text: string): readonly string[] {
   const parsed = readConfig(text);
   if (parsed.ok) {
-    return ["ok", ...parsed.value.warnings.map((lint) => `${place(lint.where)} ${lint.what}`)];
+    return [
+      "ok",
+      ...parsed.value.warnings.map((lint) => `${lineAndColumn(lint.where)} ${lint.what}`),
+    ];
   }
   return parsed.problems.map(
-    ({ where, what, expected }) => `${place(where)} ${what} -> ${expected}`,
+    ({ where, what, expected }) => `${lineAndColumn(where)} ${what} -> ${expected}`,
   );
 }
 
-function place(where: string): string {
+function lineAndColumn(where: string): string {
   return where.slice("agent.config.yaml:".length);
 }
 

@@ -4,7 +4,7 @@ import { access, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { TestStack, WhenDone } from "../stack/test-stack.ts";
+import type { TestStack, RegisterCleanup } from "../stack/test-stack.ts";
 
 const PROGRAM = join(import.meta.dirname, "../../../dist/main.js");
 
@@ -16,17 +16,17 @@ export interface KillableAgent {
   /** Sends SIGSTOP. */
   pause(): void;
   /** Sends SIGCONT. */
-  wake(): void;
+  resume(): void;
   /** Replaces the stack's extra lines in the configuration file while the agent runs. */
   configure(lines: readonly string[]): Promise<void>;
   /** Its stdout and stderr so far. */
-  said(): string;
+  output(): string;
 }
 
 interface StartOptions {
   /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly lines?: readonly string[];
-  readonly whenDone?: WhenDone;
+  readonly registerCleanup?: RegisterCleanup;
   /** Loopback ports. By default the system chooses them. */
   readonly ports?: { readonly page: number; readonly probes: number };
 }
@@ -34,7 +34,11 @@ interface StartOptions {
 /** Starts the built program (`npm run build`). It is killed when the test ends. */
 export async function startAgent(
   stack: TestStack,
-  { lines = [], whenDone = onTestFinished, ports = { page: 0, probes: 0 } }: StartOptions = {},
+  {
+    lines = [],
+    registerCleanup = onTestFinished,
+    ports = { page: 0, probes: 0 },
+  }: StartOptions = {},
 ): Promise<KillableAgent> {
   await access(PROGRAM).catch(() => {
     throw new Error("there is no dist/main.js: run npm run build first");
@@ -45,8 +49,8 @@ export async function startAgent(
   await stack.stack.source.activate();
   const folder = await mkdtemp(join(tmpdir(), "lockstep-agent-"));
   const config = join(folder, "agent.config.yaml");
-  async function configure(written: readonly string[]): Promise<void> {
-    await writeFile(config, configText(stack, written, ports));
+  async function configure(stackLines: readonly string[]): Promise<void> {
+    await writeFile(config, configText(stack, stackLines, ports));
   }
   await configure(lines);
   const child = spawn(process.execPath, [PROGRAM, "run", "--config", config], {
@@ -57,7 +61,7 @@ export async function startAgent(
   const output: Buffer[] = [];
   child.stdout.on("data", (chunk: Buffer) => output.push(chunk));
   child.stderr.on("data", (chunk: Buffer) => output.push(chunk));
-  whenDone(async () => {
+  registerCleanup(async () => {
     await kill(child);
     await rm(folder, { recursive: true, force: true });
   });
@@ -65,9 +69,9 @@ export async function startAgent(
     pid: child.pid ?? 0,
     kill: async () => kill(child),
     pause: () => void child.kill("SIGSTOP"),
-    wake: () => void child.kill("SIGCONT"),
+    resume: () => void child.kill("SIGCONT"),
     configure,
-    said: () => Buffer.concat(output).toString(),
+    output: () => Buffer.concat(output).toString(),
   };
 }
 

@@ -7,8 +7,8 @@ export interface Needle {
 }
 
 /** A secret's prefix of this length counts as a leak. It is too long to occur by chance. */
-const PREFIX = 10;
-const DIGEST_PREFIX = 12;
+const PREFIX_LENGTH = 10;
+const DIGEST_PREFIX_LENGTH = 12;
 
 /**
  * All encodings that would reveal the text, and the unkeyed digests that would allow guessing it.
@@ -16,21 +16,21 @@ const DIGEST_PREFIX = 12;
 export function needlesOf(name: string, text: string): readonly Needle[] {
   const base64 = Buffer.from(text).toString("base64");
   const forms: readonly (readonly [string, string])[] = [
-    ["text", text.slice(0, PREFIX)],
-    ["base64", base64.slice(0, PREFIX)],
-    ["base64 of base64", Buffer.from(base64).toString("base64").slice(0, PREFIX)],
+    ["text", text.slice(0, PREFIX_LENGTH)],
+    ["base64", base64.slice(0, PREFIX_LENGTH)],
+    ["base64 of base64", Buffer.from(base64).toString("base64").slice(0, PREFIX_LENGTH)],
     [
       "hex",
       Buffer.from(text)
         .toString("hex")
-        .slice(0, 2 * PREFIX),
+        .slice(0, 2 * PREFIX_LENGTH),
     ],
     [
       "percent",
       [...Buffer.from(text)]
         .map((byte) => `%${byte.toString(16)}`)
         .join("")
-        .slice(0, 3 * PREFIX),
+        .slice(0, 3 * PREFIX_LENGTH),
     ],
     ...digestsOf(text).map(([what, digest]) => [`${what} of text`, digest] as const),
     ...digestsOf(base64).map(([what, digest]) => [`${what} of base64`, digest] as const),
@@ -47,7 +47,7 @@ function digestsOf(text: string): readonly (readonly [string, string])[] {
   return ["sha256", "sha1", "md5", "sha512"].flatMap((algorithm) =>
     (["hex", "base64", "base64url"] as const).map((encoding) => {
       const digest = createHash(algorithm).update(text).digest(encoding);
-      return [`${algorithm} in ${encoding}`, digest.slice(0, DIGEST_PREFIX)] as const;
+      return [`${algorithm} in ${encoding}`, digest.slice(0, DIGEST_PREFIX_LENGTH)] as const;
     }),
   );
 }
@@ -58,9 +58,9 @@ function digestsOf(text: string): readonly (readonly [string, string])[] {
  */
 export function findLeaks(
   needles: readonly Needle[],
-  told: Readonly<Record<string, string>>,
+  outputs: Readonly<Record<string, string>>,
 ): readonly string[] {
-  return Object.entries(told).flatMap(([where, text]) => {
+  return Object.entries(outputs).flatMap(([where, text]) => {
     const lower = text.toLowerCase();
     return needles
       .filter((needle) => lower.includes(needle.text.toLowerCase()))

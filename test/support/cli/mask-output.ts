@@ -35,11 +35,14 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
 /** Hides what differs from run to run: ages, times, uids, versions, random names, addresses and the width of columns. */
 export function maskOutput(text: string, names: ReadonlyMap<string, string>): string {
   const masked = MASKS.reduce(
-    (left, [what, mask]) => left.replace(what, mask),
+    (result, [pattern, mask]) => result.replace(pattern, mask),
     text.replace(LOG_LINES, ""),
   );
-  return [...names].reduce((left, [name, shown]) => {
+  return [...names].reduce((result, [name, placeholder]) => {
     // Skips the name where it is an ordinary word in a sentence.
-    return left.replaceAll(new RegExp(`(?<![\\w.-])${name}(?![\\w.-]| in | cluster )`, "g"), shown);
+    return result.replaceAll(
+      new RegExp(`(?<![\\w.-])${name}(?![\\w.-]| in | cluster )`, "g"),
+      placeholder,
+    );
   }, masked);
 }

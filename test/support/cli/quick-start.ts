@@ -31,8 +31,8 @@ export async function runQuickStart(): Promise<QuickStart> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-newcomer-"));
   await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });
   const [page = 0, probes = 0] = await freePorts(2);
-  const written = await readFile(join(ROOT, "agent.config.yaml"), "utf8");
-  const config = written
+  const shippedConfig = await readFile(join(ROOT, "agent.config.yaml"), "utf8");
+  const config = shippedConfig
     .replace("127.0.0.1:8080", `127.0.0.1:${page}`)
     .replace("127.0.0.1:8081", `127.0.0.1:${probes}`)
     .replace(/^ {2}connect: embedded.*$/m, "$&\n  embedded: { podStart: 100ms }")
@@ -41,10 +41,10 @@ export async function runQuickStart(): Promise<QuickStart> {
   const agent = spawnLockstep(["run"], { folder, timeoutMs: 600_000 });
   async function stop(): Promise<void> {
     agent.signal("SIGKILL");
-    await agent.ended;
+    await agent.exited;
     await rm(folder, { recursive: true, force: true });
   }
-  await eventually("in sync", () => agent.said().includes("example: in sync"), {
+  await eventually("in sync", () => agent.output().includes("example: in sync"), {
     timeoutMs: 40_000,
   }).catch(async (error) => {
     await stop();
@@ -68,11 +68,11 @@ export async function runQuickStart(): Promise<QuickStart> {
 
 async function connect(kubeconfig: string): Promise<KubeClient> {
   const file: unknown = parse(await readFile(kubeconfig, "utf8"));
-  const read = isJsonObject(file) ? file : {};
-  const ca = textAt(read, "clusters", 0, "cluster", "certificate-authority-data") ?? "";
+  const document = isJsonObject(file) ? file : {};
+  const ca = textAt(document, "clusters", 0, "cluster", "certificate-authority-data") ?? "";
   return new KubeClient({
-    url: textAt(read, "clusters", 0, "cluster", "server") ?? "",
+    url: textAt(document, "clusters", 0, "cluster", "server") ?? "",
     ca: Buffer.from(ca, "base64").toString("utf8"),
-    token: textAt(read, "users", 0, "user", "token") ?? "",
+    token: textAt(document, "users", 0, "user", "token") ?? "",
   });
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { TestContext } from "vitest";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
-import { admin, takeUser } from "../cluster/real-cluster.ts";
+import { admin, reserveUser } from "../cluster/real-cluster.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
 import { openWorkspace, type Workspace } from "./workspace.ts";
@@ -21,24 +21,28 @@ interface ReplicaSet extends Workspace {
   readonly values: () => Promise<Record<string, string>>;
   edit(name: string): Promise<void>;
   /** How many stack Leases each holder has, in ascending order. */
-  readonly shares: () => Promise<readonly number[]>;
+  readonly leaseCounts: () => Promise<readonly number[]>;
 }
 
 /** Agent processes that share a namespace and a repository. They are killed when the test ends. */
 export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> {
-  const place = await openWorkspace();
-  const { folder, namespace, agentNamespace } = place;
+  const workspace = await openWorkspace();
+  const { folder, namespace, agentNamespace } = workspace;
   const configMaps = { apiVersion: "v1", kind: "ConfigMap", namespace };
-  context.onTestFinished(async () => place.close());
+  context.onTestFinished(async () => workspace.close());
   return {
-    ...place,
+    ...workspace,
     async start(stacks, kubeconfig) {
-      const user = await takeUser();
+      const user = await reserveUser();
       const [page, probes] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
       const config = {
         cluster: { name: "test", connect: "kubeconfig", kubeconfig: kubeconfig ?? user.kubeconfig },
         agent: { namespace: agentNamespace, workDir: user.name, page, probes },
-        stacks: stacks.map((stack) => ({ namespace, source: { url: place.repository }, ...stack })),
+        stacks: stacks.map((stack) => ({
+          namespace,
+          source: { url: workspace.repository },
+          ...stack,
+        })),
       };
       const file = join(folder, `${user.name}.yaml`);
       await writeFile(file, JSON.stringify(config));
@@ -48,11 +52,11 @@ export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> 
       });
       context.onTestFinished(async () => {
         running.signal("SIGKILL");
-        await running.ended;
+        await running.exited;
       });
       context.onTestFailed(() => {
         process.stderr.write(
-          `${context.task.name}, ${user.name}:\n${running.said().slice(-2500)}\n`,
+          `${context.task.name}, ${user.name}:\n${running.output().slice(-2500)}\n`,
         );
       });
       return {
@@ -72,7 +76,7 @@ export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> 
       const merge = { data: { value: "edited" } };
       await admin().patch({ ...configMaps, name }, { merge }, { as: "kubectl-edit" });
     },
-    async shares() {
+    async leaseCounts() {
       const leases = await admin().list({
         apiVersion: "coordination.k8s.io/v1",
         kind: "Lease",

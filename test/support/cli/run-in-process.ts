@@ -24,7 +24,7 @@ export async function runInProcess(
   const parsed = parseArguments(args, "0.0.0");
   if (!parsed.ok) {
     const stderr = renderValidationErrors(parsed.problems, PLAIN);
-    return { code: EXIT_CODES.problem, stdout: "", stderr };
+    return { code: EXIT_CODES.invalidInput, stdout: "", stderr };
   }
   if ("text" in parsed.value) throw new Error("help and version need the built program");
   const output = { stdout: "", stderr: "" };
@@ -48,7 +48,7 @@ function createContext(
   const base = { ...readEnvironment({}), token: undefined, clock: createSystemClock() };
   const context: Partial<CommandContext> = {
     readConfig: readConfigFile,
-    findFolder: openFolder,
+    openFolder,
     openRenderers: (config, stack) =>
       openRenderers(stack, resolveSourceOptions({ config, stack, configFolder }, base), {}),
     log: createLog({ level: "info", format: "json", write }),

@@ -27,10 +27,10 @@ export interface LockstepResult {
 /** The built program while it runs. */
 export interface RunningLockstep {
   /** Its stdout and stderr so far. */
-  said(): string;
+  output(): string;
   signal(name: "SIGTERM" | "SIGINT" | "SIGKILL" | "SIGSTOP" | "SIGCONT"): void;
   /** Resolves when it exits. */
-  readonly ended: Promise<LockstepResult>;
+  readonly exited: Promise<LockstepResult>;
 }
 
 /** Starts `node dist/main.js`; killed when the test ends. */
@@ -48,7 +48,7 @@ export async function lockstep(
   args: readonly string[],
   options: LockstepOptions,
 ): Promise<LockstepResult> {
-  return spawnLockstep(args, options).ended;
+  return spawnLockstep(args, options).exited;
 }
 
 /** Starts `node dist/main.js`. The caller must stop the process. */
@@ -63,22 +63,22 @@ export function spawnLockstep(
     timeout: timeoutMs,
     killSignal: "SIGKILL",
   });
-  const texts = { stdout: "", stderr: "" };
+  const output = { stdout: "", stderr: "" };
   for (const name of ["stdout", "stderr"] as const) {
     child[name].setEncoding("utf8").on("data", (text: string) => {
-      texts[name] += text;
+      output[name] += text;
     });
   }
   return {
-    said: () => `${texts.stdout}${texts.stderr}`,
+    output: () => `${output.stdout}${output.stderr}`,
     signal(name) {
       child.kill(name);
     },
-    ended: endOf(child).then((code) => ({ code, ...texts })),
+    exited: waitForExit(child).then((code) => ({ code, ...output })),
   };
 }
 
-async function endOf(child: ChildProcess): Promise<number | undefined> {
+async function waitForExit(child: ChildProcess): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     child.on("error", reject);
     child.on("close", (code) => {

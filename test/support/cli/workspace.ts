@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { freshNamespace, type TestUser, takeUser } from "../cluster/real-cluster.ts";
+import { freshNamespace, type TestUser, reserveUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, git, makeRepository } from "../git/git-repository.ts";
 import { freePorts } from "../real/free-ports.ts";
 
@@ -42,15 +42,15 @@ export async function openWorkspace(): Promise<Workspace> {
   const repository = await makeRepository(join(folder, "repository.git"));
   const [page = 0, probes = 0] = await freePorts(2);
   const namespace = await freshNamespace();
-  const place = { folder, namespace, page, probes, user: await takeUser() };
-  const workplace: Workspace = {
-    ...place,
+  const settings = { folder, namespace, page, probes, user: await reserveUser() };
+  const workspace: Workspace = {
+    ...settings,
     repository,
     agentNamespace: agentNamespaceOf(namespace),
     page: `http://127.0.0.1:${page}`,
     probes: `http://127.0.0.1:${probes}`,
     async configure(change = {}) {
-      await writeFile(join(folder, "agent.config.yaml"), stringify(configOf(place, change)));
+      await writeFile(join(folder, "agent.config.yaml"), stringify(configOf(settings, change)));
     },
     commit: async (files, from) =>
       commitFiles(repository, { files, ...(from === undefined ? {} : { from }) }),
@@ -59,11 +59,11 @@ export async function openWorkspace(): Promise<Workspace> {
     },
     close: async () => rm(folder, { recursive: true, force: true }),
   };
-  await workplace.configure();
-  return workplace;
+  await workspace.configure();
+  return workspace;
 }
 
-interface Place {
+interface WorkspaceSettings {
   readonly namespace: string;
   readonly page: number;
   readonly probes: number;
@@ -74,7 +74,10 @@ function agentNamespaceOf(namespace: string): string {
   return `${namespace}-agent`;
 }
 
-function configOf({ namespace, page, probes, user }: Place, change: ConfigChange): JsonObject {
+function configOf(
+  { namespace, page, probes, user }: WorkspaceSettings,
+  change: ConfigChange,
+): JsonObject {
   return {
     cluster: {
       name: "test",

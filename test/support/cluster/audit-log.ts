@@ -40,18 +40,18 @@ export async function auditSince(
     mark,
     filter.user ?? filter.namespace,
   );
-  return entries.filter((entry) => isWanted(entry, filter));
+  return entries.filter((entry) => matchesFilter(entry, filter));
 }
 
 /** An entry as one line for a table: `patch deployments/web dry-run 200`. */
-export function briefEntry(entry: AuditEntry): string {
-  const what = [entry.resource, entry.subresource].filter((part) => part !== "").join(".");
-  const object = entry.name === "" ? what : `${what}/${entry.name}`;
+export function summarizeEntry(entry: AuditEntry): string {
+  const resource = [entry.resource, entry.subresource].filter((part) => part !== "").join(".");
+  const object = entry.name === "" ? resource : `${resource}/${entry.name}`;
   return `${entry.verb} ${object}${entry.isDryRun ? " dry-run" : ""} ${entry.code}`;
 }
 
 /** Whether this is the node's final delete of a stopped pod. A busy node may repeat it. */
-export function isPodEnd(entry: AuditEntry): boolean {
+export function isFinalPodDelete(entry: AuditEntry): boolean {
   return (
     entry.verb === "delete" &&
     entry.resource === "pods" &&
@@ -60,7 +60,7 @@ export function isPodEnd(entry: AuditEntry): boolean {
   );
 }
 
-function isWanted(entry: AuditEntry, filter: AuditFilter): boolean {
+function matchesFilter(entry: AuditEntry, filter: AuditFilter): boolean {
   return (
     (filter.user ?? entry.user) === entry.user &&
     (filter.namespace ?? entry.namespace) === entry.namespace &&

@@ -31,7 +31,7 @@ export function configMapRef(namespace: string, name: string): ObjectRef {
  * Adds the live object's uid and resourceVersion to the body, as every apply to an existing object
  * does.
  */
-export function guarded(body: JsonObject, live: JsonObject): JsonObject {
+export function withPreconditions(body: JsonObject, live: JsonObject): JsonObject {
   const metadata = objectAt(body, "metadata");
   return {
     ...body,
@@ -47,8 +47,8 @@ export function managersOf(object: JsonObject): readonly string[] {
 }
 
 /** Sorted names, without the ConfigMap that every namespace has. */
-export function namesIn(following: ResourceWatch): readonly string[] {
-  return [...following.state().objects.values()]
+export function namesIn(watch: ResourceWatch): readonly string[] {
+  return [...watch.state().objects.values()]
     .map((object) => textAt(object, "metadata", "name") ?? "")
     .filter((name) => name !== "kube-root-ca.crt")
     .toSorted();

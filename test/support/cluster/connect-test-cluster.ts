@@ -5,7 +5,7 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import { SILENT_LOG, SYSTEM_CLOCK } from "../time/system-ports.ts";
-import { type TestUser, takeUser } from "./real-cluster.ts";
+import { type TestUser, reserveUser } from "./real-cluster.ts";
 
 /**
  * The product's connection to the shared control plane, with its own user. It closes when the test
@@ -30,7 +30,7 @@ export interface TestConnectionOptions {
 export async function connectTestCluster(
   options: TestConnectionOptions = {},
 ): Promise<TestConnection> {
-  const user = options.user ?? (await takeUser());
+  const user = options.user ?? (await reserveUser());
   const errors: string[] = [];
   const { cluster, lease } = connectKubernetes({
     credentials: { kind: "kubeconfig", files: [user.kubeconfig], context: undefined },

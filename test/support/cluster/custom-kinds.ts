@@ -22,8 +22,11 @@ export async function serveKind(
   { hasStatus = false } = {},
 ): Promise<ResourceBuilder> {
   const plural = `${kind.toLowerCase()}s`;
-  const free = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
-  const status = { type: "object", properties: { conditions: { type: "array", items: free } } };
+  const anyObject = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+  const status = {
+    type: "object",
+    properties: { conditions: { type: "array", items: anyObject } },
+  };
   const version = {
     name: "v1alpha1",
     served: true,
@@ -32,7 +35,7 @@ export async function serveKind(
     schema: {
       openAPIV3Schema: {
         type: "object",
-        properties: hasStatus ? { spec: free, status } : { spec: free },
+        properties: hasStatus ? { spec: anyObject, status } : { spec: anyObject },
       },
     },
   };

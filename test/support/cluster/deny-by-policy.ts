@@ -2,7 +2,7 @@ import { onTestFinished } from "vitest";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { settings } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
-import { KubeRefusal, type Target } from "./kube-client.ts";
+import { KubeError, type Target } from "./kube-client.ts";
 import { admin } from "./real-cluster.ts";
 
 const GROUP = "admissionregistration.k8s.io/v1";
@@ -20,7 +20,7 @@ export async function denyForbiddenSettings(namespace: string): Promise<void> {
       resources: ["configmaps"],
     },
     expression: "!has(object.data) || !('forbidden' in object.data)",
-    trial: async () => {
+    probe: async () => {
       await admin().create(settings("try", { forbidden: "1" }, { namespace }), { isDryRun: true });
     },
   });
@@ -36,7 +36,7 @@ export async function denyDowngrades(es: Target): Promise<void> {
       resources: ["elasticsearches"],
     },
     expression: "object.spec.version >= oldObject.spec.version",
-    trial: async () => {
+    probe: async () => {
       const merge = { spec: { version: "0.0.1" } };
       await admin().patch(es, { merge }, { as: "trial", isDryRun: true });
     },
@@ -53,7 +53,7 @@ export async function denyNewJobs(namespace: string, job: JsonObject): Promise<v
       resources: ["jobs"],
     },
     expression: "object.spec.template.spec.containers.all(each, each.image != 'run:denied')",
-    trial: async () => {
+    probe: async () => {
       await admin().create(withMetadata(job, { namespace }), { isDryRun: true });
     },
   });
@@ -75,7 +75,7 @@ export async function denyRollouts(workload: Target): Promise<() => Promise<void
       resources: ["deployments"],
     },
     expression: `object.metadata.name != '${name}' || object.spec.template == oldObject.spec.template`,
-    trial: async () => {
+    probe: async () => {
       await admin().patch(
         workload,
         { merge: { spec: { template } } },
@@ -87,7 +87,7 @@ export async function denyRollouts(workload: Target): Promise<() => Promise<void
     await admin().delete(bindingIn(namespace));
     await eventually("the policy is gone", async () => {
       const merge = { spec: { template } };
-      return !(await isRefused(async () => {
+      return !(await isRejected(async () => {
         await admin().patch(workload, { merge }, { as: "trial", isDryRun: true });
       }));
     });
@@ -111,10 +111,10 @@ interface Policy {
   /** A CEL expression. Requests for which it is false are rejected. */
   readonly expression: string;
   /** A request that is rejected once the policy is in effect. */
-  readonly trial: () => Promise<void>;
+  readonly probe: () => Promise<void>;
 }
 
-async function denyByPolicy(namespace: string, { rule, expression, trial }: Policy): Promise<void> {
+async function denyByPolicy(namespace: string, { rule, expression, probe }: Policy): Promise<void> {
   const name = `no-forbidden-${namespace}`;
   const policy = { apiVersion: GROUP, kind: "ValidatingAdmissionPolicy", name };
   const binding = bindingIn(namespace);
@@ -141,15 +141,15 @@ async function denyByPolicy(namespace: string, { rule, expression, trial }: Poli
     metadata: { name },
     spec: { policyName: name, validationActions: ["Deny"] },
   });
-  await eventually("the policy is in force", async () => isRefused(trial));
+  await eventually("the policy is in force", async () => isRejected(probe));
 }
 
-async function isRefused(trial: () => Promise<void>): Promise<boolean> {
+async function isRejected(probe: () => Promise<void>): Promise<boolean> {
   try {
-    await trial();
+    await probe();
     return false;
   } catch (error) {
-    if (error instanceof KubeRefusal && error.status === 422) return true;
+    if (error instanceof KubeError && error.status === 422) return true;
     throw error;
   }
 }

@@ -10,8 +10,8 @@ import { admin } from "./real-cluster.ts";
 /**
  * Whether all workloads in a namespace have settled. Pods that never become ready count as settled.
  */
-export async function isAtRest(namespace: string): Promise<boolean> {
-  const [pods = [], deployments = [], sets = [], jobs = []] = await Promise.all(
+export async function isSettled(namespace: string): Promise<boolean> {
+  const [pods = [], deployments = [], statefulSets = [], jobs = []] = await Promise.all(
     [
       { apiVersion: "v1", kind: "Pod" },
       { apiVersion: "apps/v1", kind: "Deployment" },
@@ -19,13 +19,13 @@ export async function isAtRest(namespace: string): Promise<boolean> {
       { apiVersion: "batch/v1", kind: "Job" },
     ].map(async (kind) => admin().list({ ...kind, namespace })),
   );
-  const workloads = [...deployments, ...sets, ...jobs];
+  const workloads = [...deployments, ...statefulSets, ...jobs];
   const names = new Set(workloads.map(nameOf));
-  const arePodsAtRest = pods.every((pod) => names.has(appOf(pod)) && isPodAtRest(pod));
+  const arePodsSettled = pods.every((pod) => names.has(appOf(pod)) && isPodSettled(pod));
   return (
-    arePodsAtRest &&
-    [...deployments, ...sets].every((each) => isRolledOut(each, podsOf(each, pods))) &&
-    jobs.every((each) => isJobAtRest(each, podsOf(each, pods)))
+    arePodsSettled &&
+    [...deployments, ...statefulSets].every((each) => isRolledOut(each, podsOf(each, pods))) &&
+    jobs.every((each) => isJobSettled(each, podsOf(each, pods)))
   );
 }
 
@@ -33,7 +33,7 @@ function podsOf(workload: JsonObject, pods: readonly JsonObject[]): readonly Jso
   return pods.filter((pod) => appOf(pod) === nameOf(workload));
 }
 
-function isPodAtRest(pod: JsonObject): boolean {
+function isPodSettled(pod: JsonObject): boolean {
   if (textAt(pod, "metadata", "deletionTimestamp") !== undefined) return false;
   const phase = textAt(pod, "status", "phase") ?? "";
   if (phase === "Succeeded" || phase === "Failed") return true;
@@ -45,30 +45,32 @@ function isPodAtRest(pod: JsonObject): boolean {
 function isRolledOut(workload: JsonObject, pods: readonly JsonObject[]): boolean {
   if (textAt(workload, "metadata", "deletionTimestamp") !== undefined) return true;
   const wanted = numberAt(workload, "spec", "replicas");
-  const isCounted =
+  const doesStatusMatchPods =
     numberAt(workload, "status", "observedGeneration") ===
       numberAt(workload, "metadata", "generation") &&
     countAt(workload, "replicas") === pods.length &&
     countAt(workload, "readyReplicas") === pods.filter(isReady).length;
   // A StatefulSet does not replace a pod that never got ready.
-  const isReplaced = isSet(workload) || countAt(workload, "updatedReplicas") === wanted;
-  if (pods.some(isStuck)) return isCounted && isReplaced;
+  const isReplaced = isStatefulSet(workload) || countAt(workload, "updatedReplicas") === wanted;
+  if (pods.some(isStuck)) return doesStatusMatchPods && isReplaced;
   const counts = ["replicas", "readyReplicas", "updatedReplicas", "availableReplicas"];
   const isCurrent =
     textAt(workload, "status", "currentRevision") === textAt(workload, "status", "updateRevision");
-  return isCounted && isCurrent && counts.every((field) => countAt(workload, field) === wanted);
+  return (
+    doesStatusMatchPods && isCurrent && counts.every((field) => countAt(workload, field) === wanted)
+  );
 }
 
 /** Whether the workload is a StatefulSet. It checks the spec, because list items have no `kind`. */
-function isSet({ spec }: JsonObject): boolean {
+function isStatefulSet({ spec }: JsonObject): boolean {
   return textAt(spec, "serviceName") !== undefined;
 }
 
-function isJobAtRest(job: JsonObject, pods: readonly JsonObject[]): boolean {
-  const hasEnded = listAt(job, "status", "conditions").some(
+function isJobSettled(job: JsonObject, pods: readonly JsonObject[]): boolean {
+  const hasFinished = listAt(job, "status", "conditions").some(
     (each) => ["Complete", "Failed"].includes(textAt(each, "type") ?? "") && isTrue(each),
   );
-  return hasEnded || (pods.some(isStuck) && countAt(job, "active") === pods.length);
+  return hasFinished || (pods.some(isStuck) && countAt(job, "active") === pods.length);
 }
 
 function countAt(workload: JsonObject, field: string): number {

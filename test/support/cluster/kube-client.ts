@@ -47,15 +47,15 @@ export interface KubeRequest {
 }
 
 /** An error response to a test's own request. */
-export class KubeRefusal extends Error {
+export class KubeError extends Error {
   override readonly name = "KubeRefusal";
   readonly status: number;
   readonly body: JsonObject;
 
-  constructor(what: string, answer: KubeResponse) {
-    super(`${what}: ${answer.status} ${textAt(answer.body, "message") ?? ""}`);
-    this.status = answer.status;
-    this.body = answer.body;
+  constructor(what: string, response: KubeResponse) {
+    super(`${what}: ${response.status} ${textAt(response.body, "message") ?? ""}`);
+    this.status = response.status;
+    this.body = response.body;
   }
 }
 
@@ -71,7 +71,7 @@ const PATCH_TYPES = {
 
 /**
  * A minimal JSON client for the API server. It shares no request code with the product, so tests
- * can use it to check the product. Methods throw `KubeRefusal` for a status of 400 or above.
+ * can use it to check the product. Methods throw `KubeError` for a status of 400 or above.
  */
 export class KubeClient {
   readonly address: KubeAddress;
@@ -91,9 +91,9 @@ export class KubeClient {
 
   /** Like `get`, but returns `undefined` for a missing object. */
   async find(target: Target): Promise<JsonObject | undefined> {
-    const answer = await this.request({ method: "GET", path: await this.pathOf(target) });
-    if (answer.status === 404) return undefined;
-    return bodyOf("GET", answer);
+    const response = await this.request({ method: "GET", path: await this.pathOf(target) });
+    if (response.status === 404) return undefined;
+    return bodyOf("GET", response);
   }
 
   async list(kind: Omit<Target, "name">, labelSelector = ""): Promise<readonly JsonObject[]> {
@@ -136,25 +136,25 @@ export class KubeClient {
 
   /** Deletes with background propagation by default. A missing object is not an error. */
   async delete(target: Target, options: JsonObject = {}): Promise<void> {
-    const answer = await this.request({
+    const response = await this.request({
       method: "DELETE",
       path: await this.pathOf(target),
       body: { propagationPolicy: "Background", ...options },
     });
-    if (answer.status !== 404) bodyOf("DELETE", answer);
+    if (response.status !== 404) bodyOf("DELETE", response);
   }
 
   /**
    * Sends any request, and returns error responses instead of throwing. Retries on 429, which the
    * server returns for a kind that was just added.
    */
-  async request(sent: KubeRequest): Promise<KubeResponse> {
+  async request(input: KubeRequest): Promise<KubeResponse> {
     for (let tries = 1; tries < BUSY_TRIES_MAX; tries += 1) {
-      const answer = await this.#requestOnce(sent);
-      if (answer.status !== 429) return answer;
+      const response = await this.#requestOnce(input);
+      if (response.status !== 429) return response;
       await delay(BUSY_WAIT_MS);
     }
-    return this.#requestOnce(sent);
+    return this.#requestOnce(input);
   }
 
   async #requestOnce({ method, path, body, ...types }: KubeRequest): Promise<KubeResponse> {
@@ -191,29 +191,29 @@ export class KubeClient {
     await this.#agent.close();
   }
 
-  async #send(sent: KubeRequest): Promise<JsonObject> {
-    return bodyOf(`${sent.method} ${sent.path}`, await this.request(sent));
+  async #send(input: KubeRequest): Promise<JsonObject> {
+    return bodyOf(`${input.method} ${input.path}`, await this.request(input));
   }
 
   async #pluralOf({ apiVersion, kind }: Target): Promise<string> {
-    const known = pluralIn(await this.#resourcesOf(apiVersion), kind);
-    if (known !== undefined) return known;
+    const cached = pluralIn(await this.#resourcesOf(apiVersion), kind);
+    if (cached !== undefined) return cached;
     // A CRD may have been added since discovery was cached.
     this.#resources.delete(apiVersion);
-    const found = pluralIn(await this.#resourcesOf(apiVersion), kind);
-    if (found === undefined) throw new Error(`the server knows no ${kind} in ${apiVersion}`);
-    return found;
+    const match = pluralIn(await this.#resourcesOf(apiVersion), kind);
+    if (match === undefined) throw new Error(`the server knows no ${kind} in ${apiVersion}`);
+    return match;
   }
 
   async #resourcesOf(apiVersion: string): Promise<readonly Json[]> {
-    const known = this.#resources.get(apiVersion);
-    if (known !== undefined) return known;
+    const cached = this.#resources.get(apiVersion);
+    if (cached !== undefined) return cached;
     const base = apiVersion.includes("/") ? "/apis" : "/api";
-    const asked = this.request({ method: "GET", path: `${base}/${apiVersion}` }).then((answer) =>
-      listAt(answer.body, "resources"),
+    const pending = this.request({ method: "GET", path: `${base}/${apiVersion}` }).then(
+      (response) => listAt(response.body, "resources"),
     );
-    this.#resources.set(apiVersion, asked);
-    return asked;
+    this.#resources.set(apiVersion, pending);
+    return pending;
   }
 }
 
@@ -229,10 +229,10 @@ export function targetOf(object: JsonObject): Target {
 }
 
 function pluralIn(resources: readonly Json[], kind: string): string | undefined {
-  const found = resources.find(
+  const match = resources.find(
     (each) => textAt(each, "kind") === kind && !(textAt(each, "name") ?? "/").includes("/"),
   );
-  return textAt(found, "name");
+  return textAt(match, "name");
 }
 
 function queryOf({ as, force, isDryRun }: WriteOptions): string {
@@ -254,9 +254,9 @@ function onlyEntry(
   throw new Error("an empty patch");
 }
 
-function bodyOf(what: string, answer: KubeResponse): JsonObject {
-  if (answer.status >= 400) throw new KubeRefusal(what, answer);
-  return answer.body;
+function bodyOf(what: string, response: KubeResponse): JsonObject {
+  if (response.status >= 400) throw new KubeError(what, response);
+  return response.body;
 }
 
 function parse(text: string): JsonObject {

@@ -51,7 +51,7 @@ export async function installWebhook(rule: WebhookRule): Promise<void> {
     await rm(folder, { recursive: true });
   });
   await admin().create(configuration(rule, { name, port, ca }));
-  await eventually("the webhook is in force", async () => isInForce(rule.namespace));
+  await eventually("the webhook is in force", async () => isInEffect(rule.namespace));
 }
 
 async function respond(
@@ -66,7 +66,7 @@ async function respond(
 
 function configuration(
   rule: WebhookRule,
-  at: { readonly name: string; readonly port: number; readonly ca: Buffer },
+  endpoint: { readonly name: string; readonly port: number; readonly ca: Buffer },
 ): JsonObject {
   const rules = [
     [rule.apiGroup, rule.resource],
@@ -80,13 +80,13 @@ function configuration(
   return {
     apiVersion: GROUP,
     kind: "MutatingWebhookConfiguration",
-    metadata: { name: at.name },
+    metadata: { name: endpoint.name },
     webhooks: [
       {
         name: "test.lockstep.dev",
         clientConfig: {
-          url: `https://127.0.0.1:${at.port}/`,
-          caBundle: at.ca.toString("base64"),
+          url: `https://127.0.0.1:${endpoint.port}/`,
+          caBundle: endpoint.ca.toString("base64"),
         },
         rules,
         namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": rule.namespace } },
@@ -115,7 +115,7 @@ function answer(review: unknown, rule: WebhookRule): JsonObject {
   };
 }
 
-function isOf(rule: WebhookRule, request: JsonObject | undefined): boolean {
+function matchesRule(rule: WebhookRule, request: JsonObject | undefined): boolean {
   return valueAt(request, "resource", "resource") === rule.resource;
 }
 
@@ -126,10 +126,10 @@ function choosePatch(
 ): readonly Json[] {
   const isProbe = valueAt(object, "metadata", "name") === PROBE;
   if (isProbe) return [{ op: "add", path: "/data", value: { seen: "yes" } }];
-  return isOf(rule, request) ? rule.mutate(object) : [];
+  return matchesRule(rule, request) ? rule.mutate(object) : [];
 }
 
-async function isInForce(namespace: string): Promise<boolean> {
+async function isInEffect(namespace: string): Promise<boolean> {
   const probe = await admin().create(settings(PROBE, {}, { namespace }), { isDryRun: true });
   return valueAt(probe, "data", "seen") === "yes";
 }

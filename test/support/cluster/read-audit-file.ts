@@ -36,19 +36,19 @@ export interface AuditEntry {
  * The requests in the audit log from a byte offset on, in the order of their responses. Partial
  * lines at either end are skipped.
  *
- * @param mention Lines without this text are skipped unparsed. Most of the log belongs to other
+ * @param requiredText Lines without this text are skipped unparsed. Most of the log belongs to other
  * tests.
  */
 export async function readAuditFile(
   path: string,
   from: number,
-  mention = "",
+  requiredText = "",
 ): Promise<readonly AuditEntry[]> {
   const start = Math.max(from - 1, 0);
   const lines = (await textOf(createReadStream(path, { start }))).split("\n");
   return lines
     .slice(from === 0 ? 0 : 1, -1)
-    .filter((line) => line.includes(mention))
+    .filter((line) => line.includes(requiredText))
     .flatMap((line) => parseEntry(line) ?? []);
 }
 

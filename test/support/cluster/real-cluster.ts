@@ -46,30 +46,30 @@ export function admin(): KubeClient {
 /** Creates a namespace in which pods can run. It is never deleted. */
 export async function freshNamespace(prefix = "test"): Promise<string> {
   const name = `${prefix}-${randomBytes(5).toString("hex")}`;
-  await makeNamespace(name);
+  await createNamespace(name);
   return name;
 }
 
 /** Like `freshNamespace`, with a given name. */
-export async function makeNamespace(name: string): Promise<void> {
+export async function createNamespace(name: string): Promise<void> {
   await admin().create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
   const account = { apiVersion: "v1", kind: "ServiceAccount", namespace: name, name: "default" };
   await eventually(`${name} has its service account`, async () => admin().find(account));
 }
 
-const taken = new Set<string>();
+const reservedUsers = new Set<string>();
 
 /** Reserves an identity for this test: an administrator, or a user without permissions. */
-export async function takeUser(
+export async function reserveUser(
   { isAdmin }: { readonly isAdmin: boolean } = { isAdmin: true },
 ): Promise<TestUser> {
   const { folder, spareUsers, url, ca } = realCluster();
-  const user = spareUsers.find((each) => each.isAdmin === isAdmin && !taken.has(each.name));
+  const user = spareUsers.find((each) => each.isAdmin === isAdmin && !reservedUsers.has(each.name));
   if (user === undefined) {
     throw new Error("no spare user is left: raise the number in control-plane-plan.ts");
   }
   const { name, token } = user;
-  taken.add(name);
+  reservedUsers.add(name);
   const kubeconfig = await writeKubeconfig(join(folder, `${name}.kubeconfig`), { url, ca, token });
   return { name, token, kubeconfig };
 }

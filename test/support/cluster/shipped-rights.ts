@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Workspace } from "../cli/workspace.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
-import { admin, makeNamespace, realCluster } from "./real-cluster.ts";
+import { admin, createNamespace, realCluster } from "./real-cluster.ts";
 
 const RBAC = join(import.meta.dirname, "../../../manifests-example/agent/rbac.yaml");
 
@@ -13,9 +13,9 @@ const RBAC = join(import.meta.dirname, "../../../manifests-example/agent/rbac.ya
  *
  * @returns the path of the ServiceAccount's kubeconfig.
  */
-export async function grantShippedRights(place: Workspace): Promise<string> {
-  const { agentNamespace, namespace, folder } = place;
-  await makeNamespace(agentNamespace);
+export async function grantShippedRoles(workspace: Workspace): Promise<string> {
+  const { agentNamespace, namespace, folder } = workspace;
+  await createNamespace(agentNamespace);
   const metadata = { name: "lockstep", namespace: agentNamespace };
   await admin().create({ apiVersion: "v1", kind: "ServiceAccount", metadata });
   const shipped = await readFile(RBAC, "utf8");
@@ -24,13 +24,13 @@ export async function grantShippedRights(place: Workspace): Promise<string> {
     .replaceAll(/\b(name|namespace): shop$/gm, `$1: ${namespace}`)
     .replaceAll('["shop"]', `["${namespace}"]`)
     .replaceAll(/\bname: (lockstep-[a-z]+)$/gm, `name: $1-${namespace}`);
-  await expectDone(["apply", "--server-side", "-f", "-"], input);
-  const token = await expectDone(["-n", agentNamespace, "create", "token", "lockstep"]);
+  await runKubectl(["apply", "--server-side", "-f", "-"], input);
+  const token = await runKubectl(["-n", agentNamespace, "create", "token", "lockstep"]);
   const { url, ca } = realCluster();
   return writeKubeconfig(join(folder, "agent.kubeconfig"), { url, ca, token: token.trim() });
 }
 
-async function expectDone(args: readonly string[], input = ""): Promise<string> {
+async function runKubectl(args: readonly string[], input = ""): Promise<string> {
   const { code, stdout, stderr } = await kubectl(args, { input });
   if (code !== 0) throw new Error(`kubectl ${args.join(" ")}: ${stderr}`);
   return stdout;

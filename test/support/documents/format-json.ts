@@ -2,28 +2,31 @@ const LINE_MAX = 100;
 
 /** Formats JSON as Biome does: lists of scalars stay on one line where they fit. */
 export function formatJson(value: unknown): string {
-  return `${format(value, { indent: "", used: 0 })}\n`;
+  return `${format(value, { indent: "", column: 0 })}\n`;
 }
 
-interface Spot {
+interface Position {
   readonly indent: string;
   /** The number of characters before the value on its line. */
-  readonly used: number;
+  readonly column: number;
 }
 
-function format(value: unknown, spot: Spot): string {
-  const inner = `${spot.indent}  `;
+function format(value: unknown, position: Position): string {
+  const innerIndent = `${position.indent}  `;
   if (Array.isArray(value)) {
     const line = `[${value.map((item) => JSON.stringify(item)).join(", ")}]`;
-    const isPlain = value.every((item) => typeof item !== "object" || item === null);
-    if (value.length === 0 || (isPlain && spot.used + line.length < LINE_MAX)) return line;
-    const items = value.map((item) => inner + format(item, { indent: inner, used: inner.length }));
-    return `[\n${items.join(",\n")}\n${spot.indent}]`;
+    const isScalarList = value.every((item) => typeof item !== "object" || item === null);
+    if (value.length === 0 || (isScalarList && position.column + line.length < LINE_MAX))
+      return line;
+    const items = value.map(
+      (item) => innerIndent + format(item, { indent: innerIndent, column: innerIndent.length }),
+    );
+    return `[\n${items.join(",\n")}\n${position.indent}]`;
   }
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const members = Object.entries(value).map(([key, member]) => {
-    const head = `${inner}${JSON.stringify(key)}: `;
-    return head + format(member, { indent: inner, used: head.length });
+    const head = `${innerIndent}${JSON.stringify(key)}: `;
+    return head + format(member, { indent: innerIndent, column: head.length });
   });
-  return members.length === 0 ? "{}" : `{\n${members.join(",\n")}\n${spot.indent}}`;
+  return members.length === 0 ? "{}" : `{\n${members.join(",\n")}\n${position.indent}}`;
 }

@@ -11,7 +11,7 @@ const DAY_MS = 86_400_000;
 export const RULES: ProposalRules = { people: [], proposalMs: 7 * DAY_MS };
 
 /** A change by kubectl-edit of `/data/<name>` in ConfigMap `shop/a`, from `1` to `2`. */
-export function proposed(name: string, drift: Partial<ProposedDrift> = {}): ProposedDrift {
+export function proposedDrift(name: string, drift: Partial<ProposedDrift> = {}): ProposedDrift {
   return {
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "a" },
     class: "changed",
@@ -23,7 +23,7 @@ export function proposed(name: string, drift: Partial<ProposedDrift> = {}): Prop
   };
 }
 
-export function found(
+export function proposalCandidate(
   drift: ProposedDrift,
   action: ProposalCandidate["action"],
   mode?: ProposalCandidate["mode"],
@@ -32,35 +32,39 @@ export function found(
 }
 
 /** The proposals after a pass on day `day` that checked only the ConfigMap `a`. */
-export function lookAt(
-  book: ProposalList,
+export function proposalsAfterPass(
+  proposals: ProposalList,
   day: number,
   drifts: readonly ProposalCandidate[],
 ): ProposalList {
-  return snapshotWith(RULES, { book, day, drifts });
+  return proposalsWithRules(RULES, { proposals, day, drifts });
 }
 
 /** The proposals after a pass that checked only the ConfigMap `a`, under these rules. */
-export function snapshotWith(
+export function proposalsWithRules(
   rules: ProposalRules,
   {
-    book,
+    proposals,
     day,
     drifts,
   }: {
-    readonly book: ProposalList;
+    readonly proposals: ProposalList;
     readonly day: number;
     readonly drifts: readonly ProposalCandidate[];
   },
 ): ProposalList {
-  const judged = new Set<string>([objectKey(proposed("x").id)]);
-  return updateProposals(book, { found: drifts, judged, nowMs: day * DAY_MS }, rules);
+  const checkedKeys = new Set<string>([objectKey(proposedDrift("x").id)]);
+  return updateProposals(
+    proposals,
+    { proposalCandidates: drifts, checkedKeys, nowMs: day * DAY_MS },
+    rules,
+  );
 }
 
 /** Formats each proposal as `state path=live [in <pull request>] [declined]`. */
-export function brief(book: ProposalList): readonly string[] {
-  return book.map(({ drift, state, isDeclined, pullRequest }) => {
-    const where = pullRequest === 0 ? "" : ` in ${pullRequest}`;
-    return `${state} ${drift.path}=${drift.live === undefined ? "" : canonicalText(drift.live).replaceAll('"', "")}${where}${isDeclined ? " declined" : ""}`;
+export function formatProposals(proposals: ProposalList): readonly string[] {
+  return proposals.map(({ drift, state, isDeclined, pullRequest }) => {
+    const pullRequestSuffix = pullRequest === 0 ? "" : ` in ${pullRequest}`;
+    return `${state} ${drift.path}=${drift.live === undefined ? "" : canonicalText(drift.live).replaceAll('"', "")}${pullRequestSuffix}${isDeclined ? " declined" : ""}`;
   });
 }

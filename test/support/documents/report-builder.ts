@@ -4,7 +4,7 @@ import type { Graph } from "../../../src/core/rollout/graph/model/edge.ts";
 import { driftStatus } from "./status-builder.ts";
 
 /** A report with one reverted drift of the stack `shop` on the cluster `demo`. */
-export function driftReport(written: Partial<DriftReport> = {}): DriftReport {
+export function driftReport(overrides: Partial<DriftReport> = {}): DriftReport {
   return {
     version: 1,
     cluster: "demo",
@@ -17,20 +17,20 @@ export function driftReport(written: Partial<DriftReport> = {}): DriftReport {
     held: [],
     fights: [],
     tiers: [],
-    ...written,
+    ...overrides,
   };
 }
 
-export function reportEntry(id: string, written: Partial<ReportEntry> = {}): ReportEntry {
-  return { ...driftStatus(id), state: "reverted", ...written };
+export function reportEntry(id: string, overrides: Partial<ReportEntry> = {}): ReportEntry {
+  return { ...driftStatus(id), state: "reverted", ...overrides };
 }
 
 /** A graph without edges, in which each object's tier is its index in the list. */
 export function graphOf(...ids: readonly string[]): Graph {
-  const known = ids.flatMap((text) => parseObjectId(text) ?? []);
+  const objectIds = ids.flatMap((text) => parseObjectId(text) ?? []);
   return {
     edges: [],
-    tiers: new Map(known.map((id, tier) => [objectKey(id), tier])),
+    tiers: new Map(objectIds.map((id, tier) => [objectKey(id), tier])),
     unversioned: new Set(),
     cycles: [],
     refused: new Map(),

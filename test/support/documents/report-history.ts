@@ -4,12 +4,12 @@ import { redactStored } from "../../../src/core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../src/core/report/plan.ts";
-import { EMPTY_QUEUE, forgetCommitted, type ReportQueue } from "../../../src/core/report/queue.ts";
+import { EMPTY_QUEUE, removeCommitted, type ReportQueue } from "../../../src/core/report/queue.ts";
 import { graphOf } from "./report-builder.ts";
 import { driftStatus } from "./status-builder.ts";
 
 const MINUTE_MS = 60_000;
-export const EVERY_MS = 5 * MINUTE_MS;
+export const REPORT_INTERVAL_MS = 5 * MINUTE_MS;
 
 /** Models a report branch and the state of its publisher. */
 export class ReportHistory {
@@ -24,8 +24,8 @@ export class ReportHistory {
    * Runs a pass at that minute, or only a retry if no drifts are given, and returns the decision.
    * Each drift is `name=value [action]`.
    */
-  at(minute: number, ...written: readonly [(readonly string[])?]): string {
-    const decision = this.#decide(minute, written[0]);
+  passAt(minute: number, ...driftSpecs: readonly [(readonly string[])?]): string {
+    const decision = this.#decide(minute, driftSpecs[0]);
     this.#queue = decision.queue;
     if (decision.kind === "commit" && !this.isDown) this.#commit(decision, minute);
     return brief(decision);
@@ -36,15 +36,15 @@ export class ReportHistory {
     this.#lastCommitAtMs = undefined;
   }
 
-  #decide(minute: number, written: readonly string[] | undefined): ReportDecision {
+  #decide(minute: number, driftSpecs: readonly string[] | undefined): ReportDecision {
     return planReport({
       location: { path: "drift-reports", cluster: "demo", stack: "shop" },
       previous: this.#tip,
-      drifts: written?.map((text) => driftAt(text, minute)),
+      drifts: driftSpecs?.map((text) => driftAt(text, minute)),
       queue: this.#queue,
       nowMs: minute * MINUTE_MS,
       lastCommitAtMs: this.#lastCommitAtMs,
-      everyMs: EVERY_MS,
+      everyMs: REPORT_INTERVAL_MS,
       status: {
         revision: "c0ffee",
         objects: [],
@@ -57,7 +57,7 @@ export class ReportHistory {
   }
 
   #commit(decision: Extract<ReportDecision, { kind: "commit" }>, minute: number): void {
-    this.#queue = forgetCommitted(decision.queue, decision.queue);
+    this.#queue = removeCommitted(decision.queue, decision.queue);
     this.#tip = parseReport(
       JSON.parse(decision.files.get("drift-reports/demo/shop.json") ?? "null"),
     );
@@ -86,10 +86,10 @@ export function driftAt(text: string, minute: number): DriftStatus {
 function brief(decision: ReportDecision): string {
   if (decision.kind === "keep") return "keep";
   if (decision.kind === "wait") return `wait until ${decision.untilMs / MINUTE_MS}`;
-  const { drift: found, entries, dropped } = decision.report;
-  const shown = entries.map(
+  const { drift: driftState, entries, dropped } = decision.report;
+  const entryLines = entries.map(
     ({ id, live, state }) =>
       `${id.split("/")[2]}=${canonicalText(live).replaceAll('"', "")} ${state}`,
   );
-  return `commit ${found}: ${[...shown, ...(dropped > 0 ? [`${dropped} dropped`] : [])].join(", ")}`;
+  return `commit ${driftState}: ${[...entryLines, ...(dropped > 0 ? [`${dropped} dropped`] : [])].join(", ")}`;
 }

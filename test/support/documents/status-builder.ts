@@ -19,12 +19,12 @@ export function ago(seconds: number): string {
  * The stack `shop` with one active commit. It is in sync unless an object is not ready or the
  * caller overrides it.
  */
-export function stackStatus(written: Partial<StackStatus> = {}): StackStatus {
-  const { objects = [] } = written;
+export function stackStatus(overrides: Partial<StackStatus> = {}): StackStatus {
+  const { objects = [] } = overrides;
   return {
     name: "shop",
     revision: "1a2b3c4d5e6f7a8b9c0d1a2b3c4d5e6f7a8b9c0d",
-    tip: written.revision ?? "1a2b3c4d5e6f7a8b9c0d1a2b3c4d5e6f7a8b9c0d",
+    tip: overrides.revision ?? "1a2b3c4d5e6f7a8b9c0d1a2b3c4d5e6f7a8b9c0d",
     inSync: objects.every(({ phase }) => phase === "Ready"),
     writes: 0,
     objects,
@@ -35,12 +35,12 @@ export function stackStatus(written: Partial<StackStatus> = {}): StackStatus {
     problems: [],
     lints: [],
     refusals: [],
-    ...written,
+    ...overrides,
   };
 }
 
 /** A `Ready` object in tier 0, without a known version. */
-export function objectStatus(id: string, written: Partial<ObjectStatus> = {}): ObjectStatus {
+export function objectStatus(id: string, overrides: Partial<ObjectStatus> = {}): ObjectStatus {
   return {
     id,
     tier: 0,
@@ -50,12 +50,12 @@ export function objectStatus(id: string, written: Partial<ObjectStatus> = {}): O
     version: { declared: null, running: [] },
     blockers: [],
     appliedRevision: "1a2b3c4d5e6f7a8b9c0d1a2b3c4d5e6f7a8b9c0d",
-    ...written,
+    ...overrides,
   };
 }
 
 /** A lockstep gate that has been closed for three minutes. */
-export function blockerStatus(to: string, written: Partial<BlockerStatus> = {}): BlockerStatus {
+export function blockerStatus(to: string, overrides: Partial<BlockerStatus> = {}): BlockerStatus {
   return {
     to,
     gate: "lockstep",
@@ -64,12 +64,12 @@ export function blockerStatus(to: string, written: Partial<BlockerStatus> = {}):
     want: "9.1.0",
     have: "8.19.2",
     since: ago(180),
-    ...written,
+    ...overrides,
   };
 }
 
 /** Overrides for `driftStatus`, with unredacted values. */
-export type WrittenDrift = Partial<Omit<DriftStatus, "desired" | "live">> & {
+export type DriftOverrides = Partial<Omit<DriftStatus, "desired" | "live">> & {
   readonly desired?: Json;
   readonly live?: Json;
 };
@@ -77,8 +77,8 @@ export type WrittenDrift = Partial<Omit<DriftStatus, "desired" | "live">> & {
 /**
  * A drift: kubectl-edit changed `/spec/replicas` from 3 to 5 two minutes ago, and it was reverted.
  */
-export function driftStatus(id: string, written: WrittenDrift = {}): DriftStatus {
-  const { desired = 3, live = 5, ...rest } = written;
+export function driftStatus(id: string, overrides: DriftOverrides = {}): DriftStatus {
+  const { desired = 3, live = 5, ...otherOverrides } = overrides;
   return {
     id,
     class: "changed",
@@ -90,6 +90,6 @@ export function driftStatus(id: string, written: WrittenDrift = {}): DriftStatus
     at: ago(120),
     attribution: "recorded",
     action: "reverted",
-    ...rest,
+    ...otherOverrides,
   };
 }

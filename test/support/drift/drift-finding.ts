@@ -8,22 +8,22 @@ import type {
 } from "../../../src/core/drift/ownership/rules/allow-rules.ts";
 import type { Json } from "../../../src/core/model/object/json.ts";
 
-export type GivenDrift = Partial<DriftInput> & Pick<DriftInput, "live" | "desired">;
+export type PartialDriftInput = Partial<DriftInput> & Pick<DriftInput, "live" | "desired">;
 
 /** Calls `findDrift`. The defaults are a ConfigMap, the manager `lockstep` and no rules. */
-export function findGivenDrift(given: GivenDrift): DriftFinding {
+export function findDriftWithDefaults(input: PartialDriftInput): DriftFinding {
   return findDrift({
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
     rules: ownershipRules(),
     neverTouched: { revert: [], labels: [] },
     unmanaged: [],
-    ...given,
+    ...input,
   });
 }
 
 /** Finds the drifts, and formats each with `briefDrift`. */
-export function driftLines(given: GivenDrift): readonly string[] {
-  return findGivenDrift(given).found.map(briefDrift);
+export function driftLines(input: PartialDriftInput): readonly string[] {
+  return findDriftWithDefaults(input).found.map(briefDrift);
 }
 
 /**
@@ -32,11 +32,11 @@ export function driftLines(given: GivenDrift): readonly string[] {
  * claims unowned fields.
  */
 export function briefDrift({ drift, moves, claims }: FoundDrift): string {
-  const who = drift.manager === "" ? "nobody" : `${drift.manager}/${drift.operation}`;
-  const others = drift.sharedWith.length === 0 ? "" : ` with ${drift.sharedWith.join(",")}`;
-  const moved = moves.length > 0 ? " !" : "";
-  const claimed = isEmptySet(claims) ? "" : " claim";
-  return `${drift.class} ${drift.path} ${text(drift.desired)} → ${text(drift.live)} by ${who} (${drift.attribution}${others})${moved}${claimed}`;
+  const writer = drift.manager === "" ? "nobody" : `${drift.manager}/${drift.operation}`;
+  const coOwners = drift.sharedWith.length === 0 ? "" : ` with ${drift.sharedWith.join(",")}`;
+  const transferMark = moves.length > 0 ? " !" : "";
+  const claimMark = isEmptySet(claims) ? "" : " claim";
+  return `${drift.class} ${drift.path} ${formatValue(drift.desired)} → ${formatValue(drift.live)} by ${writer} (${drift.attribution}${coOwners})${transferMark}${claimMark}`;
 }
 
 /** All paths whose ownership these drifts would transfer. */
@@ -44,7 +44,7 @@ export function movedPaths(found: readonly FoundDrift[]): readonly string[] {
   return found.flatMap(({ moves }) => moves.flatMap(({ paths }) => pathsOf(paths).map(formatPath)));
 }
 
-export function allowing(manager: string, paths: readonly string[] = []): AllowRule {
+export function allowRule(manager: string, paths: readonly string[] = []): AllowRule {
   return { manager: { kind: "exact", text: manager }, operation: undefined, kinds: [], paths };
 }
 
@@ -52,6 +52,6 @@ export function ownershipRules(...allow: readonly AllowRule[]): OwnershipRules {
   return { manager: "lockstep", renamedFrom: [], allow };
 }
 
-function text(value: Json | undefined): string {
+function formatValue(value: Json | undefined): string {
   return value === undefined ? "-" : JSON.stringify(value);
 }

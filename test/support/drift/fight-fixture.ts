@@ -3,7 +3,7 @@ import type {
   FightStatus,
   StackStatus,
 } from "../../../src/core/report/documents/status-document.ts";
-import { auditMark, auditSince, briefEntry } from "../cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../cluster/audit-log.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { Files } from "../git/git-repository.ts";
@@ -41,7 +41,7 @@ export async function openFight(
 }
 
 /** The result of one pass. */
-export interface Round {
+export interface PassWithWrites {
   readonly status: StackStatus;
   /** The write requests, such as `patch configmaps/colours 200`, without dry runs and Events. */
   readonly writes: readonly string[];
@@ -51,16 +51,16 @@ export interface Round {
 export async function changeAndReconcile(
   fixture: FightFixture,
   target: Target,
-  move: { readonly as: string; readonly patch: JsonObject; readonly subresource?: string },
-): Promise<Round> {
-  const { as, patch, subresource } = move;
+  change: { readonly as: string; readonly patch: JsonObject; readonly subresource?: string },
+): Promise<PassWithWrites> {
+  const { as, patch, subresource } = change;
   const options = subresource === undefined ? { as } : { as, subresource };
   await admin().patch(target, { merge: patch }, options);
   return reconcile(fixture, target);
 }
 
 /** Runs one pass after the watch has caught up with the target. */
-export async function reconcile({ stack }: FightFixture, target: Target): Promise<Round> {
+export async function reconcile({ stack }: FightFixture, target: Target): Promise<PassWithWrites> {
   await untilSeen(stack, target);
   const mark = await auditMark();
   const status = await stack.pass();
@@ -74,11 +74,11 @@ export async function objectWrites(stack: TestStack, mark: number): Promise<read
     .filter(
       ({ namespace, resource }) => namespace !== stack.agentNamespace && resource !== "events",
     )
-    .map(briefEntry);
+    .map(summarizeEntry);
 }
 
 /** The message of the object's `Contested` condition, if any. */
-export function contestOf({ objects }: StackStatus, id: string): string | undefined {
+export function contestedMessage({ objects }: StackStatus, id: string): string | undefined {
   return objects.find((each) => each.id === id)?.conditions.find(({ type }) => type === "Contested")
     ?.message;
 }

@@ -15,7 +15,7 @@ export const HOUR_MS = 60 * MINUTE_MS;
 export const FIGHT_RULES: FightRules = { budget: 5, windowMs: 10 * MINUTE_MS, onBudget: "slow" };
 
 /** A foreign change of one path at a given time. */
-export interface Move extends Partial<ForeignChange> {
+export interface TimedChange extends Partial<ForeignChange> {
   readonly atMs: number;
 }
 
@@ -23,7 +23,7 @@ export interface FightResult {
   /** The time of each revert, in milliseconds. */
   readonly reverts: readonly number[];
   /** The paths of each revert. */
-  readonly places: readonly (readonly string[])[];
+  readonly revertedPaths: readonly (readonly string[])[];
   readonly fights: ObjectFights;
   /** The start and end of each contested period. */
   readonly contested: readonly (readonly [number, number])[];
@@ -34,67 +34,80 @@ export interface FightResult {
  * requeue time, and one revert undoes all changes.
  */
 export function simulateFight(
-  moves: readonly Move[],
+  changes: readonly TimedChange[],
   untilMs: number,
   rules: FightRules = FIGHT_RULES,
 ): FightResult {
-  const played: FightState = { taken: new Map(), reverts: [], places: [], contested: [] };
+  const state: FightState = {
+    pendingChanges: new Map(),
+    reverts: [],
+    revertedPaths: [],
+    contested: [],
+  };
   let fights = NO_FIGHTS;
-  const left = moves.toSorted((a, b) => a.atMs - b.atMs);
-  let nowMs = left[0]?.atMs ?? 0;
+  const remainingChanges = changes.toSorted((a, b) => a.atMs - b.atMs);
+  let nowMs = remainingChanges[0]?.atMs ?? 0;
   while (nowMs < untilMs) {
-    for (const { atMs: _, ...move } of left.splice(0, countDue(left, nowMs))) {
-      const taking = { path: "/data/x", managers: ["k9s"], isNeverStopped: false, ...move };
-      played.taken.set(taking.path, taking);
+    for (const { atMs: _, ...change } of remainingChanges.splice(
+      0,
+      countDue(remainingChanges, nowMs),
+    )) {
+      const foreignChange = {
+        path: "/data/x",
+        managers: ["k9s"],
+        isNeverStopped: false,
+        ...change,
+      };
+      state.pendingChanges.set(foreignChange.path, foreignChange);
     }
-    const at = { rules, nowMs };
-    const looked = reconcileOnce(
-      recordForeignChanges(fights, [...played.taken.values()], at),
-      played,
-      at,
+    const context = { rules, nowMs };
+    const result = reconcileOnce(
+      recordForeignChanges(fights, [...state.pendingChanges.values()], context),
+      state,
+      context,
     );
-    fights = looked.fights;
-    const next = Math.min(looked.nextMs, left[0]?.atMs ?? untilMs, untilMs);
-    if (next <= nowMs) throw new Error(`the play stands still at ${nowMs}`);
-    nowMs = next;
+    fights = result.fights;
+    const nextMs = Math.min(result.nextMs, remainingChanges[0]?.atMs ?? untilMs, untilMs);
+    if (nextMs <= nowMs) throw new Error(`the play stands still at ${nowMs}`);
+    nowMs = nextMs;
   }
-  return { ...played, fights };
+  return { ...state, fights };
 }
 
 interface FightState {
-  readonly taken: Map<string, ForeignChange>;
+  readonly pendingChanges: Map<string, ForeignChange>;
   readonly reverts: number[];
-  readonly places: (readonly string[])[];
+  readonly revertedPaths: (readonly string[])[];
   readonly contested: [number, number][];
 }
 
 /** Reconciles once, reverts if that is due, and returns the requeue time. */
 function reconcileOnce(
-  seen: ObjectFights,
-  { taken, reverts, places, contested }: FightState,
-  at: { readonly rules: FightRules; readonly nowMs: number },
+  history: ObjectFights,
+  { pendingChanges, reverts, revertedPaths, contested }: FightState,
+  context: { readonly rules: FightRules; readonly nowMs: number },
 ): { readonly fights: ObjectFights; readonly nextMs: number } {
-  const takings = [...taken.values()];
-  const { atMs } = chooseRevertTime(seen, takings, at);
-  const isDue = atMs !== undefined && atMs <= at.nowMs;
-  const fights = isDue ? recordReverts(seen, takings, at) : seen;
+  const foreignChanges = [...pendingChanges.values()];
+  const { atMs } = chooseRevertTime(history, foreignChanges, context);
+  const isDue = atMs !== undefined && atMs <= context.nowMs;
+  const fights = isDue ? recordReverts(history, foreignChanges, context) : history;
   if (isDue) {
-    reverts.push(at.nowMs);
-    places.push([...taken.keys()]);
-    taken.clear();
+    reverts.push(context.nowMs);
+    revertedPaths.push([...pendingChanges.keys()]);
+    pendingChanges.clear();
   }
-  const rows = listFights(fights, at).filter((each) => each.isContested);
-  noteContested(contested, rows.length > 0, at.nowMs);
-  const times = [...rows.map(({ endsMs }) => endsMs), isDue ? undefined : atMs];
+  const contestedFights = listFights(fights, context).filter((each) => each.isContested);
+  recordContestedSpan(contested, contestedFights.length > 0, context.nowMs);
+  const times = [...contestedFights.map(({ endsMs }) => endsMs), isDue ? undefined : atMs];
   return { fights, nextMs: Math.min(...times.flatMap((each) => each ?? [])) };
 }
 
-function countDue(moves: readonly Move[], nowMs: number): number {
-  const first = moves.findIndex(({ atMs }) => atMs > nowMs);
-  return first < 0 ? moves.length : first;
+function countDue(changes: readonly TimedChange[], nowMs: number): number {
+  const first = changes.findIndex(({ atMs }) => atMs > nowMs);
+  return first < 0 ? changes.length : first;
 }
 
-function noteContested(spans: [number, number][], isContested: boolean, nowMs: number): void {
+function recordContestedSpan(spans: [number, number][], isContested: boolean, nowMs: number): void {
   const last = spans.at(-1);
   if (last !== undefined && last[1] === Number.POSITIVE_INFINITY) {
     if (!isContested) last[1] = nowMs;
@@ -102,13 +115,13 @@ function noteContested(spans: [number, number][], isContested: boolean, nowMs: n
 }
 
 /** Foreign changes at a fixed interval, whether or not the previous one was reverted. */
-export function every(
+export function changesEvery(
   stepMs: number,
   untilMs: number,
-  what: (index: number) => Partial<ForeignChange> = () => ({}),
-): readonly Move[] {
+  overridesAt: (index: number) => Partial<ForeignChange> = () => ({}),
+): readonly TimedChange[] {
   return Array.from({ length: Math.ceil(untilMs / stepMs) }, (_, index) => ({
     atMs: index * stepMs,
-    ...what(index),
+    ...overridesAt(index),
   }));
 }

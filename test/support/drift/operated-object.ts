@@ -6,7 +6,7 @@ import { targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
-import { passes, passUntil } from "../stack/follow-stack.ts";
+import { runPasses, passUntil } from "../stack/follow-stack.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 
@@ -81,7 +81,7 @@ export class OperatedObject {
 
   async reconcile(): Promise<StackStatus> {
     await untilSeen(this.stack, this.target);
-    await passes(this.stack, 1);
+    await runPasses(this.stack, 1);
     await untilSeen(this.stack, this.target);
     return this.stack.pass();
   }
@@ -98,10 +98,10 @@ export class OperatedObject {
   }
 
   /** The explanations that `blame` gives for the owners of a path. */
-  async why(path: string): Promise<string> {
-    const answer = await blameObject(this.stack.stack, idOf(await this.live()));
-    if (answer.kind !== "found") throw new Error(`blame answers ${answer.kind}`);
-    const { fields, unowned = [] } = answer.blame;
+  async explainOwners(path: string): Promise<string> {
+    const result = await blameObject(this.stack.stack, idOf(await this.live()));
+    if (result.kind !== "found") throw new Error(`blame answers ${result.kind}`);
+    const { fields, unowned = [] } = result.blame;
     const owners = fields.find((each) => each.path === path)?.owners;
     return (owners ?? unowned.filter((each) => each.path === path))
       .map(({ why }) => why)

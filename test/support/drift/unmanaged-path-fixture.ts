@@ -19,11 +19,13 @@ import type { TestStack } from "../stack/test-stack.ts";
 const SCALER = "kube-controller-manager";
 
 /** The Deployment `web`. Changing `image` causes a rollout; changing the label `tier` does not. */
-export function web(more: { image?: string; replicas?: number; tier?: string } = {}): JsonObject {
+export function web(
+  overrides: { image?: string; replicas?: number; tier?: string } = {},
+): JsonObject {
   return deployment("web", {
-    metadata: { labels: { tier: more.tier ?? "a" } },
-    spec: { replicas: more.replicas ?? 2 },
-    pod: { containers: [{ name: "web", image: more.image ?? "web:1.0.0" }] },
+    metadata: { labels: { tier: overrides.tier ?? "a" } },
+    spec: { replicas: overrides.replicas ?? 2 },
+    pod: { containers: [{ name: "web", image: overrides.image ?? "web:1.0.0" }] },
   });
 }
 
@@ -57,7 +59,7 @@ export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
     { merge: { status: { conditions } } },
     { as: SCALER, subresource: "status" },
   );
-  await synced(stack);
+  await passUntilInSync(stack);
 }
 
 /** Scales as the HorizontalPodAutoscaler controller does. */
@@ -74,7 +76,7 @@ export async function replicaSetsOf({ namespace = "" }: Target): Promise<readonl
   return admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
 }
 
-export async function synced(stack: TestStack): Promise<StackStatus> {
+export async function passUntilInSync(stack: TestStack): Promise<StackStatus> {
   return passUntil(stack, "it is in sync", ({ inSync }) => inSync);
 }
 

@@ -24,7 +24,7 @@ export interface ControllerFixture {
   readonly context: ClusterContext;
   readonly timers: FakeTimers;
   /** The internal errors that the controllers reported. */
-  readonly defects: readonly unknown[];
+  readonly internalErrors: readonly unknown[];
   create(...objects: readonly JsonObject[]): void;
   /** Applies a JSON merge patch. */
   patch(target: Target, patch: JsonObject): void;
@@ -53,7 +53,7 @@ const TEST_PACE: Pace = {
   provisionMs: 500,
 };
 
-type WorldOptions = Partial<Pick<ControllerOptions, "scope">> & { readonly pace?: Partial<Pace> };
+type FixtureOptions = Partial<Pick<ControllerOptions, "scope">> & { readonly pace?: Partial<Pace> };
 
 /**
  * The cluster's age when a test gets it. By then its namespaces have service accounts and its CRDs
@@ -65,63 +65,64 @@ const AGE_MS = 1_000;
  * The first counter value for uids and generated names, so that they differ from those of the
  * bootstrap.
  */
-const GROWN_COUNT = 1_000_000;
+const FIRST_COUNT_AFTER_BOOTSTRAP = 1_000_000;
 
 /** The store changes of the bootstrap. They are cached, because repeating its requests is slow. */
-let youth: readonly Change[] | undefined;
+let bootstrapChanges: readonly Change[] | undefined;
 
 /** Opens a cluster that is one second old and has the namespaces `default` and `shop`. */
-export function openControllerFixture(options: WorldOptions = {}): ControllerFixture {
-  if (options.scope !== undefined) return raiseWorld(newWorld(), options);
-  youth ??= changesOfYouth();
-  const opened = runWorld(grownWorld(youth), options);
-  opened.timers.pass(0);
-  return opened;
+export function openControllerFixture(options: FixtureOptions = {}): ControllerFixture {
+  if (options.scope !== undefined) return bootstrap(newCluster(), options);
+  bootstrapChanges ??= recordBootstrap();
+  const fixture = startFixture(replayBootstrap(bootstrapChanges), options);
+  fixture.timers.pass(0);
+  return fixture;
 }
 
-function changesOfYouth(): readonly Change[] {
+function recordBootstrap(): readonly Change[] {
   const changes: Change[] = [];
-  const raised = raiseWorld(
-    newWorld((change) => void changes.push(change)),
+  const fixture = bootstrap(
+    newCluster((change) => void changes.push(change)),
     {},
   );
-  raised.stop();
-  const { defects } = raised;
-  if (defects.length > 0) throw new Error("the controllers have defects", { cause: defects });
+  fixture.stop();
+  const { internalErrors } = fixture;
+  if (internalErrors.length > 0)
+    throw new Error("the controllers have defects", { cause: internalErrors });
   return changes;
 }
 
-function raiseWorld(young: TimedWorld, options: WorldOptions): ControllerFixture {
-  const opened = runWorld(young, options);
-  opened.timers.pass(AGE_MS);
-  return opened;
+function bootstrap(cluster: TimedContext, options: FixtureOptions): ControllerFixture {
+  const fixture = startFixture(cluster, options);
+  fixture.timers.pass(AGE_MS);
+  return fixture;
 }
 
-function runWorld(
-  { context: world, timers }: TimedWorld,
-  options: WorldOptions,
+function startFixture(
+  { context, timers }: TimedContext,
+  options: FixtureOptions,
 ): ControllerFixture {
-  const defects: unknown[] = [];
-  const { pace, ...rest } = options;
-  const asked: ControllerOptions = {
-    context: world,
+  const internalErrors: unknown[] = [];
+  const { pace, ...overrides } = options;
+  const controllerOptions: ControllerOptions = {
+    context,
     timers,
     pace: { ...TEST_PACE, ...pace },
     rootCa: "certificate",
-    onInternalError: (error) => void defects.push(error),
-    ...rest,
+    onInternalError: (error) => void internalErrors.push(error),
+    ...overrides,
   };
-  let controllers = startControllers(asked);
+  let controllers = startControllers(controllerOptions);
 
   function execute(write: ObjectWrite): void {
-    executeWrite(write, "kubectl", { context: world, answer: handleCall });
+    executeWrite(write, "kubectl", { context, handleCall });
   }
   function find(target: Target): JsonObject | undefined {
-    const resource = resourceOf(world.catalogue, target);
+    const resource = resourceOf(context.catalogue, target);
     if (resource === undefined) return undefined;
     const { group, plural, isNamespaced } = resource;
     const namespace = isNamespaced ? (target.namespace ?? "shop") : "";
-    return world.store.get({ group, plural, namespace, name: target.name });
+    return context.store.get({ group, plural, namespace, name: target.name });
   }
   function existing(target: Target): JsonObject {
     const found = find(target);
@@ -129,79 +130,79 @@ function runWorld(
     return found;
   }
   return {
-    context: world,
+    context,
     timers,
-    defects,
+    internalErrors,
     create: (...objects) => {
       for (const object of objects) execute({ kind: "create", object });
     },
     patch: (target, patch) =>
-      execute({ kind: "patch", of: existing(target), patch, subresource: "" }),
+      execute({ kind: "patch", target: existing(target), patch, subresource: "" }),
     scale: (target, replicas) =>
       execute({
         kind: "patch",
-        of: existing(target),
+        target: existing(target),
         patch: { spec: { replicas } },
         subresource: "scale",
       }),
     remove: (target, deleteOptions = {}) =>
-      execute({ kind: "delete", of: existing(target), options: deleteOptions }),
+      execute({ kind: "delete", target: existing(target), options: deleteOptions }),
     get: find,
-    list: (collection) => world.store.list(collection).items,
+    list: (collection) => context.store.list(collection).items,
     restart: () => {
       controllers.stop();
-      controllers = startControllers(asked);
+      controllers = startControllers(controllerOptions);
     },
     stop: () => controllers.stop(),
   };
 }
 
-interface TimedWorld {
+interface TimedContext {
   readonly context: ClusterContext;
   readonly timers: FakeTimers;
 }
 
-function newWorld(onChange: (change: Change) => void = () => {}): TimedWorld {
+function newCluster(onChange: (change: Change) => void = () => {}): TimedContext {
   const store = emptyStore();
   store.watch(onChange);
-  const timed = worldOf(store, { timers: fakeTimers(), firstCount: 1 });
-  const { context: world } = timed;
+  const timed = createContext(store, { timers: fakeTimers(), firstCount: 1 });
+  const { context } = timed;
   for (const name of ["default", "shop"]) {
     const object = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
     executeWrite({ kind: "create", object }, "kube-apiserver", {
-      context: world,
-      answer: handleCall,
+      context,
+      handleCall,
     });
   }
   return timed;
 }
 
 /** A cluster with these changes replayed. */
-function grownWorld(changes: readonly Change[]): TimedWorld {
+function replayBootstrap(changes: readonly Change[]): TimedContext {
   const store = emptyStore();
-  for (const { kind, place, object } of changes) {
-    if (kind === "deleted") store.remove(place);
-    else store.put(place, object);
+  for (const { kind, location, object } of changes) {
+    if (kind === "deleted") store.remove(location);
+    else store.put(location, object);
   }
   const timers = fakeTimers();
   timers.pass(AGE_MS);
-  return worldOf(store, { timers, firstCount: GROWN_COUNT });
+  return createContext(store, { timers, firstCount: FIRST_COUNT_AFTER_BOOTSTRAP });
 }
 
 function emptyStore(): ObjectStore {
   return openStore({ folder: undefined, historyMax: 1_000 });
 }
 
-function worldOf(
+function createContext(
   store: ObjectStore,
   { timers, firstCount }: { readonly timers: FakeTimers; readonly firstCount: number },
-): TimedWorld {
+): TimedContext {
   let count = firstCount;
-  const world: ClusterContext = {
+  const context: ClusterContext = {
     store,
     catalogue: openCatalogue(store),
     now: () => timers.now(),
-    randomText: (length) => {
+    randomString: (length) => {
       count += 1;
       return count.toString(36).padStart(length, "0").slice(-length);
     },
@@ -210,36 +211,36 @@ function worldOf(
       return `00000000-0000-4000-8000-${String(count).padStart(12, "0")}`;
     },
   };
-  return { context: world, timers };
+  return { context, timers };
 }
 
 /**
  * Summarizes an app's pods by image tag: `1.0.0 ++† 2.0.0 +.`. Each pod is one symbol: `+` ready,
  * `.` not ready, `!` stuck, `†` terminating, `=` succeeded, `x` failed.
  */
-export function briefPods(world: ControllerFixture, app: string): string {
-  const marks = new Map<string, string>();
-  for (const pod of world.list(PODS).filter((each) => labelOf(each, "app") === app)) {
+export function summarizePods(context: ControllerFixture, app: string): string {
+  const symbolsByTag = new Map<string, string>();
+  for (const pod of context.list(PODS).filter((each) => labelOf(each, "app") === app)) {
     const image = textAt(pod, "spec", "containers", 0, "image") ?? "";
     const tag = image.slice(image.indexOf(":") + 1);
-    marks.set(tag, (marks.get(tag) ?? "") + markOf(pod));
+    symbolsByTag.set(tag, (symbolsByTag.get(tag) ?? "") + symbolOf(pod));
   }
-  if (marks.size === 0) return "none";
-  return [...marks]
+  if (symbolsByTag.size === 0) return "none";
+  return [...symbolsByTag]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([tag, all]) => `${tag} ${all.split("").toSorted().join("")}`)
     .join(" ");
 }
 
-const PHASE_MARKS: ReadonlyMap<string, string> = new Map([
+const PHASE_SYMBOLS: ReadonlyMap<string, string> = new Map([
   ["Succeeded", "="],
   ["Failed", "x"],
 ]);
 
-function markOf(pod: JsonObject): string {
+function symbolOf(pod: JsonObject): string {
   if (isTerminating(pod)) return "†";
-  const ended = PHASE_MARKS.get(textAt(pod, "status", "phase") ?? "");
-  if (ended !== undefined) return ended;
+  const phaseSymbol = PHASE_SYMBOLS.get(textAt(pod, "status", "phase") ?? "");
+  if (phaseSymbol !== undefined) return phaseSymbol;
   if (isReady(pod)) return "+";
   const reasons = listAt(pod, "status", "containerStatuses").map((each) =>
     textAt(each, "state", "waiting", "reason"),
@@ -249,7 +250,7 @@ function markOf(pod: JsonObject): string {
 }
 
 /** Summarizes each condition as `Type=Status Reason`. */
-export function briefConditions(object: JsonObject | undefined): string {
+export function summarizeConditions(object: JsonObject | undefined): string {
   return listAt(object, "status", "conditions")
     .map((each) =>
       `${textAt(each, "type")}=${textAt(each, "status")} ${textAt(each, "reason") ?? ""}`.trim(),

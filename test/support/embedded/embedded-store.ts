@@ -12,23 +12,23 @@ import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts"
 
 export const CONFIG_MAPS = { group: "", plural: "configmaps" };
 
-export function place(key: string, plural = "configmaps"): ObjectLocation {
+export function locationOf(key: string, plural = "configmaps"): ObjectLocation {
   const [namespace = "", name = ""] = key.includes("/") ? key.split("/") : ["", key];
   return { group: "", plural, namespace, name };
 }
 
 /** A ConfigMap for a key such as `shop/a`. */
 function configMap(key: string, data = ""): JsonObject {
-  const { namespace, name } = place(key);
+  const { namespace, name } = locationOf(key);
   return { metadata: { name, namespace }, data };
 }
 
 export function put(store: ObjectStore, key: string, data = ""): JsonObject {
-  return store.put(place(key), configMap(key, data));
+  return store.put(locationOf(key), configMap(key, data));
 }
 
 /** Summarizes an object as `key=data@resourceVersion`: `shop/a=1@3`. */
-export function briefObject(object: JsonObject | undefined): string {
+export function summarizeObject(object: JsonObject | undefined): string {
   if (object === undefined) return "-";
   const namespace = textAt(object, "metadata", "namespace") ?? "";
   const name = textAt(object, "metadata", "name") ?? "";
@@ -37,13 +37,13 @@ export function briefObject(object: JsonObject | undefined): string {
   return `${namespace === "" ? "" : `${namespace}/`}${name}=${data}@${version}`;
 }
 
-export function briefList(listing: { items: readonly JsonObject[] } | undefined): string {
-  return listing === undefined ? "gone" : listing.items.map(briefObject).join(" ");
+export function summarizeList(listing: { items: readonly JsonObject[] } | undefined): string {
+  return listing === undefined ? "gone" : listing.items.map(summarizeObject).join(" ");
 }
 
-export function briefChanges(changes: readonly Change[] | undefined): string {
+export function summarizeChanges(changes: readonly Change[] | undefined): string {
   if (changes === undefined) return "gone";
-  return changes.map(({ kind, object }) => `${kind} ${briefObject(object)}`).join(", ");
+  return changes.map(({ kind, object }) => `${kind} ${summarizeObject(object)}`).join(", ");
 }
 
 /** An empty folder that is removed when the test ends. */
@@ -77,7 +77,7 @@ export function filesOf(folder: string): string {
 }
 
 /** The code and message of the error that `action` throws, or `-` if it succeeds. */
-export function refusalOf(action: () => unknown): string {
+export function errorOf(action: () => unknown): string {
   try {
     action();
   } catch (error) {

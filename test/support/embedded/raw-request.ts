@@ -15,22 +15,22 @@ export interface RawRequest {
 /** Sends one HTTPS request on a new connection, and resolves with the complete response. */
 export async function requestCluster(
   cluster: ClusterAddress,
-  asked: RawRequest,
+  input: RawRequest,
 ): Promise<HttpResult> {
   const { hostname, port } = new URL(cluster.url);
   return new Promise((resolve, reject) => {
-    const sent = request(
+    const outgoing = request(
       {
         host: hostname,
         port,
         ca: cluster.ca,
-        path: asked.path,
-        method: asked.method ?? "GET",
+        path: input.path,
+        method: input.method ?? "GET",
         agent: false,
         headers: {
-          authorization: `Bearer ${asked.token ?? cluster.token}`,
+          authorization: `Bearer ${input.token ?? cluster.token}`,
           "user-agent": "lockstep-test/1",
-          ...asked.headers,
+          ...input.headers,
         },
       },
       (response) => {
@@ -46,7 +46,7 @@ export async function requestCluster(
         );
       },
     );
-    sent.on("error", reject);
-    sent.end(asked.body);
+    outgoing.on("error", reject);
+    outgoing.end(input.body);
   });
 }

@@ -7,46 +7,46 @@ export interface WatchedLines {
   /** Resolves with the events in order when the watch ends: `ADDED a, DELETED b`. */
   readonly ended: Promise<string>;
   /** Resolves when the watch has started and delivered `count` events. */
-  seen(count: number): Promise<void>;
+  untilCount(count: number): Promise<void>;
 }
 
 /** Starts a watch. `path` includes the query. */
 export function watchLines({ url, ca, token }: ClusterAddress, path: string): WatchedLines {
   const lines: string[] = [];
-  const waiting: { readonly count: number; readonly done: () => void }[] = [];
-  let hasBegun = false;
-  function tell(): void {
-    for (const { count, done } of waiting) if (hasBegun && lines.length >= count) done();
+  const waiters: { readonly count: number; readonly done: () => void }[] = [];
+  let hasStarted = false;
+  function notifyWaiters(): void {
+    for (const { count, done } of waiters) if (hasStarted && lines.length >= count) done();
   }
   const { hostname, port } = new URL(url);
   const headers = { authorization: `Bearer ${token}` };
   const ended = new Promise<string>((resolve, reject) => {
-    const asked = get({ host: hostname, port, path, headers, ca, agent: false }, (response) => {
+    const request = get({ host: hostname, port, path, headers, ca, agent: false }, (response) => {
       let text = "";
-      hasBegun = true;
-      tell();
+      hasStarted = true;
+      notifyWaiters();
       response.on("data", (chunk: Buffer) => {
         const complete = (text + chunk.toString("utf8")).split("\n");
         text = complete.pop() ?? "";
-        lines.push(...complete.map(briefEvent));
-        tell();
+        lines.push(...complete.map(summarizeEvent));
+        notifyWaiters();
       });
       response.on("end", () => resolve(lines.join(", ")));
       response.on("error", reject);
     });
-    asked.on("error", reject);
+    request.on("error", reject);
   });
   return {
     ended,
-    seen: async (count) =>
+    untilCount: async (count) =>
       new Promise<void>((done) => {
-        waiting.push({ count, done });
-        tell();
+        waiters.push({ count, done });
+        notifyWaiters();
       }),
   };
 }
 
-function briefEvent(line: string): string {
+function summarizeEvent(line: string): string {
   const event: unknown = JSON.parse(line);
   if (!isJsonObject(event)) return "no event";
   const metadata = objectAt(event, "object", "metadata");

@@ -4,12 +4,13 @@ import { ForgeError } from "../../../src/core/model/base/errors.ts";
 /**
  * Returns the error of a call, after checking that neither it nor its causes contain the secret.
  */
-export async function forgeErrorOf(work: Promise<unknown>, secret: string): Promise<ForgeError> {
+export async function forgeErrorOf(call: Promise<unknown>, secret: string): Promise<ForgeError> {
   try {
-    await work;
+    await call;
   } catch (error) {
-    const told = inspect(error, { depth: 20, showHidden: true });
-    if (told.includes(secret)) throw new Error("the error contains the secret", { cause: error });
+    const errorDump = inspect(error, { depth: 20, showHidden: true });
+    if (errorDump.includes(secret))
+      throw new Error("the error contains the secret", { cause: error });
     if (error instanceof ForgeError) return error;
     throw error;
   }

@@ -18,7 +18,7 @@ import { GITLAB } from "./mock-gitlab.ts";
 /** Overrides for opening a forge. */
 interface ForgeOptions {
   readonly config?: Partial<PullRequestConfig>;
-  readonly surroundings?: Partial<ForgeConnectionOptions>;
+  readonly connection?: Partial<ForgeConnectionOptions>;
 }
 
 /** A real or mock forge, with the actions of its users. */
@@ -52,19 +52,19 @@ export interface GiteaFixture extends ForgeFixture {
   readonly gitea: Gitea;
 }
 
-type At = Pick<PullRequestConfig, "forge" | "api" | "caFile">;
+type ForgeAddress = Pick<PullRequestConfig, "forge" | "api" | "caFile">;
 
-function opener(
-  at: At,
+function createForgeOpener(
+  address: ForgeAddress,
   token: string,
 ): Pick<ForgeFixture, "open"> & { readonly opened: ForgePort[] } {
-  const opened: ForgePort[] = [];
+  const openedPorts: ForgePort[] = [];
   return {
-    opened,
-    open(repository, { config, surroundings } = {}) {
+    opened: openedPorts,
+    open(repository, { config, connection } = {}) {
       const port = openForge(
         {
-          ...at,
+          ...address,
           repository,
           branch: "lockstep/demo/shop-adopt",
           tokenFile: undefined,
@@ -78,10 +78,10 @@ function opener(
           token,
           httpsProxy: undefined,
           noProxy: undefined,
-          ...surroundings,
+          ...connection,
         },
       );
-      opened.push(port);
+      openedPorts.push(port);
       return port;
     },
   };
@@ -104,7 +104,10 @@ async function makeMockForgeFixture(
 ): Promise<MockForgeFixture> {
   const token = `token-${randomBytes(12).toString("hex")}`;
   const forge = await startMockForge(dialect, token);
-  const { opened, open } = opener({ forge: name, api: forge.api, caFile: forge.caFile }, token);
+  const { opened: openedPorts, open } = createForgeOpener(
+    { forge: name, api: forge.api, caFile: forge.caFile },
+    token,
+  );
   function find(path: string): MockRepository {
     const found = forge.repositories.find((each) => each.path === path);
     if (found === undefined) throw new Error(`no repository ${path}`);
@@ -142,7 +145,7 @@ async function makeMockForgeFixture(
         .statuses.filter((each) => each.commit === commit)
         .map(({ context, state, description }) => `${context} ${state} ${description}`),
     async close() {
-      await Promise.all(opened.map(async (port) => port.close()));
+      await Promise.all(openedPorts.map(async (port) => port.close()));
       await forge.close();
     },
   };
@@ -166,8 +169,8 @@ export async function makeGiteaFixture(
   const isShared = options.pageSize === undefined;
   const gitea = isShared ? await sharedGitea() : await startGitea(options);
   const { admin } = gitea;
-  const at = { forge: "gitea", api: gitea.api, caFile: undefined } as const;
-  const { opened, open } = opener(at, admin.token);
+  const address = { forge: "gitea", api: gitea.api, caFile: undefined } as const;
+  const { opened: openedPorts, open } = createForgeOpener(address, admin.token);
   return {
     gitea,
     token: admin.token,
@@ -178,28 +181,31 @@ export async function makeGiteaFixture(
       admin.commitFiles(path, { branch, files: { "a.txt": randomBytes(8).toString("hex") } }),
     merge: async (path, number) => admin.merge(path, number),
     retarget: async (path, number, base) => {
-      await admin.ask("PATCH", `/repos/${path}/pulls/${number}`, { base });
+      await admin.request("PATCH", `/repos/${path}/pulls/${number}`, { base });
     },
     async openFromFork(path, branch) {
       const other = await admin.makeUser(`fork-${randomBytes(4).toString("hex")}`);
-      await other.ask("POST", `/repos/${path}/forks`, {});
+      await other.request("POST", `/repos/${path}/forks`, {});
       const fork = `${other.user}/${path.split("/")[1]}`;
       await other.commitFiles(fork, { branch, files: { "fork.txt": "1" } });
       const head = `${other.user}:${branch}`;
-      await other.ask("POST", `/repos/${path}/pulls`, { head, base: "main", title: "foreign" });
+      await other.request("POST", `/repos/${path}/pulls`, { head, base: "main", title: "foreign" });
     },
     commentsOf: async (path, number) =>
-      textsOf(await admin.ask("GET", `/repos/${path}/issues/${number}/comments`), "body"),
+      stringsOf(await admin.request("GET", `/repos/${path}/issues/${number}/comments`), "body"),
     labelsOf: async (path, number) =>
-      textsOf(await admin.ask("GET", `/repos/${path}/issues/${number}/labels`), "name").toSorted(),
+      stringsOf(
+        await admin.request("GET", `/repos/${path}/issues/${number}/labels`),
+        "name",
+      ).toSorted(),
     statusesOf: async (path, commit) => admin.statusesOf(path, commit),
     async close() {
-      await Promise.all(opened.map(async (port) => port.close()));
+      await Promise.all(openedPorts.map(async (port) => port.close()));
       if (!isShared) await gitea.stop();
     },
   };
 }
 
-function textsOf(list: Json, key: string): string[] {
+function stringsOf(list: Json, key: string): string[] {
   return isJsonList(list) ? list.map((each) => textAt(each, key) ?? "") : [];
 }

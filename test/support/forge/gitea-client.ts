@@ -42,19 +42,19 @@ export class GiteaClient {
    * Sends an API request and returns its JSON response.
    * @throws with the response text for any status other than 2xx.
    */
-  async ask(
+  async request(
     method: "GET" | "POST" | "PATCH" | "PUT" | "DELETE",
     path: string,
     body?: Json,
   ): Promise<Json> {
-    const answer = await request(`${this.#api}${path}`, {
+    const response = await request(`${this.#api}${path}`, {
       method,
       headers: { authorization: `token ${this.token}`, "content-type": "application/json" },
       body: body === undefined ? null : JSON.stringify(body),
     });
-    const text = await answer.body.text();
-    if (answer.statusCode >= 300) {
-      throw new Error(`${method} ${path}: ${answer.statusCode} ${text}`);
+    const text = await response.body.text();
+    if (response.statusCode >= 300) {
+      throw new Error(`${method} ${path}: ${response.statusCode} ${text}`);
     }
     const value: unknown = text === "" ? null : JSON.parse(text);
     return isJsonObject(value) || isJsonList(value) ? value : null;
@@ -62,8 +62,8 @@ export class GiteaClient {
 
   /** Creates a repository with one commit on `main`. */
   async makeRepository(name: string, options: JsonObject = {}): Promise<GiteaRepository> {
-    const made = { name, auto_init: true, default_branch: "main", ...options };
-    await this.ask("POST", "/user/repos", made);
+    const payload = { name, auto_init: true, default_branch: "main", ...options };
+    await this.request("POST", "/user/repos", payload);
     const path = `${this.user}/${name}`;
     return { path, commit: await this.tipOf(path, "main") };
   }
@@ -74,17 +74,17 @@ export class GiteaClient {
     commit: { readonly branch: string; readonly files: Readonly<Record<string, string>> },
   ): Promise<string> {
     const { branch, files } = commit;
-    const isThere = await this.hasBranch(path, branch);
-    const made = await this.ask("POST", `/repos/${path}/contents`, {
+    const branchExists = await this.hasBranch(path, branch);
+    const payload = await this.request("POST", `/repos/${path}/contents`, {
       message: `Change ${Object.keys(files).join(", ")}`,
-      ...(isThere ? { branch } : { branch: "main", new_branch: branch }),
+      ...(branchExists ? { branch } : { branch: "main", new_branch: branch }),
       files: Object.entries(files).map(([file, text]) => ({
         operation: "upload",
         path: file,
         content: Buffer.from(text, "utf8").toString("base64"),
       })),
     });
-    return textAt(made, "commit", "sha") ?? "";
+    return textAt(payload, "commit", "sha") ?? "";
   }
 
   async hasBranch(path: string, branch: string): Promise<boolean> {
@@ -98,8 +98,8 @@ export class GiteaClient {
   }
 
   async tipOf(path: string, branch: string): Promise<string> {
-    const found = await this.ask("GET", `/repos/${path}/branches/${branch}`);
-    return textAt(found, "commit", "id") ?? "";
+    const branchInfo = await this.request("GET", `/repos/${path}/branches/${branch}`);
+    return textAt(branchInfo, "commit", "id") ?? "";
   }
 
   /** Merges as soon as the server has finished its mergeability check. */
@@ -107,7 +107,7 @@ export class GiteaClient {
     const deadline = Date.now() + 30_000;
     for (;;) {
       try {
-        await this.ask("POST", `/repos/${path}/pulls/${number}/merge`, { Do: "merge" });
+        await this.request("POST", `/repos/${path}/pulls/${number}/merge`, { Do: "merge" });
         return;
       } catch (error) {
         if (!/: 405 /.test(String(error)) || Date.now() > deadline) throw error;
@@ -118,7 +118,7 @@ export class GiteaClient {
   /** Statuses of a commit, newest first, as `context state description`. */
   async statusesOf(path: string, commit: string): Promise<readonly string[]> {
     // The server sorts by time in whole seconds, so sort by id.
-    return listOf(await this.ask("GET", `/repos/${path}/statuses/${commit}`))
+    return listOf(await this.request("GET", `/repos/${path}/statuses/${commit}`))
       .toSorted((a, b) => (numberAt(b, "id") ?? 0) - (numberAt(a, "id") ?? 0))
       .map(
         (each) =>
@@ -128,7 +128,7 @@ export class GiteaClient {
 
   /** Creates a user with a token of these scopes. Requires an administrator. */
   async makeUser(name: string, scopes: readonly string[] = ["all"]): Promise<GiteaClient> {
-    await this.ask("POST", "/admin/users", {
+    await this.request("POST", "/admin/users", {
       username: name,
       email: `${name}@example.com`,
       password: PASSWORD,
@@ -143,16 +143,17 @@ export class GiteaClient {
   /** Revokes the tokens of a user created by `makeUser`. */
   async revokeTokens({ user }: GiteaClient): Promise<void> {
     const authorization = `Basic ${Buffer.from(`${user}:${PASSWORD}`).toString("base64")}`;
-    const at = `${this.#api}/users/${user}/tokens`;
-    const answer = await request(at, { headers: { authorization } });
-    const tokens: unknown = await answer.body.json();
+    const tokensUrl = `${this.#api}/users/${user}/tokens`;
+    const response = await request(tokensUrl, { headers: { authorization } });
+    const tokens: unknown = await response.body.json();
     for (const token of isJsonList(tokens) ? tokens : []) {
-      const ended = await request(`${at}/${numberAt(token, "id")}`, {
+      const deleteResponse = await request(`${tokensUrl}/${numberAt(token, "id")}`, {
         method: "DELETE",
         headers: { authorization },
       });
-      await ended.body.dump();
-      if (ended.statusCode >= 300) throw new Error(`a token of ${user}: ${ended.statusCode}`);
+      await deleteResponse.body.dump();
+      if (deleteResponse.statusCode >= 300)
+        throw new Error(`a token of ${user}: ${deleteResponse.statusCode}`);
     }
   }
 
@@ -165,7 +166,7 @@ export class GiteaClient {
   }
 
   async makeToken(user: string, password: string, scopes: readonly string[]): Promise<string> {
-    const answer = await request(`${this.#api}/users/${user}/tokens`, {
+    const response = await request(`${this.#api}/users/${user}/tokens`, {
       method: "POST",
       headers: {
         authorization: `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`,
@@ -173,9 +174,9 @@ export class GiteaClient {
       },
       body: JSON.stringify({ name: scopes.join("-").replaceAll(":", "-"), scopes }),
     });
-    const made: unknown = await answer.body.json();
-    if (!isJsonObject(made)) throw new Error(`no token for ${user}`);
-    return textAt(made, "sha1") ?? "";
+    const payload: unknown = await response.body.json();
+    if (!isJsonObject(payload)) throw new Error(`no token for ${user}`);
+    return textAt(payload, "sha1") ?? "";
   }
 }
 

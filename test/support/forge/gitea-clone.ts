@@ -15,7 +15,7 @@ export interface GiteaClone {
    */
   push(branch: string, files: Files, from?: string): Promise<string>;
   /** Deletes a branch on the server. */
-  drop(branch: string): Promise<void>;
+  deleteBranch(branch: string): Promise<void>;
 }
 
 export async function openGiteaClone(
@@ -39,12 +39,18 @@ export async function openGiteaClone(
     async push(branch, files, from) {
       await fetchAll();
       const commit = { branch, files, ...(from === undefined ? {} : { from }) };
-      const made = await commitFiles(folder, commit);
+      const commitId = await commitFiles(folder, commit);
       const force = from === undefined ? [] : ["--force"];
-      await git(folder, ["push", "--quiet", ...force, url.href, `${made}:refs/heads/${branch}`]);
-      return made;
+      await git(folder, [
+        "push",
+        "--quiet",
+        ...force,
+        url.href,
+        `${commitId}:refs/heads/${branch}`,
+      ]);
+      return commitId;
     },
-    async drop(branch) {
+    async deleteBranch(branch) {
       await git(folder, ["push", "--quiet", url.href, `:refs/heads/${branch}`]);
     },
   };

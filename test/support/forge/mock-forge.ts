@@ -58,10 +58,10 @@ export interface MockResponse {
 export interface MockDialect {
   /** The API's base path, such as `/api/v3`. */
   readonly base: string;
-  readonly isKnown: (headers: IncomingMessage["headers"], token: string) => boolean;
-  readonly unknownToken: Json;
-  readonly notFound: Json;
-  readonly answer: (
+  readonly isAuthorized: (headers: IncomingMessage["headers"], token: string) => boolean;
+  readonly unauthorizedBody: Json;
+  readonly notFoundBody: Json;
+  readonly respond: (
     request: MockRequest,
     repositories: readonly MockRepository[],
   ) => MockResponse | undefined;
@@ -94,18 +94,18 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
     requests.push(`${request.method} ${(request.url ?? "").slice(dialect.base.length)}`);
     if (state.intercept(request, response)) return;
     const url = new URL(request.url ?? "/", "https://localhost");
-    const written: unknown = JSON.parse((await text(request)) || "{}");
-    const asked = {
+    const parsedBody: unknown = JSON.parse((await text(request)) || "{}");
+    const mockRequest = {
       method: request.method ?? "",
       path: url.pathname.slice(dialect.base.length),
       query: url.searchParams,
       headers: request.headers,
-      body: isJsonObject(written) ? written : {},
+      body: isJsonObject(parsedBody) ? parsedBody : {},
     };
-    const isKnown = dialect.isKnown(request.headers, token);
-    const { status, json, headers } = isKnown
-      ? (dialect.answer(asked, repositories) ?? { status: 404, json: dialect.notFound })
-      : { status: 401, json: dialect.unknownToken };
+    const isAuthorized = dialect.isAuthorized(request.headers, token);
+    const { status, json, headers } = isAuthorized
+      ? (dialect.respond(mockRequest, repositories) ?? { status: 404, json: dialect.notFoundBody })
+      : { status: 401, json: dialect.unauthorizedBody };
     response.writeHead(status, { "content-type": "application/json", ...headers });
     response.end(JSON.stringify(json));
   }
@@ -135,10 +135,10 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
     },
     addRepository(path) {
       const id = repositories.length + 1;
-      const made = { id, path, branches: new Map<string, string>(), pulls: [], statuses: [] };
-      repositories.push(made);
-      pushTo(made, "main");
-      return made;
+      const repository = { id, path, branches: new Map<string, string>(), pulls: [], statuses: [] };
+      repositories.push(repository);
+      pushTo(repository, "main");
+      return repository;
     },
     async close() {
       server.closeAllConnections();

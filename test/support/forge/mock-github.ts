@@ -20,20 +20,23 @@ import {
  */
 export const GITHUB: MockDialect = {
   base: "/api/v3",
-  isKnown: (headers, token) =>
+  isAuthorized: (headers, token) =>
     headers.authorization === `Bearer ${token}` &&
     headers["x-github-api-version"] === "2022-11-28" &&
     headers["user-agent"] !== undefined,
-  unknownToken: { message: "Bad credentials", status: "401" },
-  notFound: { message: "Not Found", status: "404" },
-  answer(request, repositories) {
-    const [, path, rest = ""] = /^\/repos\/([^/]+\/[^/]+)(\/.*)?$/.exec(request.path) ?? [];
+  unauthorizedBody: { message: "Bad credentials", status: "401" },
+  notFoundBody: { message: "Not Found", status: "404" },
+  respond(request, repositories) {
+    const [, path, subpath = ""] = /^\/repos\/([^/]+\/[^/]+)(\/.*)?$/.exec(request.path) ?? [];
     const repository = repositories.find((each) => each.path === path);
-    return repository && answerFor({ ...request, path: rest }, repository);
+    return repository && respondForRepository({ ...request, path: subpath }, repository);
   },
 };
 
-function answerFor(request: MockRequest, repository: MockRepository): MockResponse | undefined {
+function respondForRepository(
+  request: MockRequest,
+  repository: MockRepository,
+): MockResponse | undefined {
   const { method, path, body } = request;
   if (path === "") {
     return { status: 200, json: { html_url: `https://github.example/${repository.path}` } };
@@ -41,20 +44,20 @@ function answerFor(request: MockRequest, repository: MockRepository): MockRespon
   if (path === "/pulls") {
     return method === "POST" ? openPull(body, repository) : listPulls(request, repository);
   }
-  const [, combined] = /^\/commits\/([0-9a-f]{40})\/status$/.exec(path) ?? [];
-  if (combined !== undefined) {
-    const all = repository.statuses.filter(({ commit }) => commit === combined).toReversed();
+  const [, statusCommit] = /^\/commits\/([0-9a-f]{40})\/status$/.exec(path) ?? [];
+  if (statusCommit !== undefined) {
+    const all = repository.statuses.filter(({ commit }) => commit === statusCommit).toReversed();
     const newest = new Map(all.map((each) => [each.context, { ...each }]));
     return { status: 200, json: { statuses: [...newest.values()] } };
   }
   const status = /^\/statuses\/([0-9a-f]{40})$/.exec(path);
   if (status !== null) return addStatus(status[1] ?? "", body, repository);
-  const [, number, below = ""] = /^\/(?:pulls|issues)\/(\d+)(\/\w+)?$/.exec(path) ?? [];
+  const [, number, pullSubpath = ""] = /^\/(?:pulls|issues)\/(\d+)(\/\w+)?$/.exec(path) ?? [];
   const pull = repository.pulls.find((each) => String(each.number) === number);
-  return pull && answerForPull({ ...request, path: below }, pull, repository);
+  return pull && respondForPull({ ...request, path: pullSubpath }, pull, repository);
 }
 
-function answerForPull(
+function respondForPull(
   { method, path, body }: MockRequest,
   pull: MockPull,
   repository: MockRepository,
@@ -67,14 +70,14 @@ function answerForPull(
       for (const name of textsAt(body, "labels")) pull.labels.add(name);
       return { status: 200, json: [...pull.labels].map((name) => ({ name })) };
     case "PATCH ":
-      change(pull, body);
-      return { status: 200, json: show(pull, repository) };
+      updatePull(pull, body);
+      return { status: 200, json: toPullJson(pull, repository) };
     default:
-      return { status: 200, json: show(pull, repository) };
+      return { status: 200, json: toPullJson(pull, repository) };
   }
 }
 
-function change(pull: MockPull, body: JsonObject): void {
+function updatePull(pull: MockPull, body: JsonObject): void {
   pull.title = textAt(body, "title") ?? pull.title;
   pull.body = textAt(body, "body") ?? pull.body;
   if (body["state"] === "closed" && pull.state === "open") pull.state = "closed";
@@ -84,20 +87,23 @@ function openPull(body: JsonObject, repository: MockRepository): MockResponse {
   const head = textAt(body, "head") ?? "";
   const base = textAt(body, "base") ?? "";
   if (!repository.branches.has(head)) {
-    return invalid({ resource: "PullRequest", field: "head", code: "invalid" });
+    return validationFailed({ resource: "PullRequest", field: "head", code: "invalid" });
   }
   if (repository.branches.get(head) === repository.branches.get(base)) {
-    return invalid({ code: "custom", message: `No commits between ${base} and ${head}` });
+    return validationFailed({ code: "custom", message: `No commits between ${base} and ${head}` });
   }
-  const isTaken = repository.pulls.some(
+  const isDuplicate = repository.pulls.some(
     (each) =>
       each.state === "open" &&
       each.head === head &&
       each.base === base &&
       each.headRepository === repository.id,
   );
-  if (isTaken) {
-    return invalid({ code: "custom", message: `A pull request already exists for team:${head}.` });
+  if (isDuplicate) {
+    return validationFailed({
+      code: "custom",
+      message: `A pull request already exists for team:${head}.`,
+    });
   }
   const pull: MockPull = {
     number: repository.pulls.length + 1,
@@ -111,7 +117,7 @@ function openPull(body: JsonObject, repository: MockRepository): MockResponse {
     comments: [],
   };
   repository.pulls.push(pull);
-  return { status: 201, json: show(pull, repository) };
+  return { status: 201, json: toPullJson(pull, repository) };
 }
 
 /**
@@ -121,17 +127,17 @@ function openPull(body: JsonObject, repository: MockRepository): MockResponse {
 function listPulls(request: MockRequest, repository: MockRepository): MockResponse {
   const { query } = request;
   const [owner = ""] = repository.path.split("/");
-  const [, named] = /^[^:]+:(.+)$/.exec(query.get("head") ?? "") ?? [];
-  const isOwn = query.get("head")?.startsWith(`${owner}:`) === true;
+  const [, headBranch] = /^[^:]+:(.+)$/.exec(query.get("head") ?? "") ?? [];
+  const isSameOwner = query.get("head")?.startsWith(`${owner}:`) === true;
   const state = query.get("state") ?? "open";
   const found = repository.pulls
-    .filter((each) => named === undefined || (isOwn && each.head === named))
+    .filter((each) => headBranch === undefined || (isSameOwner && each.head === headBranch))
     .filter((each) => each.base === (query.get("base") ?? each.base))
     .filter((each) => state === "all" || (each.state === "open") === (state === "open"))
     .toReversed();
   // GitHub's list endpoint does not return `merged`.
-  const shown = found.map((each) => ({ ...show(each, repository), merged: null }));
-  return { status: 200, ...pageOf(shown, request) };
+  const items = found.map((each) => ({ ...toPullJson(each, repository), merged: null }));
+  return { status: 200, ...pageOf(items, request) };
 }
 
 function addStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
@@ -140,7 +146,7 @@ function addStatus(commit: string, body: JsonObject, repository: MockRepository)
   }
   const description = textAt(body, "description") ?? "";
   if (description.length > 140) {
-    return invalid({
+    return validationFailed({
       code: "custom",
       message: "description is too long (maximum is 140 characters)",
     });
@@ -155,7 +161,7 @@ function addStatus(commit: string, body: JsonObject, repository: MockRepository)
   return { status: 201, json: { id: repository.statuses.length } };
 }
 
-function show(pull: MockPull, repository: MockRepository): JsonObject {
+function toPullJson(pull: MockPull, repository: MockRepository): JsonObject {
   const { number, head, base, title, body, state } = pull;
   return {
     number,
@@ -174,6 +180,6 @@ function show(pull: MockPull, repository: MockRepository): JsonObject {
   };
 }
 
-function invalid(error: Json): MockResponse {
+function validationFailed(error: Json): MockResponse {
   return { status: 422, json: { message: "Validation Failed", errors: [error], status: "422" } };
 }

@@ -15,36 +15,43 @@ import {
  */
 export const GITLAB: MockDialect = {
   base: "/gitlab/api/v4",
-  isKnown: (headers, token) => headers.authorization === `Bearer ${token}`,
-  unknownToken: { message: "401 Unauthorized" },
-  notFound: { message: "404 Not found" },
-  answer(request, repositories) {
-    const [, id = "", rest = ""] = /^\/projects\/([^/]+)(\/.*)?$/.exec(request.path) ?? [];
+  isAuthorized: (headers, token) => headers.authorization === `Bearer ${token}`,
+  unauthorizedBody: { message: "401 Unauthorized" },
+  notFoundBody: { message: "404 Not found" },
+  respond(request, repositories) {
+    const [, id = "", subpath = ""] = /^\/projects\/([^/]+)(\/.*)?$/.exec(request.path) ?? [];
     const repository = repositories.find((each) => each.path === decodeURIComponent(id));
     if (repository === undefined) {
       return { status: 404, json: { message: "404 Project Not Found" } };
     }
-    return rest === ""
+    return subpath === ""
       ? { status: 200, json: { web_url: `https://gitlab.example/${repository.path}` } }
-      : answerFor({ ...request, path: rest }, repository);
+      : respondForRepository({ ...request, path: subpath }, repository);
   },
 };
 
-function answerFor(request: MockRequest, repository: MockRepository): MockResponse | undefined {
+function respondForRepository(
+  request: MockRequest,
+  repository: MockRepository,
+): MockResponse | undefined {
   const { method, path, body } = request;
   if (path === "/merge_requests") {
-    return method === "POST" ? openMerge(body, repository) : listMerges(request, repository);
+    return method === "POST"
+      ? openMergeRequest(body, repository)
+      : listMergeRequests(request, repository);
   }
-  const [, posted] = /^\/statuses\/([0-9a-f]{40})$/.exec(path) ?? [];
-  if (posted !== undefined) return setStatus(posted, body, repository);
-  const [, listed] = /^\/repository\/commits\/([0-9a-f]{40})\/statuses$/.exec(path) ?? [];
-  if (listed !== undefined) return listStatuses(listed, request, repository);
-  const [, number, below = ""] = /^\/merge_requests\/(\d+)(\/\w+)?$/.exec(path) ?? [];
+  const [, postedCommit] = /^\/statuses\/([0-9a-f]{40})$/.exec(path) ?? [];
+  if (postedCommit !== undefined) return setStatus(postedCommit, body, repository);
+  const [, listedCommit] = /^\/repository\/commits\/([0-9a-f]{40})\/statuses$/.exec(path) ?? [];
+  if (listedCommit !== undefined) return listStatuses(listedCommit, request, repository);
+  const [, number, mergeRequestSubpath = ""] = /^\/merge_requests\/(\d+)(\/\w+)?$/.exec(path) ?? [];
   const pull = repository.pulls.find((each) => String(each.number) === number);
-  return pull && answerForMerge({ ...request, path: below }, pull, repository);
+  return (
+    pull && respondForMergeRequest({ ...request, path: mergeRequestSubpath }, pull, repository)
+  );
 }
 
-function answerForMerge(
+function respondForMergeRequest(
   { method, path, body }: MockRequest,
   pull: MockPull,
   repository: MockRepository,
@@ -53,33 +60,33 @@ function answerForMerge(
     pull.comments.push(textAt(body, "body") ?? "");
     return { status: 201, json: { id: pull.comments.length } };
   }
-  if (method === "PUT") change(pull, body);
-  return { status: 200, json: show(pull, repository) };
+  if (method === "PUT") updateMergeRequest(pull, body);
+  return { status: 200, json: toMergeRequestJson(pull, repository) };
 }
 
-function change(pull: MockPull, body: JsonObject): void {
+function updateMergeRequest(pull: MockPull, body: JsonObject): void {
   pull.title = textAt(body, "title") ?? pull.title;
   pull.body = textAt(body, "description") ?? pull.body;
   for (const name of textAt(body, "add_labels")?.split(",") ?? []) pull.labels.add(name);
   if (body["state_event"] === "close" && pull.state === "open") pull.state = "closed";
 }
 
-function openMerge(body: JsonObject, repository: MockRepository): MockResponse {
+function openMergeRequest(body: JsonObject, repository: MockRepository): MockResponse {
   const head = textAt(body, "source_branch") ?? "";
   const base = textAt(body, "target_branch") ?? "";
   if (!repository.branches.has(head)) {
     const message = { source_branch: [`"${head}" does not exist`] };
     return { status: 400, json: { message } };
   }
-  const taken = repository.pulls.find(
+  const duplicate = repository.pulls.find(
     (each) =>
       each.state === "open" &&
       each.head === head &&
       each.base === base &&
       each.headRepository === repository.id,
   );
-  if (taken !== undefined) {
-    const message = `Another open merge request already exists for this source branch: !${taken.number}`;
+  if (duplicate !== undefined) {
+    const message = `Another open merge request already exists for this source branch: !${duplicate.number}`;
     return { status: 409, json: { message: [message] } };
   }
   const pull: MockPull = {
@@ -94,16 +101,16 @@ function openMerge(body: JsonObject, repository: MockRepository): MockResponse {
     comments: [],
   };
   repository.pulls.push(pull);
-  return { status: 201, json: show(pull, repository) };
+  return { status: 201, json: toMergeRequestJson(pull, repository) };
 }
 
-function listMerges(request: MockRequest, repository: MockRepository): MockResponse {
+function listMergeRequests(request: MockRequest, repository: MockRepository): MockResponse {
   const { query } = request;
   const found = repository.pulls
     .filter((each) => each.head === (query.get("source_branch") ?? each.head))
     .filter((each) => each.base === (query.get("target_branch") ?? each.base))
     .toReversed()
-    .map((each) => show(each, repository));
+    .map((each) => toMergeRequestJson(each, repository));
   return { status: 200, ...pageOf(found, request) };
 }
 
@@ -118,15 +125,16 @@ function setStatus(commit: string, body: JsonObject, repository: MockRepository)
   const context = textAt(body, "name") ?? "default";
   const state = textAt(body, "state") ?? "";
   const description = textAt(body, "description") ?? "";
-  const waiting = repository.statuses.find(
+  const pendingStatus = repository.statuses.find(
     (each) => each.commit === commit && each.context === context && each.state === "pending",
   );
-  if (waiting !== undefined && state === "pending") {
+  if (pendingStatus !== undefined && state === "pending") {
     const message = `Cannot transition status via :enqueue from :pending (Reason(s): Status cannot transition via "enqueue")`;
     return { status: 400, json: { message } };
   }
-  if (waiting === undefined) repository.statuses.unshift({ commit, context, state, description });
-  else Object.assign(waiting, { state, description });
+  if (pendingStatus === undefined)
+    repository.statuses.unshift({ commit, context, state, description });
+  else Object.assign(pendingStatus, { state, description });
   return { status: 201, json: { id: repository.statuses.length } };
 }
 
@@ -141,7 +149,7 @@ function listStatuses(
   return { status: 200, ...pageOf(found, request) };
 }
 
-function show(pull: MockPull, repository: MockRepository): JsonObject {
+function toMergeRequestJson(pull: MockPull, repository: MockRepository): JsonObject {
   const { number, head, base, title, body, state } = pull;
   return {
     id: 1_000 + number,

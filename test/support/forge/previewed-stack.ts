@@ -13,9 +13,9 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
   const { gitea, token } = fixture;
   const person = gitea.admin;
   const repository = await fixture.makeRepository();
-  const place = await openWorkspace();
+  const workspace = await openWorkspace();
   const [port] = await freePorts(1);
-  await place.configure({
+  await workspace.configure({
     agent: { hooks: { listen: `127.0.0.1:${port}`, secretEnv: "TOKEN" } },
     source: {
       url: `${gitea.url}/${repository}.git`,
@@ -25,14 +25,14 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     },
     stack: { previews: { enabled: true, forge: "gitea" }, ...stack },
   });
-  await person.ask("POST", `/repos/${repository}/hooks`, {
+  await person.request("POST", `/repos/${repository}/hooks`, {
     type: "gitea",
     active: true,
     events: ["push", "pull_request_only", "pull_request_sync"],
     config: { url: `http://127.0.0.1:${port}/hooks/git`, content_type: "json", secret: token },
   });
   const options = {
-    folder: place.folder,
+    folder: workspace.folder,
     env: { TOKEN: token, PATH: pathWith("helm", "kustomize", "sops") },
     timeoutMs: 600_000,
   };
@@ -40,7 +40,7 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
 
   async function stop(): Promise<void> {
     agent?.signal("SIGTERM");
-    await agent?.ended;
+    await agent?.exited;
   }
   async function until<Value>(
     what: string,
@@ -48,14 +48,14 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
   ): Promise<Value> {
     // The timeout exceeds the publisher's one-minute backoff after a failed request.
     return eventually(what, check, { timeoutMs: 120_000 }).catch((error) => {
-      throw new Error(`${error.message}\n${agent?.said().slice(-4000)}`);
+      throw new Error(`${error.message}\n${agent?.output().slice(-4000)}`);
     });
   }
   async function commit(branch: string, files: Readonly<Record<string, string>>): Promise<string> {
     return person.commitFiles(repository, { branch, files });
   }
   return {
-    location: place,
+    location: workspace,
     repository,
     commit,
     stop,
@@ -64,15 +64,16 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     },
     run: async (...args: string[]) => lockstep(args, options),
     /** Counts the previews rendered since the agent last started. */
-    countRenders: () => (agent?.said() ?? "").split("rendering a pull request preview").length - 1,
+    countRenders: () =>
+      (agent?.output() ?? "").split("rendering a pull request preview").length - 1,
     synced: async (revision: string) =>
       until("the commit is rolled out", async () => {
-        const [status] = (await (await fetch(`${place.page}/status.json`)).json()).stacks;
+        const [status] = (await (await fetch(`${workspace.page}/status.json`)).json()).stacks;
         return status.inSync && status.revision === revision;
       }),
     async propose(branch: string, files: Readonly<Record<string, string>>) {
       const head = await commit(branch, files);
-      const pull = await person.ask("POST", `/repos/${repository}/pulls`, {
+      const pull = await person.request("POST", `/repos/${repository}/pulls`, {
         head: branch,
         base: "main",
         title: branch,
@@ -90,7 +91,7 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
       ),
     async close() {
       await stop();
-      await place.close();
+      await workspace.close();
     },
   };
 }

@@ -27,7 +27,7 @@ interface OpenOptions {
   readonly searchPath?: string;
   readonly clock?: ClockPort;
   readonly limits?: Partial<GitLimits>;
-  readonly ledgerBranch?: string;
+  readonly reportBranch?: string;
 }
 
 /** A folder of repositories, and the adapters that access them. */
@@ -39,8 +39,8 @@ export interface GitFixture {
   /** Creates a bare repository, and returns its folder and URL. */
   makeRepository(): Promise<{ readonly folder: string; readonly url: string }>;
   openSource(url: string, options?: OpenOptions): SourcePort;
-  openLedger(url: string, options?: OpenOptions): ReportBranchPort;
-  openOfferBranch(url: string, options?: OpenOptions): ProposalBranchPort;
+  openReportBranch(url: string, options?: OpenOptions): ReportBranchPort;
+  openProposalBranch(url: string, options?: OpenOptions): ProposalBranchPort;
   close(): Promise<void>;
 }
 
@@ -76,17 +76,17 @@ export async function makeServedFixture(
   };
 }
 
-export function makeFixture(place: {
+export function makeFixture(hosting: {
   readonly name: string;
   readonly root: string;
   readonly urlOf: (name: string) => string;
   readonly config: Partial<SourceConfig>;
 }): GitFixture {
-  const { name, root, urlOf } = place;
-  const opened: { close(): Promise<void> }[] = [];
+  const { name, root, urlOf } = hosting;
+  const openedAdapters: { close(): Promise<void> }[] = [];
   const counts = { repositories: 0, workDirs: 0 };
 
-  function surroundings(options: OpenOptions): Parameters<typeof openSource>[1] {
+  function connectionOptions(options: OpenOptions): Parameters<typeof openSource>[1] {
     counts.workDirs += 1;
     const { workDir = join(root, `work-${counts.workDirs}`), limits } = options;
     return {
@@ -110,7 +110,7 @@ export function makeFixture(place: {
       tokenFile: undefined,
       tokenEnv: undefined,
       caFile: undefined,
-      ...place.config,
+      ...hosting.config,
       ...options.config,
     };
   }
@@ -124,33 +124,33 @@ export function makeFixture(place: {
     },
     openSource(url, options = {}) {
       const open = options.pool?.open.bind(options.pool) ?? openSource;
-      const source = open(config(url, options), surroundings(options));
-      opened.push(source);
+      const source = open(config(url, options), connectionOptions(options));
+      openedAdapters.push(source);
       return source;
     },
-    openLedger(url, options = {}) {
-      const branch = options.ledgerBranch ?? "lockstep/demo/shop";
+    openReportBranch(url, options = {}) {
+      const branch = options.reportBranch ?? "lockstep/demo/shop";
       const committer = { name: "Lockstep lockstep", email: "lockstep@demo" };
       const reportBranch = openReportBranch(
         config(url, options),
         { branch, committer },
-        surroundings(options),
+        connectionOptions(options),
       );
-      opened.push(reportBranch);
+      openedAdapters.push(reportBranch);
       return reportBranch;
     },
-    openOfferBranch(url, options = {}) {
+    openProposalBranch(url, options = {}) {
       const committer = { name: "Lockstep lockstep", email: "lockstep@demo" };
       const branch = openProposalBranch(
         config(url, options),
         { branch: "lockstep/demo/shop-adopt", committer, sign: undefined },
-        surroundings(options),
+        connectionOptions(options),
       );
-      opened.push(branch);
+      openedAdapters.push(branch);
       return branch;
     },
     async close() {
-      await Promise.all(opened.map(async (each) => await each.close()));
+      await Promise.all(openedAdapters.map(async (each) => await each.close()));
       await rm(root, { recursive: true, force: true });
     },
   };

@@ -57,7 +57,7 @@ export async function makeRepository(folder: string): Promise<string> {
   return folder;
 }
 
-interface WrittenCommit {
+interface CommitOptions {
   readonly branch?: string;
   readonly files: Files;
   readonly message?: string;
@@ -69,7 +69,7 @@ interface WrittenCommit {
 }
 
 /** Commits files on top of the tip, keeping all other files, and returns the commit's id. */
-export async function commitFiles(repository: string, commit: WrittenCommit): Promise<string> {
+export async function commitFiles(repository: string, commit: CommitOptions): Promise<string> {
   const { branch = "main", files, message = "change", from } = commit;
   const ref = `refs/heads/${branch}`;
   const tip = (await git(repository, ["for-each-ref", "--format=%(objectname)", ref])).trim();
@@ -80,21 +80,21 @@ export async function commitFiles(repository: string, commit: WrittenCommit): Pr
     Buffer.from(
       `${start}commit ${ref}\nmark :1\ncommitter Ada <ada@example.com> 1700000000 +0000\n`,
     ),
-    data(message),
+    dataCommand(message),
     Buffer.from(base),
     ...Object.entries(files).flatMap(([path, content]) => {
       if (content === null) return [Buffer.from(`D ${JSON.stringify(path)}\n`)];
       const isLink = typeof content === "object" && "symlink" in content;
       const mode = isLink ? "120000" : "100644";
       const line = Buffer.from(`M ${mode} inline ${JSON.stringify(path)}\n`);
-      return [line, data(isLink ? content.symlink : content)];
+      return [line, dataCommand(isLink ? content.symlink : content)];
     }),
     Buffer.from("\nget-mark :1\n"),
   ]);
   return (await git(repository, ["fast-import", "--quiet", "--force"], stream)).trim();
 }
 
-function data(content: string | Buffer): Buffer {
+function dataCommand(content: string | Buffer): Buffer {
   const bytes = typeof content === "string" ? Buffer.from(content) : content;
   return Buffer.concat([Buffer.from(`data ${bytes.length}\n`), bytes, Buffer.from("\n")]);
 }

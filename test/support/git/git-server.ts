@@ -46,11 +46,11 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
   const state: { intercept: Intercept } = { intercept: () => false };
   function handle(request: IncomingMessage, response: ServerResponse): void {
     requests.push(`${request.method} ${request.url}`);
-    answer(request, response).catch((error: unknown) =>
+    respond(request, response).catch((error: unknown) =>
       response.destroy(error instanceof Error ? error : undefined),
     );
   }
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (await state.intercept(request, response)) return;
     if (!isAuthorized(request, options)) {
       response.writeHead(401, { "www-authenticate": "Basic" }).end();
@@ -91,8 +91,10 @@ function portOf(address: AddressInfo | string | null): number {
 
 function isAuthorized(request: IncomingMessage, { user, token }: GitServerOptions): boolean {
   if (token === undefined) return true;
-  const wanted = Buffer.from(`${user ?? "x-access-token"}:${token}`).toString("base64");
-  return request.headers.authorization === `Basic ${wanted}`;
+  const expectedCredentials = Buffer.from(`${user ?? "x-access-token"}:${token}`).toString(
+    "base64",
+  );
+  return request.headers.authorization === `Basic ${expectedCredentials}`;
 }
 
 /**
@@ -101,10 +103,10 @@ function isAuthorized(request: IncomingMessage, { user, token }: GitServerOption
  */
 function runBackend(
   options: GitServerOptions,
-  asked: { readonly request: IncomingMessage; readonly body: Buffer },
+  incoming: { readonly request: IncomingMessage; readonly body: Buffer },
   response: ServerResponse,
 ): void {
-  const { request, body } = asked;
+  const { request, body } = incoming;
   const url = new URL(request.url ?? "/", "https://localhost");
   const child = spawn(HTTP_BACKEND, [], {
     env: {

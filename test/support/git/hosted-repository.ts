@@ -2,7 +2,7 @@ import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { WrittenSource } from "../stack/connect-stack.ts";
+import type { SourceSettings } from "../stack/connect-stack.ts";
 import { makeRepository } from "./git-repository.ts";
 import { type GitServer, startGitServer } from "./git-server.ts";
 
@@ -18,14 +18,14 @@ export const GIT_TOKEN = "t0ken-of-the-git-server";
 /** A new bare repository. Tests change it directly in its folder. */
 export interface HostedRepository {
   readonly folder: string;
-  readonly source: WrittenSource;
+  readonly source: SourceSettings;
   /** `undefined` for a folder. */
   readonly server: GitServer | undefined;
   /**
    * Installs a `pre-receive` hook that rejects pushes with this message. `undefined` removes the
    * hook.
    */
-  refusePushes(words: string | undefined): Promise<void>;
+  refusePushes(message: string | undefined): Promise<void>;
 }
 
 export async function hostRepository(host: (typeof HOSTS)[number]): Promise<HostedRepository> {
@@ -41,19 +41,19 @@ export async function hostRepository(host: (typeof HOSTS)[number]): Promise<Host
     folder,
     server,
     source: server === undefined ? { url: folder } : await servedSource(server, root),
-    async refusePushes(words) {
+    async refusePushes(message) {
       const hook = join(folder, "hooks", "pre-receive");
-      if (words === undefined) {
+      if (message === undefined) {
         await rm(hook);
         return;
       }
-      await writeFile(hook, `#!/bin/sh\necho '${words}' >&2\nexit 1\n`);
+      await writeFile(hook, `#!/bin/sh\necho '${message}' >&2\nexit 1\n`);
       await chmod(hook, 0o755);
     },
   };
 }
 
-async function servedSource(server: GitServer, root: string): Promise<WrittenSource> {
+async function servedSource(server: GitServer, root: string): Promise<SourceSettings> {
   const tokenFile = join(root, "token");
   await writeFile(tokenFile, `${GIT_TOKEN}\n`);
   return { url: `${server.url}/shop.git`, caFile: server.caFile, tokenFile, username: "bot" };

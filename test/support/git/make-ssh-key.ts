@@ -41,7 +41,7 @@ export async function verifyCommit(
   { allowedSigners }: Pick<SshKeyFile, "allowedSigners">,
 ): Promise<string> {
   const options = ["-c", "gpg.format=ssh", "-c", `gpg.ssh.allowedSignersFile=${allowedSigners}`];
-  const shown = await run("git", [
+  const result = await run("git", [
     ...options,
     "-C",
     repository,
@@ -50,5 +50,5 @@ export async function verifyCommit(
     "--format=%G? %GS",
     commit,
   ]);
-  return shown.stdout.trim();
+  return result.stdout.trim();
 }

@@ -52,12 +52,12 @@ export async function readBranch(
 }
 
 /** The entries, one line each: `Deployment.apps/web /spec/replicas = 3 by kubectl: reverted`, namespaces left out. */
-export function briefEntries(report: JsonObject): readonly string[] {
+export function summarizeEntries(report: JsonObject): readonly string[] {
   return listAt(report, "entries").map((entry) => {
-    const [kind = "", ...rest] = (textAt(entry, "id") ?? "").split("/");
+    const [kind = "", ...idParts] = (textAt(entry, "id") ?? "").split("/");
     const live = isJsonObject(entry) ? JSON.stringify(entry["live"]) : "";
     const [path, manager, state] = ["path", "manager", "state"].map((key) => textAt(entry, key));
-    return `${kind}/${rest.at(-1)} ${path} = ${live} by ${manager}: ${state}`;
+    return `${kind}/${idParts.at(-1)} ${path} = ${live} by ${manager}: ${state}`;
   });
 }
 

@@ -8,19 +8,19 @@ export const BRANCH = "lockstep/demo/shop";
 export const PATH = "drift-reports/demo/shop.md";
 
 /** A clock that fires timers at once, so that retries do not wait. */
-export const hurriedClock: ClockPort = {
+export const instantClock: ClockPort = {
   now: () => 1_700_000_000_000,
   after: (_, callback) => realClock.after(0, callback),
   random: () => 0.5,
 };
 
 /** A report with this text. */
-export function change(text: string): ReportBranchChange {
+export function reportChange(text: string): ReportBranchChange {
   return { files: new Map([[PATH, text]]), message: "Report drift" };
 }
 
 /** `git log` of the branch. */
-export async function show(
+export async function logOfBranch(
   folder: string,
   format: string,
   options: readonly string[] = [],
@@ -29,7 +29,7 @@ export async function show(
 }
 
 /** `path: text` of each file on the branch. */
-export async function contents(folder: string): Promise<readonly string[]> {
+export async function filesOnBranch(folder: string): Promise<readonly string[]> {
   const names = (await git(folder, ["ls-tree", "-r", "--name-only", BRANCH])).trim().split("\n");
   return await Promise.all(
     names.map(

@@ -3,21 +3,25 @@ import { AgentError } from "../../../src/core/model/base/errors.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
 
 /** A tree as sorted lines, such as `file shop/web.yaml`. */
-export function briefTree(tree: readonly TreeEntry[]): readonly string[] {
+export function summarizeTree(tree: readonly TreeEntry[]): readonly string[] {
   return tree.map(({ kind, path }) => `${kind} ${path}`).toSorted();
 }
 
 /** The text of one file of a commit. */
-export async function textAt(source: SourcePort, commit: string, path: string): Promise<string> {
+export async function readFileAt(
+  source: SourcePort,
+  commit: string,
+  path: string,
+): Promise<string> {
   const entry = (await source.readTree(commit)).find((each) => each.path === path);
   if (entry === undefined) throw new Error(`no ${path} in ${commit}`);
   return await source.readText(entry.oid);
 }
 
 /** Returns a promise's rejection as `code: message`. Throws if the promise resolves. */
-export async function errorOf(work: Promise<unknown>): Promise<string> {
+export async function errorOf(call: Promise<unknown>): Promise<string> {
   try {
-    await work;
+    await call;
   } catch (error) {
     if (error instanceof AgentError) return `${error.code}: ${error.message}`;
     throw error;

@@ -79,7 +79,7 @@ ForceCommand exec sh ${script}
     join(folder, "sshd_config"),
   ]);
   while (!(await programs.logTail("sshd")).includes("Server listening")) {
-    if (sshd.hasEnded()) throw new Error(`sshd did not start: ${await programs.logTail("sshd")}`);
+    if (sshd.hasExited()) throw new Error(`sshd did not start: ${await programs.logTail("sshd")}`);
     await setTimeout(20);
   }
   return {

@@ -10,7 +10,7 @@ export interface KubectlProgram {
   readonly path: string;
 }
 
-const SIBLING = /^kubectl\.1\.(?<minor>\d+)$/;
+const VERSIONED_NAME = /^kubectl\.1\.(?<minor>\d+)$/;
 
 /**
  * The oldest and newest `kubectl.1.NN` in the folder of the `kubectl` on the PATH. Without any, it
@@ -21,7 +21,7 @@ export function findKubectls(): readonly KubectlProgram[] {
   const [found = pinned] = onPath("kubectl");
   const folder = dirname(realpathSync(found));
   const minors = readdirSync(folder)
-    .flatMap((name) => SIBLING.exec(name)?.groups?.["minor"] ?? [])
+    .flatMap((name) => VERSIONED_NAME.exec(name)?.groups?.["minor"] ?? [])
     .map(Number)
     .toSorted((a, b) => a - b);
   const [oldest, newest] = [minors[0], minors.at(-1)];
@@ -33,6 +33,6 @@ export function findKubectls(): readonly KubectlProgram[] {
 }
 
 function programAt(path: string): KubectlProgram {
-  const said = execFileSync(path, ["version", "--client"], { encoding: "utf8" });
-  return { version: /v(?<version>1\.\d+)\./.exec(said)?.groups?.["version"] ?? "unknown", path };
+  const output = execFileSync(path, ["version", "--client"], { encoding: "utf8" });
+  return { version: /v(?<version>1\.\d+)\./.exec(output)?.groups?.["version"] ?? "unknown", path };
 }

@@ -25,12 +25,12 @@ export interface SessionTargets {
  * @returns the output of each command.
  */
 export async function runSession(
-  turns: readonly Step[],
+  steps: readonly Step[],
   { program, cluster, namespace, names }: SessionTargets,
 ): Promise<readonly (readonly string[])[]> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-talk-"));
   try {
-    const place = {
+    const context = {
       folder,
       path: `${await linkProgram(folder, program.path)}:/usr/local/bin:/usr/bin:/bin`,
       kubeconfig: await writeKubeconfig(join(folder, "kubeconfig"), { ...cluster, namespace }),
@@ -38,19 +38,19 @@ export async function runSession(
     };
     await cp(FILES, folder, { recursive: true });
     await mkdir(join(folder, TEMPORARY_FOLDER));
-    await openNamespace(cluster, namespace);
-    const said: (readonly string[])[] = [];
-    for (const { command } of turns) {
-      said.push(await runStep(command, place));
+    await ensureNamespace(cluster, namespace);
+    const outputs: (readonly string[])[] = [];
+    for (const { command } of steps) {
+      outputs.push(await runStep(command, context));
     }
-    return said;
+    return outputs;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
 /** Creates the namespace if it is missing, with a service account so that pods can run. */
-async function openNamespace(cluster: KubeAddress, name: string): Promise<void> {
+async function ensureNamespace(cluster: KubeAddress, name: string): Promise<void> {
   const client = new KubeClient(cluster);
   try {
     const namespace = { apiVersion: "v1", kind: "Namespace" };

@@ -10,8 +10,8 @@ export interface TranscriptFile {
 }
 
 /** The transcripts of one topic, sorted by name. */
-export function transcriptsAbout(theme: string): readonly TranscriptFile[] {
-  return readdirSync(join(FOLDER, theme))
+export function transcriptsAbout(topic: string): readonly TranscriptFile[] {
+  return readdirSync(join(FOLDER, topic))
     .toSorted()
-    .map((file) => ({ name: file.replace(".txt", ""), path: join(FOLDER, theme, file) }));
+    .map((file) => ({ name: file.replace(".txt", ""), path: join(FOLDER, topic, file) }));
 }

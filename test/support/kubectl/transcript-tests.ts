@@ -21,49 +21,49 @@ const programs = findKubectls().slice(suiteSize({ sample: -1, soak: 0 }));
  * Runs a topic's transcripts concurrently against the embedded cluster, with each kubectl. The
  * output must match what was recorded from a real cluster.
  */
-export function testTranscripts(theme: string): void {
-  const talks = transcriptsAbout(theme);
-  describe.concurrent(`kubectl on ${theme}`, () => {
+export function testTranscripts(topic: string): void {
+  const transcripts = transcriptsAbout(topic);
+  describe.concurrent(`kubectl on ${topic}`, () => {
     for (const program of programs) {
       // oxlint-disable-next-line vitest/valid-title -- one for each program
       describe.concurrent(program.version, () => {
-        holdAll(talks, program);
+        defineTests(transcripts, program);
       });
     }
   });
 }
 
-function holdAll(talks: readonly TranscriptFile[], program: KubectlProgram): void {
+function defineTests(transcripts: readonly TranscriptFile[], program: KubectlProgram): void {
   let cluster: EmbeddedCluster;
-  const defects: unknown[] = [];
+  const internalErrors: unknown[] = [];
 
   beforeAll(async () => {
     cluster = await startEmbeddedCluster({
       folder: undefined,
       listen: { host: "127.0.0.1", port: 0 },
       pace: FAST,
-      onInternalError: (error) => defects.push(error),
+      onInternalError: (error) => internalErrors.push(error),
     });
   });
 
   afterAll(async () => {
     await cluster.close();
-    expect(defects).toEqual([]);
+    expect(internalErrors).toEqual([]);
   });
 
-  test.each(talks)("$name", async ({ name, path }) => {
-    const turns = parseTranscript(readFileSync(path, "utf8"));
-    const parties = { program, cluster, namespace: `talk-${name}`, names: NAMES };
-    const said = await runSession(turns, parties);
+  test.each(transcripts)("$name", async ({ name, path }) => {
+    const steps = parseTranscript(readFileSync(path, "utf8"));
+    const targets = { program, cluster, namespace: `talk-${name}`, names: NAMES };
+    const outputs = await runSession(steps, targets);
     const { version } = program;
-    const heard = turns.map((turn, at) => withOutput(turn, said[at] ?? []));
-    const expected = turns.map((turn, at) =>
-      withOutput(turn, outputFor(turn, { version, heard: said[at] ?? [] })),
+    const actual = steps.map((step, index) => withOutput(step, outputs[index] ?? []));
+    const expected = steps.map((step, index) =>
+      withOutput(step, outputFor(step, { version, actual: outputs[index] ?? [] })),
     );
-    expect(renderTranscript(heard)).toBe(renderTranscript(expected));
+    expect(renderTranscript(actual)).toBe(renderTranscript(expected));
   });
 }
 
-function withOutput(turn: Step, lines: readonly string[]): Step {
-  return { ...turn, output: new Map([["", lines]]) };
+function withOutput(step: Step, lines: readonly string[]): Step {
+  return { ...step, output: new Map([["", lines]]) };
 }

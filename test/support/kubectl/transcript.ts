@@ -34,7 +34,7 @@ export interface SessionContext {
  */
 export const TEMPORARY_FOLDER = ".tmp";
 
-const ALL = "";
+const ALL_VERSIONS = "";
 const TIMEOUT_SECONDS = "30";
 
 /**
@@ -48,12 +48,12 @@ export function parseTranscript(text: string): readonly Step[] {
     .split(/\n{2,}/)
     .map((block) => block.split("\n").filter((line) => line !== ""))
     .filter((lines) => lines.length > 0)
-    .map(parseTurn);
+    .map(parseStep);
 }
 
-function parseTurn(lines: readonly string[]): Step {
+function parseStep(lines: readonly string[]): Step {
   const first = lines.findIndex((line) => /^[$%] /.test(line));
-  const end = lines.findIndex((line, at) => at > first && !line.startsWith("> "));
+  const end = lines.findIndex((line, index) => index > first && !line.startsWith("> "));
   const command = lines.slice(first, end === -1 ? undefined : end);
   return {
     command: command.map((line) => line.slice(2)).join("\n"),
@@ -65,7 +65,7 @@ function parseTurn(lines: readonly string[]): Step {
 
 function parseOutput(lines: readonly string[]): Step["output"] {
   const output = new Map<string, string[]>();
-  let version = ALL;
+  let version = ALL_VERSIONS;
   for (const line of lines) {
     if (/^@\d/.test(line)) version = line.slice(1);
     else output.set(version, [...(output.get(version) ?? []), line]);
@@ -78,18 +78,20 @@ function parseOutput(lines: readonly string[]): Step["output"] {
  * may match any recorded version.
  */
 export function outputFor(
-  turn: Step,
-  { version, heard }: { readonly version: string; readonly heard: readonly string[] },
+  step: Step,
+  { version, actual }: { readonly version: string; readonly actual: readonly string[] },
 ): readonly string[] {
-  const common = turn.output.get(ALL);
+  const common = step.output.get(ALL_VERSIONS);
   if (common !== undefined) return common;
-  const own = turn.output.get(version);
-  if (own !== undefined) return own;
-  const same = [...turn.output.values()].find((lines) => lines.join("\n") === heard.join("\n"));
-  const [nearest = []] = [...turn.output]
+  const recorded = step.output.get(version);
+  if (recorded !== undefined) return recorded;
+  const matching = [...step.output.values()].find(
+    (lines) => lines.join("\n") === actual.join("\n"),
+  );
+  const [nearest = []] = [...step.output]
     .toSorted(([a], [b]) => distance(a, version) - distance(b, version))
     .map(([, lines]) => lines);
-  return same ?? nearest;
+  return matching ?? nearest;
 }
 
 function distance(a: string, b: string): number {
@@ -101,39 +103,42 @@ function minorOf(version: string): number {
 }
 
 /** Renders a transcript in the form that `parseTranscript` reads. */
-export function renderTranscript(turns: readonly Step[]): string {
-  return turns.map(renderTurn).join("\n");
+export function renderTranscript(steps: readonly Step[]): string {
+  return steps.map(renderStep).join("\n");
 }
 
-function renderTurn({ comment, prompt, command, output }: Step): string {
+function renderStep({ comment, prompt, command, output }: Step): string {
   const [first = "", ...more] = command.split("\n");
   const parts = [...output].flatMap(([version, lines]) =>
-    version === ALL ? lines : [`@${version}`, ...lines],
+    version === ALL_VERSIONS ? lines : [`@${version}`, ...lines],
   );
-  const said = [`${prompt} ${first}`, ...more.map((line) => `> ${line}`), ...parts];
-  return [...comment, ...said].map((line) => `${line}\n`).join("");
+  const stepLines = [`${prompt} ${first}`, ...more.map((line) => `> ${line}`), ...parts];
+  return [...comment, ...stepLines].map((line) => `${line}\n`).join("");
 }
 
 /** Runs one command and returns its masked output. */
-export async function runStep(command: string, place: SessionContext): Promise<readonly string[]> {
+export async function runStep(
+  command: string,
+  context: SessionContext,
+): Promise<readonly string[]> {
   // `timeout` also kills the shell's child processes.
   const child = spawn("timeout", [TIMEOUT_SECONDS, "sh", "-c", command], {
-    cwd: place.folder,
+    cwd: context.folder,
     env: {
-      PATH: place.path,
-      HOME: place.folder,
-      TMPDIR: join(place.folder, TEMPORARY_FOLDER),
-      KUBECONFIG: place.kubeconfig,
+      PATH: context.path,
+      HOME: context.folder,
+      TMPDIR: join(context.folder, TEMPORARY_FOLDER),
+      KUBECONFIG: context.kubeconfig,
       LC_ALL: "C",
       // kubectl exits too soon to need garbage collection, which takes a fifth of its CPU time.
       GOGC: "off",
     },
     stdio: ["ignore", "pipe", "pipe"],
   });
-  const { code, stdout, stderr } = await endOf(child);
+  const { code, stdout, stderr } = await waitForExit(child);
   return [
-    ...outputLines(stdout, place),
-    ...outputLines(stderr, place).map((line) => `! ${line}`),
+    ...outputLines(stdout, context),
+    ...outputLines(stderr, context).map((line) => `! ${line}`),
     ...(code === "0" ? [] : [`[${code}]`]),
   ];
 }
@@ -142,7 +147,7 @@ function outputLines(text: string, { folder, names }: SessionContext): readonly 
   return linesOf(maskOutput(text.replaceAll(join(folder, TEMPORARY_FOLDER), "/tmp"), names));
 }
 
-async function endOf(
+async function waitForExit(
   child: ChildProcess,
 ): Promise<{ readonly code: string; readonly stdout: string; readonly stderr: string }> {
   const texts = { stdout: "", stderr: "" };
@@ -164,10 +169,10 @@ function linesOf(text: string): readonly string[] {
 
 /** The output of each version for one step, merged if all are equal. */
 export function joinOutputs(
-  said: ReadonlyMap<string, readonly (readonly string[])[]>,
-  at: number,
+  stepLines: ReadonlyMap<string, readonly (readonly string[])[]>,
+  index: number,
 ): Step["output"] {
-  const outputs = [...said].map(([version, turns]) => [version, turns[at] ?? []] as const);
+  const outputs = [...stepLines].map(([version, steps]) => [version, steps[index] ?? []] as const);
   const texts = new Set(outputs.map(([, lines]) => lines.join("\n")));
-  return texts.size === 1 ? new Map([[ALL, outputs[0]?.[1] ?? []]]) : new Map(outputs);
+  return texts.size === 1 ? new Map([[ALL_VERSIONS, outputs[0]?.[1] ?? []]]) : new Map(outputs);
 }

@@ -2,7 +2,7 @@ import { configMapText, type FakeStack, openFakeStack } from "../agent/fake-stac
 import { yaml } from "../plan/graph-builders.ts";
 
 /** The object that `BOAT` and `SECRET` depend on. */
-export const A = "ConfigMap/shop/a";
+export const CONFIG_MAP_A = "ConfigMap/shop/a";
 export const BOAT = "Boat.sea.example/shop/b";
 export const SECRET = "Secret/shop/s";
 export const C_ONLY = { "c.yaml": configMapText("c", "1") };
@@ -19,7 +19,7 @@ export const WITH_SECRET = {
 };
 
 /** An aggregated API server for the group of `Boat`. */
-export const AGGREGATED = yaml(`
+export const BOAT_API_SERVICE = yaml(`
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
 metadata: {name: v1.sea.example}
@@ -27,20 +27,20 @@ spec: {group: sea.example, version: v1, service: {name: sea, namespace: sea}}
 `);
 
 /** Registers the aggregated API server of `Boat`, and makes it unresponsive. */
-export function silenceBoats({ cluster }: FakeStack): void {
-  cluster.put(AGGREGATED);
-  cluster.notServed.add("Boat.sea.example");
-  cluster.silent.add("sea.example");
+export function makeBoatApiUnresponsive({ cluster }: FakeStack): void {
+  cluster.put(BOAT_API_SERVICE);
+  cluster.unservedKinds.add("Boat.sea.example");
+  cluster.unavailableGroups.add("sea.example");
 }
 
 /** Makes the aggregated API server of `Boat` respond again. */
-export function serveBoats({ cluster }: FakeStack): void {
-  cluster.notServed.clear();
-  cluster.silent.clear();
+export function restoreBoatApi({ cluster }: FakeStack): void {
+  cluster.unservedKinds.clear();
+  cluster.unavailableGroups.clear();
 }
 
 /** Runs `count` passes, ten seconds apart. */
-export async function passes(fake: FakeStack, count: number): Promise<void> {
+export async function runPasses(fake: FakeStack, count: number): Promise<void> {
   for (let pass = 0; pass < count; pass += 1) {
     await fake.clock.pass(10_000);
     await fake.stack.source.fetch();
@@ -49,32 +49,32 @@ export async function passes(fake: FakeStack, count: number): Promise<void> {
 }
 
 /** Opens a stack and applies these files. */
-export async function install(files: Readonly<Record<string, string>>): Promise<FakeStack> {
+export async function installStack(files: Readonly<Record<string, string>>): Promise<FakeStack> {
   const fake = openFakeStack();
-  await move(fake, files);
+  await commitAndRunPasses(fake, files);
   return fake;
 }
 
 /** Commits the files and runs four passes. */
-export async function move(
+export async function commitAndRunPasses(
   fake: FakeStack,
   files: Readonly<Record<string, string>>,
 ): Promise<void> {
   fake.source.commit(files);
-  await passes(fake, 4);
+  await runPasses(fake, 4);
 }
 
 /** The delete requests that the cluster received. */
-export function deletes({ cluster }: FakeStack): readonly string[] {
+export function listDeleteRequests({ cluster }: FakeStack): readonly string[] {
   return cluster.requests.filter((line) => line.startsWith("delete "));
 }
 
 /** The kinds that the state ConfigMap lists. */
-export function kinds({ stack }: FakeStack): readonly string[] {
+export function listInventoryKinds({ stack }: FakeStack): readonly string[] {
   return stack.state.current?.content.scope.kinds ?? [];
 }
 
 /** The action and reason for each orphan. */
-export function holds({ stack }: FakeStack): readonly string[] {
+export function describeOrphans({ stack }: FakeStack): readonly string[] {
   return stack.status.orphans.map(({ id, action, reason }) => `${action} ${id}: ${reason}`);
 }

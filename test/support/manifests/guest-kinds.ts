@@ -7,7 +7,7 @@ import { eventually } from "../runner/eventually.ts";
  * Schemaless kinds of other tools. Their CRDs are never deleted, because concurrent tests share
  * them.
  */
-const GUESTS = {
+const THIRD_PARTY_KINDS = {
   ScaledObject: { group: "keda.sh", plural: "scaledobjects", subresources: { status: {} } },
   // Has its pod template at a path that no built-in kind uses: `spec.machine.template`.
   Engine: { group: "machines.example", plural: "engines", subresources: {} },
@@ -19,17 +19,22 @@ const GUESTS = {
 const VERSION = "v1alpha1";
 
 /** A manifest of a third-party kind. */
-export function guestObject(
-  kind: keyof typeof GUESTS,
+export function thirdPartyObject(
+  kind: keyof typeof THIRD_PARTY_KINDS,
   name: string,
   spec: JsonObject = {},
 ): JsonObject {
-  return { apiVersion: `${GUESTS[kind].group}/${VERSION}`, kind, metadata: { name }, spec };
+  return {
+    apiVersion: `${THIRD_PARTY_KINDS[kind].group}/${VERSION}`,
+    kind,
+    metadata: { name },
+    spec,
+  };
 }
 
 /** Applies the kind's CRD and waits until it is established. */
-export async function serveGuest(kind: keyof typeof GUESTS): Promise<void> {
-  const { group, plural, subresources } = GUESTS[kind];
+export async function installThirdPartyCrd(kind: keyof typeof THIRD_PARTY_KINDS): Promise<void> {
+  const { group, plural, subresources } = THIRD_PARTY_KINDS[kind];
   const schema = {
     openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
   };

@@ -6,11 +6,11 @@ import type { Files } from "../git/git-repository.ts";
 /** Manifests as files of a repository, one YAML file for each object: `deployment-web.yaml`. */
 export function manifestFiles(...objects: readonly JsonObject[]): Files {
   return Object.fromEntries(
-    objects.map((object) => [fileOf(object), stringify(object, { version: "1.1" })]),
+    objects.map((object) => [fileNameOf(object), stringify(object, { version: "1.1" })]),
   );
 }
 
-function fileOf(object: JsonObject): string {
+function fileNameOf(object: JsonObject): string {
   const { kind, name } = targetOf(object);
   return `${kind}-${name.replaceAll(":", "-")}.yaml`.toLowerCase();
 }
@@ -26,7 +26,7 @@ export function targetIn(namespace: string, object: JsonObject): Target {
  */
 export function deployment(
   name: string,
-  more: {
+  overrides: {
     readonly metadata?: JsonObject;
     readonly spec?: JsonObject;
     readonly pod?: JsonObject;
@@ -35,15 +35,15 @@ export function deployment(
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name, ...more.metadata },
+    metadata: { name, ...overrides.metadata },
     spec: {
       replicas: 1,
       selector: { matchLabels: { app: name } },
       template: {
         metadata: { labels: { app: name } },
-        spec: { containers: [{ name: "web", image: "web:1.0.0" }], ...more.pod },
+        spec: { containers: [{ name: "web", image: "web:1.0.0" }], ...overrides.pod },
       },
-      ...more.spec,
+      ...overrides.spec,
     },
   };
 }
@@ -67,16 +67,16 @@ export function settings(name: string, data: JsonObject, metadata: JsonObject = 
 }
 
 /** The manifest with more labels or annotations. */
-export function marked(
+export function withMetadata(
   object: JsonObject,
   marks: { readonly labels?: JsonObject; readonly annotations?: JsonObject },
 ): JsonObject {
   const metadata = objectAt(object, "metadata");
-  const joined = Object.entries(marks).map(([field, added]): [string, JsonObject] => [
+  const mergedEntries = Object.entries(marks).map(([field, additions]): [string, JsonObject] => [
     field,
-    { ...objectAt(metadata, field), ...added },
+    { ...objectAt(metadata, field), ...additions },
   ]);
-  return { ...object, metadata: { ...metadata, ...Object.fromEntries(joined) } };
+  return { ...object, metadata: { ...metadata, ...Object.fromEntries(mergedEntries) } };
 }
 
 /** `Deployment.apps/shop/web`: the object's id as the status shows it. */

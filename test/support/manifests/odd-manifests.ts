@@ -51,7 +51,7 @@ export function gadgetCrd(group: string): JsonObject {
  * Manifests that the server stores in another form: empty lists and maps, numbers, quantities and
  * defaults. They are YAML, as users write them.
  */
-export function oddManifests(suffix: string, group: string): string {
+export function normalizedManifests(suffix: string, group: string): string {
   return `
 apiVersion: ${group}/v1
 kind: Gadget

@@ -6,9 +6,11 @@ import { manifestFiles, settings } from "./kube-manifests.ts";
 export function settingsInOrder(names: readonly string[], text: string): Files {
   return manifestFiles(
     ...names.map((name, index) => {
-      const before = names[index - 1];
+      const previousName = names[index - 1];
       const annotations: JsonObject =
-        before === undefined ? {} : { "lockstep.dev/after": `ConfigMap/${before}@exists` };
+        previousName === undefined
+          ? {}
+          : { "lockstep.dev/after": `ConfigMap/${previousName}@exists` };
       return settings(name, { text }, { annotations });
     }),
   );

@@ -4,16 +4,16 @@ import type { TestStack } from "../stack/test-stack.ts";
 import { deployment } from "./kube-manifests.ts";
 
 /** The annotation that allows recreating an object whose immutable field changed. */
-export const ALLOWED = { annotations: { "lockstep.dev/recreate": "allowed" } };
+export const RECREATE_ALLOWED = { annotations: { "lockstep.dev/recreate": "allowed" } };
 
 /** The agent's successful writes of one object, such as `delete 200`, without dry runs. */
-export async function writesOf(
+export async function listAgentWrites(
   stack: TestStack,
-  mark: number,
+  auditMark: number,
   object: JsonObject,
 ): Promise<readonly string[]> {
   const name = textAt(object, "metadata", "name") ?? "";
-  const entries = await auditSince(mark, { user: stack.user.name, isWrite: true });
+  const entries = await auditSince(auditMark, { user: stack.user.name, isWrite: true });
   return entries
     .filter((each) => each.name === name && each.code < 300)
     .map(({ verb, code }) => `${verb} ${code}`);
@@ -23,12 +23,12 @@ export async function writesOf(
  * A Deployment with two replicas of `<name>:<version>`. `labels` are both the pod labels and the
  * selector. `pods` are the pod annotations.
  */
-export function rolling(
+export function twoPodDeployment(
   name: string,
   version: string,
-  more: { readonly labels?: JsonObject; readonly pods?: JsonObject } = {},
+  options: { readonly labels?: JsonObject; readonly pods?: JsonObject } = {},
 ): JsonObject {
-  const { labels = { app: name }, pods = {} } = more;
+  const { labels = { app: name }, pods = {} } = options;
   return deployment(name, {
     spec: {
       replicas: 2,
@@ -72,7 +72,7 @@ export function claim(name: string, accessMode: string): JsonObject {
 }
 
 /** An object named `old` with these top-level fields. */
-export function immutable(kind: string, apiVersion: string, body: JsonObject): JsonObject {
+export function objectWithBody(kind: string, apiVersion: string, body: JsonObject): JsonObject {
   return { apiVersion, kind, metadata: { name: "old" }, ...body };
 }
 

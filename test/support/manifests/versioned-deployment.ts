@@ -7,7 +7,7 @@ import { template, workload } from "./workload-manifests.ts";
 export function versionedDeployment(
   name: string,
   version: string,
-  annotations: { readonly own?: JsonObject; readonly pod?: JsonObject } = {},
+  annotations: { readonly deployment?: JsonObject; readonly pod?: JsonObject } = {},
 ): string {
   const labels = { app: name, "app.kubernetes.io/version": version };
   return JSON.stringify({
@@ -17,6 +17,6 @@ export function versionedDeployment(
         metadata: { labels, annotations: annotations.pod ?? {} },
       },
     }),
-    metadata: { name, labels, annotations: annotations.own ?? {} },
+    metadata: { name, labels, annotations: annotations.deployment ?? {} },
   });
 }

@@ -25,9 +25,9 @@ export interface RequestOptions extends Partial<ExternalOptions> {
 /** Queries the server with a valid Secret, apart from the overrides. */
 export async function queryServer(
   server: VersionServer,
-  asking: RequestOptions = {},
+  overrides: RequestOptions = {},
 ): Promise<ExternalResult> {
-  const { kind = ELASTICSEARCH, keys, host = "127.0.0.1", signal, ...options } = asking;
+  const { kind = ELASTICSEARCH, keys, host = "127.0.0.1", signal, ...options } = overrides;
   const external = createExternalClient({
     findServer: async () => "https://192.0.2.80:6443",
     ...options,
@@ -41,7 +41,7 @@ export async function queryServer(
       "ca.crt": server.ca,
       ...keys,
     }),
-    allow: (asking.allow ?? ["127.0.0.1"]).map((each) => {
+    allow: (overrides.allow ?? ["127.0.0.1"]).map((each) => {
       const checked = checkExternalHost(each);
       if (!checked.ok) throw new Error(each);
       return checked.value;
@@ -57,22 +57,25 @@ function secretOf(keys: Readonly<Record<string, string>>): JsonObject {
 /**
  * The version, or the error, from the local server under this host name. The name is not resolved.
  */
-export async function fetchNamed({ ca, port }: VersionServer, name: string): Promise<string> {
+export async function fetchWithHostName(
+  { ca, port }: VersionServer,
+  name: string,
+): Promise<string> {
   const url = new URL(`https://${name}:${port}`);
   const addresses = [{ address: "127.0.0.1", family: 4 }];
   const signal = AbortSignal.timeout(5_000);
   try {
     const access = { url, authorization: "Basic eDp5", ca };
     const endpoint = { kind: ELASTICSEARCH, path: "/", version: "version.number" };
-    const answer = await fetchVersion(access, endpoint, addresses, signal);
-    return answer.kind === "version" ? answer.version : faultOf(answer);
+    const result = await fetchVersion(access, endpoint, addresses, signal);
+    return result.kind === "version" ? result.version : errorOf(result);
   } catch (error) {
     return classifyError(error) ?? String(error);
   }
 }
 
 /** Options for a host name that resolves to these addresses. */
-export function named(...addresses: readonly string[]): RequestOptions {
+export function resolvingTo(...addresses: readonly string[]): RequestOptions {
   return {
     host: "es.example",
     allow: ["es.example"],
@@ -81,6 +84,6 @@ export function named(...addresses: readonly string[]): RequestOptions {
   };
 }
 
-function faultOf(answer: ExternalResult): string {
-  return answer.kind === "unreachable" ? answer.error : answer.kind;
+function errorOf(result: ExternalResult): string {
+  return result.kind === "unreachable" ? result.error : result.kind;
 }

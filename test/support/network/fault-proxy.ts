@@ -43,7 +43,7 @@ export async function startFaultProxy(target: KubeAddress, folder: string): Prom
     const { url, ca, token } = proxy.target;
     headers.authorization = `Bearer ${token}`;
     const options = { agent, ca, headers, method: incoming.method, path: incoming.url };
-    const sent = request(url, options, (response) => {
+    const upstream = request(url, options, (response) => {
       outgoing.writeHead(response.statusCode ?? 502, response.headers).flushHeaders();
       if (isCut) {
         response.once("data", (chunk: Buffer) => {
@@ -52,8 +52,8 @@ export async function startFaultProxy(target: KubeAddress, folder: string): Prom
         });
       } else pipeline(response, outgoing, () => undefined);
     });
-    sent.on("error", () => outgoing.destroy());
-    incoming.pipe(sent);
+    upstream.on("error", () => outgoing.destroy());
+    incoming.pipe(upstream);
   }
 
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -12,12 +12,12 @@ export async function startInterposingProxy(target: string): Promise<Interposing
   async function forward(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     await proxy.before(incoming);
     const { method, url: path, headers } = incoming;
-    const sent = request({ hostname, port, method, path, headers }, (answer) => {
-      outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
-      answer.pipe(outgoing);
+    const upstream = request({ hostname, port, method, path, headers }, (response) => {
+      outgoing.writeHead(response.statusCode ?? 502, response.headers);
+      response.pipe(outgoing);
     });
-    sent.on("error", () => outgoing.destroy());
-    incoming.pipe(sent);
+    upstream.on("error", () => outgoing.destroy());
+    incoming.pipe(upstream);
   }
   const server = createServer((incoming, outgoing) => {
     forward(incoming, outgoing).catch(() => outgoing.destroy());

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { makeCertificate as selfSigned } from "../../../simulator/src/api/credentials/certificate.ts";
+import { createCertificate as selfSigned } from "../../../simulator/src/api/credentials/certificate.ts";
 
 /** Writes a PEM certificate and key for localhost and 127.0.0.1 to a folder. */
 export async function makeCertificate(

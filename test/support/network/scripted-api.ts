@@ -18,13 +18,13 @@ export interface ScriptedApi {
   loads(): number;
 }
 
-export type Answer = (request: IncomingMessage, response: ServerResponse) => void;
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
-export async function startScriptedApi(answer: Answer): Promise<ScriptedApi> {
+export async function startScriptedApi(handler: RequestHandler): Promise<ScriptedApi> {
   const requests: string[] = [];
   const server = createServer((request, response) => {
     requests.push(`${request.method} ${request.url}`);
-    answer(request, response);
+    handler(request, response);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   const url = `http://127.0.0.1:${portOf(server)}`;

@@ -8,7 +8,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
 /** Handles one request. If it does nothing, the request hangs. */
-type Handle = (request: IncomingMessage, response: ServerResponse) => void;
+type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 /** A target outside the cluster: an HTTPS server on a free local port. */
 export interface VersionServer {
@@ -17,7 +17,7 @@ export interface VersionServer {
   readonly ca: string;
   /** Path and credentials of each request: `/ Basic …`. */
   readonly requests: string[];
-  handle: Handle;
+  handle: RequestHandler;
 }
 
 export async function startVersionServer(): Promise<VersionServer> {
@@ -27,7 +27,7 @@ export async function startVersionServer(): Promise<VersionServer> {
   const key = await readFile(keyFile, "utf8");
   await rm(folder, { recursive: true });
   const requests: string[] = [];
-  const state: { handle: Handle } = { handle: respondWithStatus(404) };
+  const state: { handle: RequestHandler } = { handle: respondWithStatus(404) };
   const server = createServer({ cert: ca, key }, (request, response) => {
     requests.push(`${request.url} ${request.headers.authorization}`);
     state.handle(request, response);
@@ -58,11 +58,11 @@ export async function startVersionServer(): Promise<VersionServer> {
 }
 
 /** The response of Elasticsearch's root endpoint. */
-export function respondWithVersion(version: string): Handle {
+export function respondWithVersion(version: string): RequestHandler {
   return respondWithJson({ cluster_name: "outside", version: { number: version } });
 }
 
-export function respondWithJson(body: JsonObject): Handle {
+export function respondWithJson(body: JsonObject): RequestHandler {
   return (_request, response) => {
     response.setHeader("content-type", "application/json");
     response.end(JSON.stringify(body));
@@ -72,7 +72,7 @@ export function respondWithJson(body: JsonObject): Handle {
 export function respondWithStatus(
   status: number,
   headers: Readonly<Record<string, string>> = {},
-): Handle {
+): RequestHandler {
   return (_request, response) => {
     response.writeHead(status, headers).end("{}");
   };

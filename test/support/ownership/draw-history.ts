@@ -2,7 +2,7 @@ import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
 import { deployment, service, settings } from "../manifests/kube-manifests.ts";
 
 /** One random write by a foreign manager. */
-export type DrawnWrite =
+export type RandomWrite =
   /** A merge patch or a PUT. `null` removes a field. */
   | { readonly kind: "merge" | "put"; readonly by: string; readonly patch: JsonObject }
   /** Replaces this manager's whole apply configuration. */
@@ -13,43 +13,43 @@ export type DrawnWrite =
   /** Clears `managedFields`. */
   | { readonly kind: "reset"; readonly by: string };
 
-export interface DrawnHistory {
+export interface RandomHistory {
   readonly seed: number;
   readonly manifest: JsonObject;
-  readonly writes: readonly DrawnWrite[];
+  readonly writes: readonly RandomWrite[];
 }
 
-const PEOPLE = ["kubectl-edit", "kubectl-patch", "kubectl-client-side-apply", "k9s", "lockstep"];
+const UPDATERS = ["kubectl-edit", "kubectl-patch", "kubectl-client-side-apply", "k9s", "lockstep"];
 const APPLIERS = ["kubectl", "helm-controller", "argocd-controller", "k9s"];
 
 /**
  * Generates a seed's history. One in ten has so many managers that the server merges their entries.
  */
-export function drawHistory(seed: number): DrawnHistory {
-  const chance = openChance(seed);
-  const { manifest, fields } = chance.pick(KINDS)(`h-${seed}`);
-  const isCrowded = chance.below(10) === 0;
-  const count = isCrowded ? 14 + chance.below(6) : 1 + chance.below(9);
+export function generateHistory(seed: number): RandomHistory {
+  const rng = createRng(seed);
+  const { manifest, fields } = rng.pick(KINDS)(`h-${seed}`);
+  const hasManyManagers = rng.below(10) === 0;
+  const count = hasManyManagers ? 14 + rng.below(6) : 1 + rng.below(9);
   const writes = Array.from({ length: count }, (_, index) => {
-    const person = isCrowded ? `person-${index}` : chance.pick(PEOPLE);
-    return drawWrite({ chance, fields, isDeployment: manifest["kind"] === "Deployment" }, person);
+    const updater = hasManyManagers ? `person-${index}` : rng.pick(UPDATERS);
+    return generateWrite({ rng, fields, isDeployment: manifest["kind"] === "Deployment" }, updater);
   });
   return { seed, manifest, writes };
 }
 
-interface Chance {
+interface Rng {
   below(limit: number): number;
   pick<Item>(items: readonly Item[]): Item;
 }
 
-interface DrawContext {
-  readonly chance: Chance;
+interface GeneratorContext {
+  readonly rng: Rng;
   /** The fields that writes can change. */
-  readonly fields: readonly DrawnField[];
+  readonly fields: readonly WritableField[];
   readonly isDeployment: boolean;
 }
 
-interface DrawnField {
+interface WritableField {
   /** Builds the merge patch or partial apply configuration that sets the field. */
   readonly set: (value: string) => JsonObject;
   readonly pointer: string;
@@ -58,25 +58,28 @@ interface DrawnField {
   readonly removal?: JsonObject;
 }
 
-function drawWrite({ chance, fields, isDeployment }: DrawContext, person: string): DrawnWrite {
-  const dice = chance.below(100);
-  if (dice < 2) return { kind: "reset", by: person };
-  if (isDeployment && dice < 10) return { kind: "scale", by: person, replicas: chance.below(4) };
-  if (dice < 25) return { kind: "apply", by: chance.pick(APPLIERS), fields: drawFields() };
-  if (dice < 40) {
-    const pointers = [chance.pick(fields).pointer, chance.pick(fields).pointer];
-    return { kind: "take", by: chance.pick(APPLIERS), pointers };
+function generateWrite(
+  { rng, fields, isDeployment }: GeneratorContext,
+  updater: string,
+): RandomWrite {
+  const roll = rng.below(100);
+  if (roll < 2) return { kind: "reset", by: updater };
+  if (isDeployment && roll < 10) return { kind: "scale", by: updater, replicas: rng.below(4) };
+  if (roll < 25) return { kind: "apply", by: rng.pick(APPLIERS), fields: generateFields() };
+  if (roll < 40) {
+    const pointers = [rng.pick(fields).pointer, rng.pick(fields).pointer];
+    return { kind: "take", by: rng.pick(APPLIERS), pointers };
   }
-  const field = chance.pick(fields);
-  if (dice < 58 && field.removal !== undefined) {
-    const more = chance.below(2) === 0 ? {} : drawFields();
-    return { kind: "merge", by: person, patch: mergeAll([more, field.removal]) };
+  const field = rng.pick(fields);
+  if (roll < 58 && field.removal !== undefined) {
+    const more = rng.below(2) === 0 ? {} : generateFields();
+    return { kind: "merge", by: updater, patch: mergeAll([more, field.removal]) };
   }
-  return { kind: dice < 80 ? "merge" : "put", by: person, patch: drawFields() };
+  return { kind: roll < 80 ? "merge" : "put", by: updater, patch: generateFields() };
 
-  function drawFields(): JsonObject {
-    const chosen = Array.from({ length: 1 + chance.below(3) }, () => chance.pick(fields));
-    return mergeAll(chosen.map(({ set, values }) => set(chance.pick(values))));
+  function generateFields(): JsonObject {
+    const chosen = Array.from({ length: 1 + rng.below(3) }, () => rng.pick(fields));
+    return mergeAll(chosen.map(({ set, values }) => set(rng.pick(values))));
   }
 }
 
@@ -95,16 +98,27 @@ function isMap(value: Json | undefined): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-const MARKS: readonly DrawnField[] = [
-  ...["team", "owner"].map((key) => keyIn(["metadata", "labels"], key)),
-  ...["note", "why"].map((key) => keyIn(["metadata", "annotations"], key)),
+const METADATA_FIELDS: readonly WritableField[] = [
+  ...["team", "owner"].map((key) => mapField(["metadata", "labels"], key)),
+  ...["note", "why"].map((key) => mapField(["metadata", "annotations"], key)),
 ];
 
-function keyIn(place: readonly string[], key: string, values = ["1", "2", "3"]): DrawnField {
+function mapField(
+  parentPath: readonly string[],
+  key: string,
+  values = ["1", "2", "3"],
+): WritableField {
   function below(value: Json): JsonObject {
-    return place.reduceRight<JsonObject>((inner, step) => ({ [step]: inner }), { [key]: value });
+    return parentPath.reduceRight<JsonObject>((inner, step) => ({ [step]: inner }), {
+      [key]: value,
+    });
   }
-  return { set: below, removal: below(null), pointer: `/${[...place, key].join("/")}`, values };
+  return {
+    set: below,
+    removal: below(null),
+    pointer: `/${[...parentPath, key].join("/")}`,
+    values,
+  };
 }
 
 function inPod(pod: (value: string) => JsonObject): (value: string) => JsonObject {
@@ -120,7 +134,7 @@ const POD = "/spec/template/spec";
 
 const KINDS: readonly ((name: string) => {
   readonly manifest: JsonObject;
-  readonly fields: readonly DrawnField[];
+  readonly fields: readonly WritableField[];
 })[] = [
   (name) => ({
     manifest: settings(
@@ -128,7 +142,7 @@ const KINDS: readonly ((name: string) => {
       { a: "1", b: "1" },
       { labels: { team: "1" }, annotations: { note: "1" } },
     ),
-    fields: [...MARKS, ...["a", "b", "c", "d"].map((key) => keyIn(["data"], key))],
+    fields: [...METADATA_FIELDS, ...["a", "b", "c", "d"].map((key) => mapField(["data"], key))],
   }),
   (name) => ({
     manifest: deployment(name, {
@@ -137,8 +151,8 @@ const KINDS: readonly ((name: string) => {
       pod: { containers: [container({ env: [{ name: "A", value: "1" }] })] },
     }),
     fields: [
-      ...MARKS,
-      keyIn(["spec"], "paused", []),
+      ...METADATA_FIELDS,
+      mapField(["spec"], "paused", []),
       {
         set: inPod((value) => ({ containers: [container({ image: `web:${value}` })] })),
         pointer: `${POD}/containers/[name=web]/image`,
@@ -167,10 +181,10 @@ const KINDS: readonly ((name: string) => {
   (name) => ({
     manifest: service(name, { ports: [{ name: "http", port: 80 }] }, { labels: { team: "1" } }),
     fields: [
-      ...MARKS,
-      keyIn(["spec", "selector"], "app", [name, "x"]),
-      keyIn(["spec", "selector"], "tier"),
-      keyIn(["spec"], "sessionAffinity", ["None", "ClientIP"]),
+      ...METADATA_FIELDS,
+      mapField(["spec", "selector"], "app", [name, "x"]),
+      mapField(["spec", "selector"], "tier"),
+      mapField(["spec"], "sessionAffinity", ["None", "ClientIP"]),
       {
         set: (value) => ({
           spec: {
@@ -189,7 +203,7 @@ const KINDS: readonly ((name: string) => {
 ];
 
 /** A seeded random number generator (mulberry32). */
-function openChance(seed: number): Chance {
+function createRng(seed: number): Rng {
   let state = Math.imul(seed + 1, 0x9e3779b9);
   function next(): number {
     state = (state + 0x6d2b79f5) | 0;

@@ -2,7 +2,7 @@ import { type JsonObject, objectAt } from "../../../src/core/model/object/json.t
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
-import { marked } from "../manifests/kube-manifests.ts";
+import { withMetadata } from "../manifests/kube-manifests.ts";
 
 /** A tool that managed the objects before Lockstep. */
 export interface EarlierTool {
@@ -62,7 +62,7 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     agent: "Flux (Kustomization flux-system/apps)",
     marks: Object.keys(FLUX_LABELS),
     async install(namespace, manifest) {
-      const body = placed(namespace, marked(manifest, { labels: FLUX_LABELS }));
+      const body = inNamespace(namespace, withMetadata(manifest, { labels: FLUX_LABELS }));
       await admin().apply(body, { as: "kustomize-controller", force: true });
     },
   },
@@ -73,7 +73,9 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     marks: [...Object.keys(HELM_LABELS), ...Object.keys(HELM_ANNOTATIONS)],
     async install(namespace, manifest) {
       const marks = { labels: HELM_LABELS, annotations: HELM_ANNOTATIONS };
-      await admin().create(placed(namespace, marked(manifest, marks)), { as: "helm-controller" });
+      await admin().create(inNamespace(namespace, withMetadata(manifest, marks)), {
+        as: "helm-controller",
+      });
     },
   },
   {
@@ -82,12 +84,12 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     agent: "Argo CD (Application apps)",
     marks: [TRACKING, LAST_APPLIED],
     async install(namespace, manifest) {
-      const tracked = placed(
+      const tracked = inNamespace(
         namespace,
-        marked(manifest, { annotations: trackingOf(namespace, manifest) }),
+        withMetadata(manifest, { annotations: trackingOf(namespace, manifest) }),
       );
       const annotations = { [LAST_APPLIED]: JSON.stringify(tracked) };
-      await admin().create(marked(tracked, { annotations }), { as: "argocd-controller" });
+      await admin().create(withMetadata(tracked, { annotations }), { as: "argocd-controller" });
     },
   },
   {
@@ -97,7 +99,7 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     marks: ["app.kubernetes.io/instance"],
     async install(namespace, manifest) {
       const labels = { "app.kubernetes.io/instance": "apps" };
-      const body = placed(namespace, marked(manifest, { labels }));
+      const body = inNamespace(namespace, withMetadata(manifest, { labels }));
       await admin().apply(body, { as: "argocd-controller", force: true });
     },
   },
@@ -108,7 +110,7 @@ function trackingOf(namespace: string, manifest: JsonObject): JsonObject {
   return { [TRACKING]: `apps:${group}/${kind}:${namespace}/${name}` };
 }
 
-function placed(namespace: string, manifest: JsonObject): JsonObject {
+function inNamespace(namespace: string, manifest: JsonObject): JsonObject {
   return { ...manifest, metadata: { ...objectAt(manifest, "metadata"), namespace } };
 }
 

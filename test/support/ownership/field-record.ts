@@ -13,31 +13,31 @@ import type { DriftStatus } from "../../../src/core/report/documents/status-docu
  */
 export interface FieldRecord {
   /** The last change, by the path of a leaf or list item. */
-  readonly written: Map<string, Written>;
-  readonly removed: Map<string, Removed>;
+  readonly written: Map<string, FieldWrite>;
+  readonly removed: Map<string, FieldRemoval>;
   leaves: ReadonlyMap<string, string>;
 }
 
-interface Written {
+interface FieldWrite {
   readonly changer: string;
   readonly atMs: number;
 }
 
-interface Removed {
+interface FieldRemoval {
   readonly remover: string;
 }
 
 /** Starts a record from the object before any foreign write. */
-export function openRecord(live: JsonObject): FieldRecord {
+export function createFieldRecord(live: JsonObject): FieldRecord {
   return { written: new Map(), removed: new Map(), leaves: leavesOf(live) };
 }
 
 /** Records one write, as the difference from the previous version of the object. */
-export function noteWrite(
+export function recordWrite(
   record: FieldRecord,
-  write: { readonly by: string; readonly answer: JsonObject },
+  write: { readonly by: string; readonly result: JsonObject },
 ): void {
-  const next = leavesOf(write.answer);
+  const next = leavesOf(write.result);
   for (const [path, value] of next) {
     if (record.leaves.get(path) !== value) {
       record.written.set(path, { changer: write.by, atMs: Date.now() });
@@ -61,33 +61,37 @@ export function checkAttribution(record: FieldRecord, drift: DriftStatus): reado
   // These classes describe ownership, not a write.
   const isOwnership = drift.class === "coowned" || drift.class === "legacy";
   if (drift.attribution === "unknown" || isOwnership) return [];
-  const named = [drift.manager, ...(drift.sharedWith ?? [])];
+  const reportedManagers = [drift.manager, ...(drift.sharedWith ?? [])];
   if (drift.class === "removed") {
-    return at(record.removed, drift.path)
+    return entriesUnder(record.removed, drift.path)
       .filter(([, { remover }]) => drift.attribution !== "recorded" || remover !== drift.manager)
-      .map(([path, { remover }]) => fault(drift, `${remover} removed ${path}`));
+      .map(([path, { remover }]) => describeError(drift, `${remover} removed ${path}`));
   }
-  return at(record.written, drift.path).flatMap(([path, { changer, atMs }]) => {
+  return entriesUnder(record.written, drift.path).flatMap(([path, { changer, atMs }]) => {
     const isRecorded = drift.attribution === "recorded";
-    const right = isRecorded ? [drift.manager] : named;
-    if (!right.includes(changer)) return [fault(drift, `${changer} wrote ${path}`)];
+    const acceptedManagers = isRecorded ? [drift.manager] : reportedManagers;
+    if (!acceptedManagers.includes(changer))
+      return [describeError(drift, `${changer} wrote ${path}`)];
     // An entry's time is that of the manager's last write to the object, so it cannot precede this
     // change.
-    const isEarlier = isRecorded && Date.parse(drift.at) + 1_000 < atMs - LATENESS_MS;
+    const isEarlier = isRecorded && Date.parse(drift.at) + 1_000 < atMs - MAX_TIMESTAMP_LAG_MS;
     return isEarlier
-      ? [fault(drift, `${path} was written at ${new Date(atMs).toISOString()}`)]
+      ? [describeError(drift, `${path} was written at ${new Date(atMs).toISOString()}`)]
       : [];
   });
 }
 
 /** The longest expected delay between the server's timestamp and the test's. */
-const LATENESS_MS = 10_000;
+const MAX_TIMESTAMP_LAG_MS = 10_000;
 
-function at<Value>(map: ReadonlyMap<string, Value>, place: string): readonly [string, Value][] {
-  return [...map].filter(([path]) => path === place || path.startsWith(`${place}/`));
+function entriesUnder<Value>(
+  map: ReadonlyMap<string, Value>,
+  fieldPath: string,
+): readonly [string, Value][] {
+  return [...map].filter(([path]) => path === fieldPath || path.startsWith(`${fieldPath}/`));
 }
 
-function fault(
+function describeError(
   { class: kind, path, manager, operation, attribution }: DriftStatus,
   truth: string,
 ): string {
@@ -95,7 +99,7 @@ function fault(
 }
 
 /** The merge keys of each list, by the list's field name. */
-const KEYS: ReadonlyMap<string, readonly string[]> = new Map([
+const MERGE_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ["containers", ["name"]],
   ["env", ["name"]],
   ["volumes", ["name"]],
@@ -106,12 +110,18 @@ const KEYS: ReadonlyMap<string, readonly string[]> = new Map([
 const ATOMIC = ["selector", "nodeSelector"];
 
 /** Metadata that only the server writes. */
-const APART = ["managedFields", "resourceVersion", "generation", "uid", "creationTimestamp"];
+const SERVER_METADATA = [
+  "managedFields",
+  "resourceVersion",
+  "generation",
+  "uid",
+  "creationTimestamp",
+];
 
 function leavesOf(object: JsonObject): ReadonlyMap<string, string> {
   const { status: _, apiVersion: __, kind: ___, metadata, ...rest } = object;
   const kept = Object.entries(isJsonObject(metadata) ? metadata : {}).filter(
-    ([name]) => !APART.includes(name),
+    ([name]) => !SERVER_METADATA.includes(name),
   );
   const leaves = new Map<string, string>();
   addLeaves({ ...rest, metadata: Object.fromEntries(kept) }, "", leaves);
@@ -121,16 +131,16 @@ function leavesOf(object: JsonObject): ReadonlyMap<string, string> {
 
 function addLeaves(value: Json, path: string, leaves: Map<string, string>): void {
   const name = path.split("/").at(-1) ?? "";
-  const keys = KEYS.get(name);
+  const keys = MERGE_KEYS.get(name);
   if (isJsonList(value) && keys !== undefined) {
     for (const item of value) {
-      const place = `${path}/[${keys.map((key) => `${key}=${keyOf(item, key)}`).join(",")}]`;
-      leaves.set(place, "item");
-      addLeaves(item, place, leaves);
+      const fieldPath = `${path}/[${keys.map((key) => `${key}=${keyOf(item, key)}`).join(",")}]`;
+      leaves.set(fieldPath, "item");
+      addLeaves(item, fieldPath, leaves);
     }
   } else if (isJsonObject(value) && !ATOMIC.includes(name)) {
-    for (const [key, below] of Object.entries(value)) {
-      addLeaves(below, `${path}/${key.replaceAll("~", "~0").replaceAll("/", "~1")}`, leaves);
+    for (const [key, child] of Object.entries(value)) {
+      addLeaves(child, `${path}/${key.replaceAll("~", "~0").replaceAll("/", "~1")}`, leaves);
     }
   } else {
     leaves.set(path, canonicalText(value));

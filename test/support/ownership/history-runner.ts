@@ -1,34 +1,34 @@
 import { isJsonObject, type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
-import { type KubeClient, KubeRefusal, type Target } from "../cluster/kube-client.ts";
-import { type DrawnHistory, type DrawnWrite, mergeAll } from "./draw-history.ts";
-import { type FieldRecord, noteWrite, openRecord } from "./field-record.ts";
+import { type KubeClient, KubeError, type Target } from "../cluster/kube-client.ts";
+import { type RandomHistory, type RandomWrite, mergeAll } from "./draw-history.ts";
+import { type FieldRecord, recordWrite, createFieldRecord } from "./field-record.ts";
 
 /** The HTTP statuses of a conflicting or invalid write, which is skipped. */
-const RACE_CODES = [409, 422, 400];
+const SKIPPED_STATUSES = [409, 422, 400];
 
 /** Sends a history's writes to an existing object, and records which manager wrote each field. */
 export async function runHistory(
-  { writes }: DrawnHistory,
+  { writes }: RandomHistory,
   target: Target,
   client: KubeClient,
 ): Promise<FieldRecord> {
   let live = await client.get(target);
-  const record = openRecord(live);
+  const record = createFieldRecord(live);
   for (const write of writes) {
-    const asked = requestBodyOf(write, live);
+    const body = requestBodyOf(write, live);
     try {
-      await send({ write, asked, target, live }, client);
+      await send({ write, body, target, live }, client);
     } catch (error) {
-      if (!(error instanceof KubeRefusal && RACE_CODES.includes(error.status))) throw error;
+      if (!(error instanceof KubeError && SKIPPED_STATUSES.includes(error.status))) throw error;
     }
     live = await client.get(target);
-    noteWrite(record, { by: write.by, answer: live });
+    recordWrite(record, { by: write.by, result: live });
   }
   return record;
 }
 
 /** The fields that a write sends. */
-function requestBodyOf(write: DrawnWrite, live: JsonObject): JsonObject {
+function requestBodyOf(write: RandomWrite, live: JsonObject): JsonObject {
   switch (write.kind) {
     case "merge":
     case "put":
@@ -44,28 +44,31 @@ function requestBodyOf(write: DrawnWrite, live: JsonObject): JsonObject {
   }
 }
 
-interface Sent {
-  readonly write: DrawnWrite;
-  readonly asked: JsonObject;
+interface WriteRequest {
+  readonly write: RandomWrite;
+  readonly body: JsonObject;
   readonly target: Target;
   readonly live: JsonObject;
 }
 
-async function send({ write, asked, target, live }: Sent, client: KubeClient): Promise<void> {
+async function send(
+  { write, body, target, live }: WriteRequest,
+  client: KubeClient,
+): Promise<void> {
   const as = write.by;
   switch (write.kind) {
     case "merge":
-      await client.patch(target, { merge: asked }, { as });
+      await client.patch(target, { merge: body }, { as });
       return;
     case "put":
-      await client.update(mergeAll([live, asked]), { as });
+      await client.update(mergeAll([live, body]), { as });
       return;
     case "apply":
     case "take":
-      await client.apply(mergeAll([identityOf(target), asked]), { as, force: true });
+      await client.apply(mergeAll([identityOf(target), body]), { as, force: true });
       return;
     case "scale":
-      await client.patch(target, { merge: asked }, { as, subresource: "scale" });
+      await client.patch(target, { merge: body }, { as, subresource: "scale" });
       return;
     case "reset":
       await client.patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as });
@@ -98,11 +101,13 @@ function partBelow(
       .map((each) => each.split("="));
     const item = value
       .filter(isJsonObject)
-      .find((each) => wanted.every(([key = "", text = ""]) => isText(valueAt(each, key), text)));
+      .find((each) =>
+        wanted.every(([key = "", text = ""]) => equalsKeyValue(valueAt(each, key), text)),
+      );
     if (item === undefined) return undefined;
     const keys = Object.fromEntries(wanted.map(([key = ""]) => [key, item[key] ?? ""]));
-    const below = rest.length === 0 ? item : partBelow(item, rest);
-    return isJsonObject(below) ? [{ ...keys, ...below }] : undefined;
+    const child = rest.length === 0 ? item : partBelow(item, rest);
+    return isJsonObject(child) ? [{ ...keys, ...child }] : undefined;
   }
   if (!isJsonObject(value) || value[step] === undefined) return undefined;
   const below = partBelow(value[step], rest);
@@ -112,7 +117,7 @@ function partBelow(
 /**
  * Whether a string or number equals a key value in a pointer, where numbers are written as strings.
  */
-function isText(value: unknown, text: string): boolean {
+function equalsKeyValue(value: unknown, text: string): boolean {
   return value === text || (typeof value === "number" && `${value}` === text);
 }
 

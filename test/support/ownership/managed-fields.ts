@@ -64,11 +64,11 @@ function nameOf(entry: Json): string {
 }
 
 function walk(fields: JsonObject, path: string): string[] {
-  return Object.entries(fields).flatMap(([key, below]) => {
-    const here = key === "." ? path : `${path}${stepOf(key)}`.replace(/^\./, "");
-    const children = isJsonObject(below) ? walk(below, here) : [];
+  return Object.entries(fields).flatMap(([key, child]) => {
+    const childPath = key === "." ? path : `${path}${stepOf(key)}`.replace(/^\./, "");
+    const children = isJsonObject(child) ? walk(child, childPath) : [];
     const isLeaf = key === "." || children.length === 0;
-    return isLeaf ? [here] : children;
+    return isLeaf ? [childPath] : children;
   });
 }
 

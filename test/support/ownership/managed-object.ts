@@ -8,8 +8,12 @@ import { type JsonObject, objectAt } from "../../../src/core/model/object/json.t
  * Builds a raw `managedFields` entry as kube-apiserver 1.34 writes it, for `manager` or
  * `manager/Operation`.
  */
-export function rawEntry(who: string, fieldsV1: JsonObject, more: JsonObject = {}): JsonObject {
-  const [manager = "", operation = "Update"] = who.split("/");
+export function rawEntry(
+  entryName: string,
+  fieldsV1: JsonObject,
+  overrides: JsonObject = {},
+): JsonObject {
+  const [manager = "", operation = "Update"] = entryName.split("/");
   return {
     manager,
     operation,
@@ -17,21 +21,21 @@ export function rawEntry(who: string, fieldsV1: JsonObject, more: JsonObject = {
     time: "2026-01-01T00:00:00Z",
     fieldsType: "FieldsV1",
     fieldsV1,
-    ...more,
+    ...overrides,
   };
 }
 
 /** The body with these entries and a resourceVersion. */
-export function managed(body: JsonObject, entries: readonly JsonObject[]): JsonObject {
+export function withManagedFields(body: JsonObject, entries: readonly JsonObject[]): JsonObject {
   const metadata = objectAt(body, "metadata") ?? {};
   return { ...body, metadata: { ...metadata, resourceVersion: "7", managedFields: entries } };
 }
 
 /** Finds the parsed `managedFields` entry for `manager/Operation`. */
-export function entryOf(live: JsonObject, who: string): ManagerEntry {
+export function entryOf(live: JsonObject, entryName: string): ManagerEntry {
   const found = readManagerEntries(live).entries.find(
-    (entry) => `${entry.manager}/${entry.operation}` === who,
+    (entry) => `${entry.manager}/${entry.operation}` === entryName,
   );
-  if (found === undefined) throw new Error(`no entry of ${who}`);
+  if (found === undefined) throw new Error(`no entry of ${entryName}`);
   return found;
 }

@@ -28,7 +28,7 @@ export function runWrites(
   for (const [index, write] of writes.entries()) {
     refusal = undefined;
     try {
-      live = carryOut(write, { live, resource, now: (index + 1) * 1000 });
+      live = applyWrite(write, { live, resource, now: (index + 1) * 1000 });
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       refusal = error;
@@ -43,7 +43,7 @@ interface WriteContext {
   readonly now: number;
 }
 
-function carryOut(write: Write, { live, resource, now }: WriteContext): JsonObject {
+function applyWrite(write: Write, { live, resource, now }: WriteContext): JsonObject {
   const { by: manager, subresource = "", force = false } = write;
   const group = resource.group === "" ? "" : `${resource.group}/`;
   const identity = {

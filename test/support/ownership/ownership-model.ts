@@ -14,7 +14,7 @@ import {
 import { formatFieldSet } from "../../../src/core/drift/ownership/fields/fields-v1.ts";
 import { readManagerEntries } from "../../../src/core/drift/ownership/fields/manager-entry.ts";
 import {
-  elementText,
+  elementKey,
   type FieldPath,
   type PathElement,
 } from "../../../src/core/drift/ownership/fields/path.ts";
@@ -37,32 +37,32 @@ import {
  */
 export function applyAs(manager: string, live: JsonObject, config: JsonObject): JsonObject {
   const before = setsOf(live);
-  const who = `${manager}/Apply`;
-  const last = before.get(who) ?? EMPTY_SET;
+  const entryName = `${manager}/Apply`;
+  const last = before.get(entryName) ?? EMPTY_SET;
   const now = appliedSet(config);
-  const others = [...before].filter(([name]) => name !== who);
+  const others = [...before].filter(([name]) => name !== entryName);
   const kept = others.map(([, set]) => set).reduce(unionSets, now);
   const body = bodyOf(live);
   const merged = mergeJson(body, config);
-  const gone = filterSet(differenceSets(last, now), (path) => !isHeld(kept, path));
-  const after = cleaned(removePaths(merged, gone));
+  const removedFields = filterSet(differenceSets(last, now), (path) => !isStillOwned(kept, path));
+  const after = withoutEmpty(removePaths(merged, removedFields));
   const { added, modified, removed } = compare(body, after);
   const changed = unionSets(unionSets(added, modified), removed);
   const rest = others.map(([name, set]) => [name, differenceSets(set, changed)] as const);
-  return withSets(after, new Map([...rest, [who, now]]));
+  return withSets(after, new Map([...rest, [entryName, now]]));
 }
 
 export function updateAs(manager: string, live: JsonObject, body: JsonObject): JsonObject {
-  const after = cleaned(body);
+  const after = withoutEmpty(body);
   const changes = compare(bodyOf(live), after);
-  const who = `${manager}/Update`;
+  const entryName = `${manager}/Update`;
   const set = unionSets(changes.added, changes.modified);
   const changed = unionSets(set, changes.removed);
   const sets = new Map(
     [...setsOf(live)].map(([name, all]) => [name, differenceSets(all, changed)]),
   );
-  const own = unionSets(sets.get(who) ?? EMPTY_SET, set);
-  return withSets(after, sets.set(who, own));
+  const own = unionSets(sets.get(entryName) ?? EMPTY_SET, set);
+  return withSets(after, sets.set(entryName, own));
 }
 
 /** The object without `managedFields` and `resourceVersion`. */
@@ -90,8 +90,8 @@ function mergeValue(live: Json | undefined, config: Json): Json {
     const own = config.find((other) => other["name"] === item["name"]);
     return own === undefined ? item : mergeJson(item, own);
   });
-  const fresh = config.filter((item) => !live.some((other) => other["name"] === item["name"]));
-  return [...kept, ...fresh];
+  const newItems = config.filter((item) => !live.some((other) => other["name"] === item["name"]));
+  return [...kept, ...newItems];
 }
 
 function isNamedList(value: Json | undefined): value is readonly JsonObject[] {
@@ -109,7 +109,7 @@ function appliedSet(config: Json): FieldSet {
     const isMember = !isContainerValue(child) || element.kind === "key";
     const children = isContainerValue(child) ? appliedSet(child) : EMPTY_SET;
     if (isMember || !isEmptySet(children)) {
-      nodes.set(elementText(element), { element, isMember, children });
+      nodes.set(elementKey(element), { element, isMember, children });
     }
   }
   return nodes.size === 0 ? EMPTY_SET : { nodes };
@@ -122,9 +122,9 @@ interface Member {
 
 function membersOf(value: Json, path: FieldPath): readonly Member[] {
   return childrenOf(value).flatMap(([element, child]) => {
-    const here = [...path, element];
-    const member = { path: here, isContainer: isContainerValue(child) };
-    return member.isContainer ? [member, ...membersOf(child, here)] : [member];
+    const childPath = [...path, element];
+    const member = { path: childPath, isContainer: isContainerValue(child) };
+    return member.isContainer ? [member, ...membersOf(child, childPath)] : [member];
   });
 }
 
@@ -152,7 +152,7 @@ interface Changes {
 
 function compare(before: JsonObject, after: JsonObject): Changes {
   const paths: ChangedPaths = { added: [], modified: [], removed: [] };
-  comparePlaces({ before, after, path: [] }, paths);
+  collectChanges({ before, after, path: [] }, paths);
   return {
     added: fieldSetOf(paths.added),
     modified: fieldSetOf(paths.modified),
@@ -170,7 +170,7 @@ interface ChangedPaths {
  * Collects the changed paths. Maps and keyed lists are compared by existence, and other values by
  * content.
  */
-function comparePlaces(
+function collectChanges(
   {
     before,
     after,
@@ -180,21 +180,22 @@ function comparePlaces(
 ): void {
   // Fast path: unchanged parts keep their identity.
   if (before === after) return;
-  const gone = new Map(childrenOf(before).map((each) => [elementText(each[0]), each]));
+  const removedFields = new Map(childrenOf(before).map((each) => [elementKey(each[0]), each]));
   for (const [element, child] of childrenOf(after)) {
-    const text = elementText(element);
-    const here = [...path, element];
-    const was = gone.get(text);
-    gone.delete(text);
-    if (was === undefined) paths.added.push(here, ...pathsBelow(child, here));
+    const text = elementKey(element);
+    const childPath = [...path, element];
+    const previous = removedFields.get(text);
+    removedFields.delete(text);
+    if (previous === undefined) paths.added.push(childPath, ...pathsBelow(child, childPath));
     else {
-      if (!isContainerValue(child) && !isJsonEqual(was[1], child)) paths.modified.push(here);
-      comparePlaces({ before: was[1], after: child, path: here }, paths);
+      if (!isContainerValue(child) && !isJsonEqual(previous[1], child))
+        paths.modified.push(childPath);
+      collectChanges({ before: previous[1], after: child, path: childPath }, paths);
     }
   }
-  for (const [element, child] of gone.values()) {
-    const here = [...path, element];
-    paths.removed.push(here, ...pathsBelow(child, here));
+  for (const [element, child] of removedFields.values()) {
+    const childPath = [...path, element];
+    paths.removed.push(childPath, ...pathsBelow(child, childPath));
   }
 }
 
@@ -206,13 +207,13 @@ function pathsBelow(value: Json, path: FieldPath): readonly FieldPath[] {
  * Whether the set's ownership prevents the removal of this path. A map stays if any of its fields
  * is owned, and a list item only if it is owned itself.
  */
-function isHeld(set: FieldSet, path: FieldPath): boolean {
+function isStillOwned(set: FieldSet, path: FieldPath): boolean {
   const isItem = path.at(-1)?.kind === "key";
   return hasPath(set, path) || (!isItem && nodeAt(set, path) !== undefined);
 }
 
-function removePaths(body: JsonObject, gone: FieldSet): JsonObject {
-  return pathsOf(gone).reduce((value, path) => {
+function removePaths(body: JsonObject, removedFields: FieldSet): JsonObject {
+  return pathsOf(removedFields).reduce((value, path) => {
     const removed = removePath(value, path);
     return isJsonObject(removed) ? removed : {};
   }, body);
@@ -235,20 +236,20 @@ function removePath(value: Json, path: FieldPath): Json {
 }
 
 /** Removes empty maps and lists. */
-function cleaned(value: JsonObject): JsonObject {
+function withoutEmpty(value: JsonObject): JsonObject {
   const before = Object.entries(value);
   const after = before.flatMap(([name, child]): (readonly [string, Json])[] => {
-    const clean = cleanedValue(child);
+    const clean = valueWithoutEmpty(child);
     return isEmptyContainer(clean) ? [] : [[name, clean]];
   });
   const isSame = after.every(([, each], index) => each === before[index]?.[1]);
   return isSame && before.length === after.length ? value : Object.fromEntries(after);
 }
 
-function cleanedValue(value: Json): Json {
-  if (isJsonObject(value)) return cleaned(value);
+function valueWithoutEmpty(value: Json): Json {
+  if (isJsonObject(value)) return withoutEmpty(value);
   if (!isNamedList(value)) return value;
-  const items = value.map(cleaned);
+  const items = value.map(withoutEmpty);
   return items.every((item, index) => item === value[index]) ? value : items;
 }
 
@@ -258,37 +259,37 @@ function isEmptyContainer(value: Json): boolean {
 }
 
 /** Caches the field sets that this model has serialized, in both directions. */
-const readings = new WeakMap<JsonObject, FieldSet>();
-const writings = new WeakMap<FieldSet, JsonObject>();
+const parsedSets = new WeakMap<JsonObject, FieldSet>();
+const serializedSets = new WeakMap<FieldSet, JsonObject>();
 
 function setsOf(live: JsonObject): Map<string, FieldSet> {
   const sets = new Map<string, FieldSet>();
   for (const raw of listAt(live, "metadata", "managedFields")) {
     const fields = setOf(raw);
-    const who = `${textAt(raw, "manager") ?? ""}/${textAt(raw, "operation") ?? ""}`;
-    if (fields !== undefined) sets.set(who, fields);
+    const entryName = `${textAt(raw, "manager") ?? ""}/${textAt(raw, "operation") ?? ""}`;
+    if (fields !== undefined) sets.set(entryName, fields);
   }
   return sets;
 }
 
 function setOf(raw: Json): FieldSet | undefined {
   const fieldsV1 = objectAt(raw, "fieldsV1");
-  const known = fieldsV1 && readings.get(fieldsV1);
-  return known ?? readManagerEntries({ metadata: { managedFields: [raw] } }).entries[0]?.fields;
+  const cachedSet = fieldsV1 && parsedSets.get(fieldsV1);
+  return cachedSet ?? readManagerEntries({ metadata: { managedFields: [raw] } }).entries[0]?.fields;
 }
 
 function formatSet(set: FieldSet): JsonObject {
-  const fieldsV1 = writings.get(set) ?? formatFieldSet(set);
-  writings.set(set, fieldsV1);
-  readings.set(fieldsV1, set);
+  const fieldsV1 = serializedSets.get(set) ?? formatFieldSet(set);
+  serializedSets.set(set, fieldsV1);
+  parsedSets.set(fieldsV1, set);
   return fieldsV1;
 }
 
 function withSets(body: JsonObject, sets: ReadonlyMap<string, FieldSet>): JsonObject {
   const managedFields = [...sets]
     .filter(([, set]) => !isEmptySet(set))
-    .map(([who, set]) => {
-      const [manager = "", operation = ""] = who.split("/");
+    .map(([entryName, set]) => {
+      const [manager = "", operation = ""] = entryName.split("/");
       return {
         manager,
         operation,

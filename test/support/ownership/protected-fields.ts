@@ -17,34 +17,38 @@ import { rollOut } from "../rollout/elastic-operator.ts";
 import { eventually } from "../runner/eventually.ts";
 
 /** The foreign field manager that these tests write as. */
-export const X = "x-tool";
+export const FOREIGN_MANAGER = "x-tool";
 
 /** A field that the agent never reverts. */
 export interface ProtectedField {
   readonly what: string;
   /** Installs the kind's CRD. */
-  readonly serve?: () => Promise<void>;
+  readonly installCrd?: () => Promise<void>;
   readonly manifest: (name: string) => JsonObject;
   /** The object has no backend or controller that could make it ready. */
   readonly isNeverReady?: boolean;
   /** Sets the protected field on the live object. */
-  readonly protect?: (target: Target) => Promise<void>;
+  readonly setField?: (target: Target) => Promise<void>;
   /** The object as `FOREIGN_MANAGER` created it, before the stack took it over. */
   readonly existing?: (name: string, namespace: string) => Promise<JsonObject>;
   /** The protected value. */
   readonly valueOf: (live: JsonObject) => Json | undefined;
   /** Paths that only `FOREIGN_MANAGER` owns. They would be reverted if they were not protected. */
-  readonly ownedByX?: readonly string[];
+  readonly foreignOwnedPaths?: readonly string[];
   /** The `managedFields` entries that must not change. */
   readonly entries?: readonly string[];
 }
 
-export async function patchAsX(target: Target, patch: JsonObject): Promise<void> {
-  await admin().patch(target, { merge: patch }, { as: X });
+export async function patchAsForeignManager(target: Target, patch: JsonObject): Promise<void> {
+  await admin().patch(target, { merge: patch }, { as: FOREIGN_MANAGER });
 }
 
-export async function scaleAsX(target: Target, replicas: number): Promise<void> {
-  await admin().patch(target, { merge: { spec: { replicas } } }, { as: X, subresource: "scale" });
+export async function scaleAsForeignManager(target: Target, replicas: number): Promise<void> {
+  await admin().patch(
+    target,
+    { merge: { spec: { replicas } } },
+    { as: FOREIGN_MANAGER, subresource: "scale" },
+  );
 }
 
 /**
@@ -55,20 +59,20 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {
     what: "a finalizer",
     manifest: (name) => settings(name, { a: "1" }),
-    protect: async (target) => {
-      await patchAsX(target, { metadata: { finalizers: ["example.com/hold"] } });
-      onTestFinished(async () => patchAsX(target, { metadata: { finalizers: null } }));
+    setField: async (target) => {
+      await patchAsForeignManager(target, { metadata: { finalizers: ["example.com/hold"] } });
+      onTestFinished(async () => patchAsForeignManager(target, { metadata: { finalizers: null } }));
     },
     valueOf: (live) => valueAt(live, "metadata", "finalizers"),
   },
   {
     what: "an owner reference",
     manifest: (name) => settings(name, { a: "1" }),
-    protect: async (target) => {
+    setField: async (target) => {
       const metadata = { name: "owner", namespace: target.namespace ?? "" };
       const owner = await admin().create({ apiVersion: "v1", kind: "ConfigMap", metadata });
       const reference = { apiVersion: "v1", kind: "ConfigMap", name: "owner", uid: uidOf(owner) };
-      await patchAsX(target, { metadata: { ownerReferences: [reference] } });
+      await patchAsForeignManager(target, { metadata: { ownerReferences: [reference] } });
     },
     valueOf: (live) => valueAt(live, "metadata", "ownerReferences"),
   },
@@ -78,20 +82,24 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     existing: async (name, namespace) =>
       service(name, { clusterIP: await freeClusterIp(namespace) }),
     valueOf: (live) => valueAt(live, "spec", "clusterIP"),
-    ownedByX: ["spec.clusterIP"],
+    foreignOwnedPaths: ["spec.clusterIP"],
   },
   {
     what: "a node port that another manager chose",
     manifest: (name) => service(name, { type: "NodePort" }),
-    protect: async (target) => {
+    setField: async (target) => {
       const live = await admin().get(target);
       const allocated = numberAt(live, "spec", "ports", 0, "nodePort") ?? 0;
       const nodePort = allocated === 32_767 ? allocated - 1 : allocated + 1;
       const path = "/spec/ports/0/nodePort";
-      await admin().patch(target, { json: [{ op: "replace", path, value: nodePort }] }, { as: X });
+      await admin().patch(
+        target,
+        { json: [{ op: "replace", path, value: nodePort }] },
+        { as: FOREIGN_MANAGER },
+      );
     },
     valueOf: (live) => valueAt(live, "spec", "ports", 0, "nodePort"),
-    ownedByX: ['spec.ports[{"port":80,"protocol":"TCP"}].nodePort'],
+    foreignOwnedPaths: ['spec.ports[{"port":80,"protocol":"TCP"}].nodePort'],
   },
   {
     what: "the volume of a claim",
@@ -105,7 +113,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
         resources: { requests: { storage: "1Gi" } },
       },
     }),
-    protect: async (target) => {
+    setField: async (target) => {
       const volumeName = `volume-${target.namespace}`;
       const volume: Target = { apiVersion: "v1", kind: "PersistentVolume", name: volumeName };
       await admin().create(persistentVolume(volumeName, { storageClassName: target.name }));
@@ -115,17 +123,17 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
         "the volume is available",
         async () => textAt(await admin().get(volume), "status", "phase") === "Available",
       );
-      await patchAsX(target, { spec: { volumeName } });
+      await patchAsForeignManager(target, { spec: { volumeName } });
     },
     valueOf: (live) => valueAt(live, "spec", "volumeName"),
-    ownedByX: ["spec.volumeName"],
+    foreignOwnedPaths: ["spec.volumeName"],
   },
   {
     what: "the manual selector of a Job",
     manifest: (name) => job(name, {}),
     existing: async (name) => job(name, { selector: { matchLabels: { job: name } } }),
     valueOf: (live) => valueAt(live, "spec", "selector"),
-    ownedByX: ["spec.selector"],
+    foreignOwnedPaths: ["spec.selector"],
   },
   {
     what: "the generated selector and labels of a Job",
@@ -138,12 +146,16 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {
     what: "the CA bundle that an injector put into a webhook",
     manifest: (name) => mutatingWebhook(name),
-    protect: async (target) => {
+    setField: async (target) => {
       const path = "/webhooks/0/clientConfig/caBundle";
-      await admin().patch(target, { json: [{ op: "add", path, value: caBundle() }] }, { as: X });
+      await admin().patch(
+        target,
+        { json: [{ op: "add", path, value: caBundle() }] },
+        { as: FOREIGN_MANAGER },
+      );
     },
     valueOf: (live) => valueAt(live, "webhooks", 0, "clientConfig", "caBundle"),
-    ownedByX: ['webhooks[{"name":"none.test.lockstep.dev"}].clientConfig.caBundle'],
+    foreignOwnedPaths: ['webhooks[{"name":"none.test.lockstep.dev"}].clientConfig.caBundle'],
   },
   {
     what: "the revision that the Deployment controller writes",
@@ -154,62 +166,74 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
   {
     what: "the finalizer of a Service's load balancer",
     manifest: (name) => service(name),
-    protect: async (target) => {
-      await patchAsX(target, { metadata: { finalizers: ["service.k8s.aws/resources"] } });
-      onTestFinished(async () => patchAsX(target, { metadata: { finalizers: null } }));
+    setField: async (target) => {
+      await patchAsForeignManager(target, {
+        metadata: { finalizers: ["service.k8s.aws/resources"] },
+      });
+      onTestFinished(async () => patchAsForeignManager(target, { metadata: { finalizers: null } }));
     },
     valueOf: (live) => valueAt(live, "metadata", "finalizers"),
-    ownedByX: ['metadata.finalizers["service.k8s.aws/resources"]'],
+    foreignOwnedPaths: ['metadata.finalizers["service.k8s.aws/resources"]'],
   },
   {
     what: "a Service's network endpoint group status",
     manifest: (name) => service(name),
-    protect: async (target) =>
-      patchAsX(target, { metadata: { annotations: { "cloud.google.com/neg-status": "{}" } } }),
+    setField: async (target) =>
+      patchAsForeignManager(target, {
+        metadata: { annotations: { "cloud.google.com/neg-status": "{}" } },
+      }),
     valueOf: (live) => valueAt(live, "metadata", "annotations", "cloud.google.com/neg-status"),
-    ownedByX: ["metadata.annotations.cloud.google.com/neg-status"],
+    foreignOwnedPaths: ["metadata.annotations.cloud.google.com/neg-status"],
   },
   {
     what: "the annotation of kubectl rollout restart",
     manifest: (name) => deployment(name),
-    protect: async (target) =>
-      patchAsX(target, inTemplate({ "kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z" })),
+    setField: async (target) =>
+      patchAsForeignManager(
+        target,
+        inTemplate({ "kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z" }),
+      ),
     valueOf: (live) => valueAt(live, "spec", "template", "metadata", "annotations"),
-    ownedByX: ["spec.template.metadata.annotations.kubectl.kubernetes.io/restartedAt"],
+    foreignOwnedPaths: ["spec.template.metadata.annotations.kubectl.kubernetes.io/restartedAt"],
   },
   {
     what: "Reloader's pod template annotation",
     manifest: (name) => deployment(name),
-    protect: async (target) =>
-      patchAsX(target, inTemplate({ "reloader.stakater.com/last-reloaded-from": "{}" })),
+    setField: async (target) =>
+      patchAsForeignManager(
+        target,
+        inTemplate({ "reloader.stakater.com/last-reloaded-from": "{}" }),
+      ),
     valueOf: (live) => valueAt(live, "spec", "template", "metadata", "annotations"),
-    ownedByX: ["spec.template.metadata.annotations.reloader.stakater.com/last-reloaded-from"],
+    foreignOwnedPaths: [
+      "spec.template.metadata.annotations.reloader.stakater.com/last-reloaded-from",
+    ],
   },
   {
     what: "Wave's pod template annotation",
     manifest: (name) => deployment(name),
-    protect: async (target) =>
-      patchAsX(target, inTemplate({ "wave.pusher.com/config-hash": "1f2e" })),
+    setField: async (target) =>
+      patchAsForeignManager(target, inTemplate({ "wave.pusher.com/config-hash": "1f2e" })),
     valueOf: (live) => valueAt(live, "spec", "template", "metadata", "annotations"),
-    ownedByX: ["spec.template.metadata.annotations.wave.pusher.com/config-hash"],
+    foreignOwnedPaths: ["spec.template.metadata.annotations.wave.pusher.com/config-hash"],
   },
   {
     what: "Reloader's environment variable",
     manifest: (name) => deployment(name),
-    protect: async (target) => {
+    setField: async (target) => {
       const path = "/spec/template/spec/containers/0/env";
       const value = [{ name: "STAKATER_LOGIN_SECRET", value: "1f2e" }];
-      await admin().patch(target, { json: [{ op: "add", path, value }] }, { as: X });
+      await admin().patch(target, { json: [{ op: "add", path, value }] }, { as: FOREIGN_MANAGER });
     },
     valueOf: (live) => valueAt(live, "spec", "template", "spec", "containers", 0, "env"),
-    ownedByX: [
+    foreignOwnedPaths: [
       'spec.template.spec.containers[{"name":"web"}].env[{"name":"STAKATER_LOGIN_SECRET"}].value',
     ],
   },
   {
     what: "a status, and its writer's entry",
     manifest: (name) => elasticObject("Elasticsearch", { name }, { version: "9.1.0", count: 1 }),
-    protect: async (target) => rollOut(target),
+    setField: async (target) => rollOut(target),
     valueOf: (live) => live["status"],
     entries: ["elastic-operator Update status"],
   },
@@ -217,7 +241,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     // The server records no owner for a default that is changed through `scale`.
     what: "replicas that Git does not set and that came through the scale subresource",
     manifest: (name) => withoutReplicas(deployment(name)),
-    protect: async (target) => scaleAsX(target, 3),
+    setField: async (target) => scaleAsForeignManager(target, 3),
     valueOf: (live) => valueAt(live, "spec", "replicas"),
   },
 ];
@@ -232,19 +256,19 @@ export function caBundle(): string {
 
 /** A free cluster IP, found by creating and deleting a Service. */
 async function freeClusterIp(namespace: string): Promise<string> {
-  const made = await admin().create(service("address", {}, { namespace }));
-  await admin().delete(targetOf(made));
-  return textAt(made, "spec", "clusterIP") ?? "";
+  const created = await admin().create(service("address", {}, { namespace }));
+  await admin().delete(targetOf(created));
+  return textAt(created, "spec", "clusterIP") ?? "";
 }
 
-function job(name: string, more: JsonObject): JsonObject {
+function job(name: string, overrides: JsonObject): JsonObject {
   const pod = { restartPolicy: "Never", containers: [{ name: "run", image: "run:1.0.0" }] };
   const template = { metadata: { labels: { job: name } }, spec: pod };
   return {
     apiVersion: "batch/v1",
     kind: "Job",
     metadata: { name },
-    spec: { manualSelector: true, template, ...more },
+    spec: { manualSelector: true, template, ...overrides },
   };
 }
 
@@ -253,7 +277,7 @@ export function withoutReplicas(object: JsonObject): JsonObject {
   return { ...object, spec };
 }
 
-function persistentVolume(name: string, more: JsonObject): JsonObject {
+function persistentVolume(name: string, overrides: JsonObject): JsonObject {
   return {
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -262,7 +286,7 @@ function persistentVolume(name: string, more: JsonObject): JsonObject {
       capacity: { storage: "1Gi" },
       accessModes: ["ReadWriteOnce"],
       hostPath: { path: "/tmp/nothing" },
-      ...more,
+      ...overrides,
     },
   };
 }

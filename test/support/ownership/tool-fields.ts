@@ -1,9 +1,14 @@
 import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { guestObject, serveGuest } from "../manifests/guest-kinds.ts";
+import { thirdPartyObject, installThirdPartyCrd } from "../manifests/guest-kinds.ts";
 import { mutatingWebhook } from "../manifests/webhook-manifests.ts";
-import { caBundle, type ProtectedField, patchAsX, X } from "./protected-fields.ts";
+import {
+  caBundle,
+  type ProtectedField,
+  patchAsForeignManager,
+  FOREIGN_MANAGER,
+} from "./protected-fields.ts";
 
 const KEDA = "scaledobject.keda.sh/name";
 const REFRESH = "argocd.argoproj.io/refresh";
@@ -17,73 +22,79 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
   {
     what: "the CA bundle that an injector put into a validating webhook",
     manifest: (name) => ({ ...mutatingWebhook(name), kind: "ValidatingWebhookConfiguration" }),
-    protect: async (target) => injectCa(target, "/webhooks/0/clientConfig/caBundle"),
+    setField: async (target) => injectCa(target, "/webhooks/0/clientConfig/caBundle"),
     valueOf: (live) => valueAt(live, "webhooks", 0, "clientConfig", "caBundle"),
-    ownedByX: ['webhooks[{"name":"none.test.lockstep.dev"}].clientConfig.caBundle'],
+    foreignOwnedPaths: ['webhooks[{"name":"none.test.lockstep.dev"}].clientConfig.caBundle'],
   },
   {
     what: "the CA bundle that an injector put into the conversion webhook of a CRD",
-    manifest: (name) => converted(name),
-    protect: async (target) => injectCa(target, "/spec/conversion/webhook/clientConfig/caBundle"),
+    manifest: (name) => crdWithConversionWebhook(name),
+    setField: async (target) => injectCa(target, "/spec/conversion/webhook/clientConfig/caBundle"),
     valueOf: (live) => valueAt(live, "spec", "conversion", "webhook", "clientConfig", "caBundle"),
-    ownedByX: ["spec.conversion.webhook.clientConfig.caBundle"],
+    foreignOwnedPaths: ["spec.conversion.webhook.clientConfig.caBundle"],
   },
   {
     what: "the CA bundle that an injector put into an APIService",
     manifest: (name) => apiService(name),
     isNeverReady: true,
-    protect: async (target) => injectCa(target, "/spec/caBundle"),
+    setField: async (target) => injectCa(target, "/spec/caBundle"),
     valueOf: (live) => valueAt(live, "spec", "caBundle"),
-    ownedByX: ["spec.caBundle"],
+    foreignOwnedPaths: ["spec.caBundle"],
   },
   {
     what: "the label by which KEDA finds a ScaledObject",
-    serve: async () => serveGuest("ScaledObject"),
-    manifest: (name) => guestObject("ScaledObject", name, { scaleTargetRef: { name: "none" } }),
+    installCrd: async () => installThirdPartyCrd("ScaledObject"),
+    manifest: (name) =>
+      thirdPartyObject("ScaledObject", name, { scaleTargetRef: { name: "none" } }),
     isNeverReady: true,
-    protect: async (target) => label(target, KEDA),
+    setField: async (target) => label(target, KEDA),
     valueOf: (live) => valueAt(live, "metadata", "labels", KEDA),
-    ownedByX: [`metadata.labels.${KEDA}`],
+    foreignOwnedPaths: [`metadata.labels.${KEDA}`],
   },
   {
     what: "the label of KEDA on an autoscaler that was handed over to it",
     manifest: (name) => autoscaler(name),
     isNeverReady: true,
-    protect: async (target) => label(target, KEDA),
+    setField: async (target) => label(target, KEDA),
     valueOf: (live) => valueAt(live, "metadata", "labels", KEDA),
-    ownedByX: [`metadata.labels.${KEDA}`],
+    foreignOwnedPaths: [`metadata.labels.${KEDA}`],
   },
   {
     what: "a pending Argo CD operation",
-    serve: async () => serveGuest("Application"),
-    manifest: (name) => guestObject("Application", name, { project: "default" }),
+    installCrd: async () => installThirdPartyCrd("Application"),
+    manifest: (name) => thirdPartyObject("Application", name, { project: "default" }),
     isNeverReady: true,
-    protect: async (target) => patchAsX(target, { operation: { sync: { revision: "HEAD" } } }),
+    setField: async (target) =>
+      patchAsForeignManager(target, { operation: { sync: { revision: "HEAD" } } }),
     valueOf: (live) => live["operation"],
-    ownedByX: ["operation.sync.revision"],
+    foreignOwnedPaths: ["operation.sync.revision"],
   },
   {
     what: "a pending Argo CD refresh",
-    serve: async () => serveGuest("Application"),
-    manifest: (name) => guestObject("Application", name, { project: "default" }),
+    installCrd: async () => installThirdPartyCrd("Application"),
+    manifest: (name) => thirdPartyObject("Application", name, { project: "default" }),
     isNeverReady: true,
-    protect: async (target) =>
-      patchAsX(target, { metadata: { annotations: { [REFRESH]: "hard" } } }),
+    setField: async (target) =>
+      patchAsForeignManager(target, { metadata: { annotations: { [REFRESH]: "hard" } } }),
     valueOf: (live) => valueAt(live, "metadata", "annotations", REFRESH),
-    ownedByX: [`metadata.annotations.${REFRESH}`],
+    foreignOwnedPaths: [`metadata.annotations.${REFRESH}`],
   },
 ];
 
 async function injectCa(target: Target, path: string): Promise<void> {
-  await admin().patch(target, { json: [{ op: "add", path, value: caBundle() }] }, { as: X });
+  await admin().patch(
+    target,
+    { json: [{ op: "add", path, value: caBundle() }] },
+    { as: FOREIGN_MANAGER },
+  );
 }
 
 async function label(target: Target, key: string): Promise<void> {
-  await patchAsX(target, { metadata: { labels: { [key]: target.name } } });
+  await patchAsForeignManager(target, { metadata: { labels: { [key]: target.name } } });
 }
 
 /** A CRD with a conversion webhook. It has one version, so the webhook is never called. */
-function converted(name: string): JsonObject {
+function crdWithConversionWebhook(name: string): JsonObject {
   const group = `${name}.test.lockstep.dev`;
   const schema = { openAPIV3Schema: { type: "object" } };
   return {

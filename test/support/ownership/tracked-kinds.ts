@@ -1,8 +1,8 @@
 import type { TrackedResource } from "../../../simulator/src/ownership/tracked-resource.ts";
-import { fieldPathText } from "../../../simulator/src/ownership/values/field-sets.ts";
+import { formatFieldPath } from "../../../simulator/src/ownership/values/field-sets.ts";
 import { schemaOfCrd } from "../../../simulator/src/schema/crd-schema.ts";
 import { loadKubernetesTypes } from "../../../simulator/src/schema/kubernetes-types.ts";
-import { makeSchema } from "../../../simulator/src/schema/schema.ts";
+import { createSchema } from "../../../simulator/src/schema/schema.ts";
 import { type FieldSet, pathsOf } from "../../../src/core/drift/ownership/fields/field-set.ts";
 import { parseFieldSet } from "../../../src/core/drift/ownership/fields/fields-v1.ts";
 import {
@@ -24,19 +24,19 @@ export function builtInKind(
     group,
     version,
     kind,
-    schema: loadKubernetesTypes().ofKind({ group, version, kind }) ?? makeSchema({ type: "any" }),
+    schema: loadKubernetesTypes().ofKind({ group, version, kind }) ?? createSchema({ type: "any" }),
     isCustom: false,
     subresources: options.hasStatus === true ? [{ name: "status" }] : [],
     scale: options.replicas === undefined ? undefined : { specReplicas: options.replicas },
   };
 }
 
-const TEXT = { type: "string" };
-const TEXTS = { type: "object", additionalProperties: TEXT };
-const SET = { type: "array", "x-kubernetes-list-type": "set", items: TEXT };
+const STRING = { type: "string" };
+const STRING_MAP = { type: "object", additionalProperties: STRING };
+const SET = { type: "array", "x-kubernetes-list-type": "set", items: STRING };
 
 /** The schema of a list that is merged by these keys. */
-function keyed(keys: readonly string[], properties: JsonObject, more: JsonObject = {}): Json {
+function keyedList(keys: readonly string[], properties: JsonObject, more: JsonObject = {}): Json {
   return {
     type: "array",
     "x-kubernetes-list-type": "map",
@@ -47,29 +47,33 @@ function keyed(keys: readonly string[], properties: JsonObject, more: JsonObject
 
 const SPEC: JsonObject = {
   replicas: { type: "integer" },
-  title: TEXT,
+  title: STRING,
   flag: { type: "boolean" },
   port: { "x-kubernetes-int-or-string": true },
-  items: keyed(["name"], { name: TEXT, value: TEXT, tags: SET }),
-  ports: keyed(["port", "protocol"], {
+  items: keyedList(["name"], { name: STRING, value: STRING, tags: SET }),
+  ports: keyedList(["port", "protocol"], {
     port: { type: "integer" },
     protocol: { type: "string", default: "TCP" },
-    name: TEXT,
+    name: STRING,
   }),
-  pairs: keyed(["a", "b"], { a: TEXT, b: TEXT }),
+  pairs: keyedList(["a", "b"], { a: STRING, b: STRING }),
   tags: SET,
-  list: { type: "array", items: TEXT },
-  objects: { type: "array", items: { type: "object", properties: { a: TEXT } } },
-  whole: { type: "object", "x-kubernetes-map-type": "atomic", properties: { a: TEXT, b: TEXT } },
-  map: TEXTS,
-  maps: { type: "object", additionalProperties: TEXTS },
-  struct: { type: "object", properties: { a: TEXT, inner: TEXTS } },
+  list: { type: "array", items: STRING },
+  objects: { type: "array", items: { type: "object", properties: { a: STRING } } },
+  whole: {
+    type: "object",
+    "x-kubernetes-map-type": "atomic",
+    properties: { a: STRING, b: STRING },
+  },
+  map: STRING_MAP,
+  maps: { type: "object", additionalProperties: STRING_MAP },
+  struct: { type: "object", properties: { a: STRING, inner: STRING_MAP } },
   free: { type: "object" },
   open: { "x-kubernetes-preserve-unknown-fields": true },
   mixed: {
     type: "object",
     "x-kubernetes-preserve-unknown-fields": true,
-    properties: { a: TEXT, tags: SET },
+    properties: { a: STRING, tags: SET },
   },
 };
 
@@ -82,7 +86,7 @@ export const WIDGET: TrackedResource = {
     type: "object",
     properties: {
       spec: { type: "object", properties: SPEC },
-      status: { type: "object", properties: { phase: TEXT } },
+      status: { type: "object", properties: { phase: STRING } },
     },
   }),
   isCustom: true,
@@ -101,9 +105,9 @@ export function widget(spec: Json, metadata: JsonObject = {}): JsonObject {
 }
 
 /** Formats a field set's paths on one line, without the leading `.spec`. */
-export function setText(set: FieldSet): string {
+export function formatPaths(set: FieldSet): string {
   return pathsOf(set)
-    .map((path) => fieldPathText(path).replace(/^\.spec(?=.)/, ""))
+    .map((path) => formatFieldPath(path).replace(/^\.spec(?=.)/, ""))
     .join(" ");
 }
 
@@ -115,7 +119,7 @@ export function ownersOf(object: JsonObject): readonly string[] {
   const apiVersion = textAt(object, "apiVersion");
   return listAt(object, "metadata", "managedFields").map((entry) => {
     const version = textAt(entry, "apiVersion");
-    const who = [
+    const nameParts = [
       textAt(entry, "manager"),
       textAt(entry, "operation"),
       version === apiVersion ? undefined : version,
@@ -124,6 +128,6 @@ export function ownersOf(object: JsonObject): readonly string[] {
     const time = textAt(entry, "time");
     const seconds = time === undefined ? "-" : Date.parse(time) / 1000;
     const parsed = parseFieldSet(objectAt(entry, "fieldsV1") ?? null);
-    return `${who.join("/")}@${seconds} ${parsed.ok ? setText(parsed.value) : parsed.what}`;
+    return `${nameParts.join("/")}@${seconds} ${parsed.ok ? formatPaths(parsed.value) : parsed.what}`;
   });
 }

@@ -8,22 +8,22 @@ import { admin } from "../cluster/real-cluster.ts";
  * It is an HMAC-SHA-256 over kind, type, the number of entries, each key and value, and the same
  * for `binaryData`. Each part has a four-byte length prefix.
  */
-export async function contentDigest(ring: Target, source: JsonObject): Promise<string> {
-  const key = Buffer.from(textAt(await admin().get(ring), "data", "k1") ?? "", "base64");
+export async function contentDigest(keySecret: Target, source: JsonObject): Promise<string> {
+  const key = Buffer.from(textAt(await admin().get(keySecret), "data", "k1") ?? "", "base64");
   const isSecret = textAt(source, "kind") === "Secret";
-  const name = createHmac("sha256", key).update("id").digest("hex").slice(0, 8);
+  const keyId = createHmac("sha256", key).update("id").digest("hex").slice(0, 8);
   const parts = [
     textAt(source, "kind") ?? "",
     textAt(source, "type") ?? "",
-    ...entries(objectAt(source, "data"), isSecret ? "base64" : "utf8"),
+    ...encodeEntries(objectAt(source, "data"), isSecret ? "base64" : "utf8"),
     "binaryData",
-    ...entries(objectAt(source, "binaryData"), "base64"),
+    ...encodeEntries(objectAt(source, "binaryData"), "base64"),
   ].map((part) => Buffer.from(part));
-  const bytes = Buffer.concat(parts.flatMap((part) => [lengthOf(part), part]));
-  return `k1-${name}.${createHmac("sha256", key).update(bytes).digest("hex").slice(0, 32)}`;
+  const bytes = Buffer.concat(parts.flatMap((part) => [lengthPrefix(part), part]));
+  return `k1-${keyId}.${createHmac("sha256", key).update(bytes).digest("hex").slice(0, 32)}`;
 }
 
-function entries(
+function encodeEntries(
   data: JsonObject | undefined,
   encoding: "base64" | "utf8",
 ): readonly (string | Buffer)[] {
@@ -34,7 +34,7 @@ function entries(
   ];
 }
 
-function lengthOf(part: Buffer): Buffer {
+function lengthPrefix(part: Buffer): Buffer {
   const length = Buffer.alloc(4);
   length.writeUInt32BE(part.length);
   return length;

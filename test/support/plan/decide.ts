@@ -16,8 +16,8 @@ import { Planner } from "../../../src/core/plan/planner.ts";
 import { type ExternalStatus, externalKey } from "../../../src/core/rollout/versions/external.ts";
 import { applyObject } from "../agent/server-side-apply.ts";
 import { planPass, planWith } from "./full-pass.ts";
-import { briefQuery, planLines } from "./plan-lines.ts";
-import { keyOf, readingOf } from "./snapshot-builder.ts";
+import { formatQuery, planLines } from "./plan-lines.ts";
+import { keyOf, rolloutStatusOf } from "./snapshot-builder.ts";
 import { findChangedKeys } from "./snapshot-changes.ts";
 
 /** The results of the planner's queries. The defaults model a server without webhooks. */
@@ -25,11 +25,11 @@ export interface QueryResults {
   /** Objects that a GET finds, in addition to those in the snapshot. */
   readonly live?: readonly JsonObject[];
   /** What a fresh read of a rollout finds, where it differs from the cache. */
-  readonly fresh?: readonly JsonObject[];
+  readonly freshReads?: readonly JsonObject[];
   /**
    * The error code of each rejected dry run, keyed by its query (`ask preflight ConfigMap/shop/a`).
    */
-  readonly refuse?: Readonly<Record<string, string>>;
+  readonly rejections?: Readonly<Record<string, string>>;
   readonly probe?: ProbeResult;
   readonly pods?: ListedPods;
   /** The object at another API version. */
@@ -42,11 +42,11 @@ export interface QueryResults {
   readonly external?: Omit<ExternalStatus, "freshness">;
 }
 
-export interface Decided {
+export interface PlanningResult {
   readonly plan: Plan;
   readonly snapshot: Snapshot;
   /** The queries of all rounds, sorted. */
-  readonly asked: readonly string[];
+  readonly queries: readonly string[];
   readonly lines: readonly string[];
 }
 
@@ -56,95 +56,101 @@ const ROUNDS_MAX = 12;
 /** Plans, resolves the queries, and plans again until there are none: a pass without its writes. */
 export function decide(
   snapshot: Snapshot,
-  answers: QueryResults = {},
+  queryResults: QueryResults = {},
   replan = checkedPlanner(),
-): Decided {
-  const asked: string[] = [];
-  let present = snapshot;
-  let plan = replan(present);
+): PlanningResult {
+  const queries: string[] = [];
+  let currentSnapshot = snapshot;
+  let plan = replan(currentSnapshot);
   for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
-    asked.push(...plan.queries.map(briefQuery));
-    present = plan.queries.reduce((known, query) => answer(known, query, answers), present);
-    plan = replan(present);
+    queries.push(...plan.queries.map(formatQuery));
+    currentSnapshot = plan.queries.reduce(
+      (partialSnapshot, query) => resolveQuery(partialSnapshot, query, queryResults),
+      currentSnapshot,
+    );
+    plan = replan(currentSnapshot);
   }
-  return { plan, snapshot: present, asked: asked.toSorted(), lines: planLines(plan) };
+  return { plan, snapshot: currentSnapshot, queries: queries.toSorted(), lines: planLines(plan) };
 }
 
-function answer(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
-  if ("key" in query) return answerKeyed(snapshot, query, answers);
+function resolveQuery(snapshot: Snapshot, query: Query, queryResults: QueryResults): Snapshot {
+  if ("key" in query) return resolveKeyedQuery(snapshot, query, queryResults);
   const key = objectKey(query.ref.id);
   switch (query.type) {
     case "object":
-      return answerObject(snapshot, query, answers);
+      return resolveObject(snapshot, query, queryResults);
     case "dependents":
-      return answerDependents(snapshot, key, answers);
+      return resolveDependents(snapshot, key, queryResults);
     case "other-stacks":
-      return answerSiblings(snapshot, query, answers);
+      return resolveOtherStacks(snapshot, query, queryResults);
     case "rollout":
-      return answerRollout(snapshot, query, answers);
+      return resolveRollout(snapshot, query, queryResults);
     case "external":
-      return answerExternal(snapshot, externalKey(query), answers);
+      return resolveExternal(snapshot, externalKey(query), queryResults);
     case "source":
-      return answerSource(snapshot, query, answers);
+      return resolveSource(snapshot, query, queryResults);
     case "stacks":
       return { ...snapshot, stackWaits: [] };
     case "manifest-at":
-      return loseCommit(snapshot, key, query.commit);
+      return markCommitLost(snapshot, key, query.commit);
   }
 }
 
-function answerKeyed(
+function resolveKeyedQuery(
   snapshot: Snapshot,
   query: Extract<Query, { readonly type: "dry-run" | "probe" | "at-version" | "pods" }>,
-  answers: QueryResults,
+  queryResults: QueryResults,
 ): Snapshot {
   if (query.type === "pods") {
-    return { ...snapshot, pods: new Map(snapshot.pods).set(query.key, answers.pods ?? []) };
+    return { ...snapshot, pods: new Map(snapshot.pods).set(query.key, queryResults.pods ?? []) };
   }
-  if (query.type === "at-version") return answerVersion(snapshot, query.key, answers);
-  if (query.type === "probe") return answerProbe(snapshot, query, answers);
-  const given = dryRun(snapshot, query, answers);
-  return { ...snapshot, dryRuns: new Map([...snapshot.dryRuns, [query.key, given]]) };
+  if (query.type === "at-version") return resolveVersion(snapshot, query.key, queryResults);
+  if (query.type === "probe") return resolveProbe(snapshot, query, queryResults);
+  const result = dryRun(snapshot, query, queryResults);
+  return { ...snapshot, dryRuns: new Map([...snapshot.dryRuns, [query.key, result]]) };
 }
 
-function answerProbe(
+function resolveProbe(
   snapshot: Snapshot,
   { key, body }: Extract<Query, { readonly type: "probe" }>,
   { probe }: QueryResults,
 ): Snapshot {
-  const given = probe ?? { kind: "clean", object: body };
-  return { ...snapshot, probes: new Map([...snapshot.probes, [key, given]]) };
+  const result = probe ?? { kind: "clean", object: body };
+  return { ...snapshot, probes: new Map([...snapshot.probes, [key, result]]) };
 }
 
-function answerSource(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+function resolveSource(snapshot: Snapshot, query: Query, queryResults: QueryResults): Snapshot {
   const { sources } = snapshot;
   if (sources === undefined) return snapshot;
   const key = objectKey(query.ref.id);
-  const found = answers.live?.find((object) => keyOf(object) === key);
+  const found = queryResults.live?.find((object) => keyOf(object) === key);
   const observation = found === undefined ? ABSENT : ({ kind: "present", object: found } as const);
-  const read = new Map([...sources.read, [key, { isFresh: true, observation } as const]]);
-  return { ...snapshot, sources: { ...sources, read } };
+  const sourceReads = new Map([...sources.read, [key, { isFresh: true, observation } as const]]);
+  return { ...snapshot, sources: { ...sources, read: sourceReads } };
 }
 
-function loseCommit(snapshot: Snapshot, key: ObjectKey, commit: string): Snapshot {
-  return { ...snapshot, earlier: new Map([...snapshot.earlier, [`${key}\n${commit}`, "lost"]]) };
+function markCommitLost(snapshot: Snapshot, key: ObjectKey, commit: string): Snapshot {
+  return {
+    ...snapshot,
+    earlierManifests: new Map([...snapshot.earlierManifests, [`${key}\n${commit}`, "lost"]]),
+  };
 }
 
-function answerVersion(snapshot: Snapshot, key: string, { atVersion }: QueryResults): Snapshot {
-  const given = atVersion ?? { kind: "not-served" };
-  return { ...snapshot, versions: new Map([...snapshot.versions, [key, given]]) };
+function resolveVersion(snapshot: Snapshot, key: string, { atVersion }: QueryResults): Snapshot {
+  const result = atVersion ?? { kind: "not-served" };
+  return { ...snapshot, versions: new Map([...snapshot.versions, [key, result]]) };
 }
 
-function answerExternal(
+function resolveExternal(
   snapshot: Snapshot,
   key: string,
   { external = UNPOLLED }: QueryResults,
 ): Snapshot {
-  const given = { ...external, freshness: "fresh" } as const;
-  return { ...snapshot, external: new Map([...snapshot.external, [key, given]]) };
+  const result = { ...external, freshness: "fresh" } as const;
+  return { ...snapshot, external: new Map([...snapshot.external, [key, result]]) };
 }
 
-function answerDependents(
+function resolveDependents(
   snapshot: Snapshot,
   key: ObjectKey,
   { dependents }: QueryResults,
@@ -153,18 +159,22 @@ function answerDependents(
   return { ...snapshot, dependents: new Map([...snapshot.dependents, [key, found]]) };
 }
 
-function answerSiblings(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+function resolveOtherStacks(
+  snapshot: Snapshot,
+  query: Query,
+  queryResults: QueryResults,
+): Snapshot {
   const stackChecks = { atMs: snapshot.nowMs, isFromThisPass: true };
   return {
     ...snapshot,
     stackChecks: new Map([...snapshot.stackChecks, [objectKey(query.ref.id), stackChecks]]),
-    otherStacks: answers.otherStacks ?? snapshot.otherStacks,
+    otherStacks: queryResults.otherStacks ?? snapshot.otherStacks,
   };
 }
 
-function answerObject(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+function resolveObject(snapshot: Snapshot, query: Query, queryResults: QueryResults): Snapshot {
   const key = objectKey(query.ref.id);
-  const found = answers.live?.find((object) => keyOf(object) === key);
+  const found = queryResults.live?.find((object) => keyOf(object) === key);
   const observation = found === undefined ? ABSENT : ({ kind: "present", object: found } as const);
   return {
     ...snapshot,
@@ -173,17 +183,17 @@ function answerObject(snapshot: Snapshot, query: Query, answers: QueryResults): 
   };
 }
 
-function answerRollout(snapshot: Snapshot, query: Query, answers: QueryResults): Snapshot {
+function resolveRollout(snapshot: Snapshot, query: Query, queryResults: QueryResults): Snapshot {
   const key = objectKey(query.ref.id);
   const cached = snapshot.observations.get(key);
   const found =
-    answers.fresh?.find((object) => keyOf(object) === key) ??
+    queryResults.freshReads?.find((object) => keyOf(object) === key) ??
     (cached?.kind === "present" ? cached.object : undefined);
   if (found === undefined) return snapshot;
   return {
     ...snapshot,
     observations: new Map([...snapshot.observations, [key, { kind: "present", object: found }]]),
-    rollouts: new Map([...snapshot.rollouts, [key, readingOf(found, "fresh")]]),
+    rollouts: new Map([...snapshot.rollouts, [key, rolloutStatusOf(found, "fresh")]]),
     freshlyRead: new Set([...snapshot.freshlyRead, key]),
   };
 }
@@ -195,12 +205,12 @@ const ABSENT = { kind: "absent" } as const;
 function dryRun(
   snapshot: Snapshot,
   query: Extract<Query, { readonly type: "dry-run" }>,
-  answers: QueryResults,
+  queryResults: QueryResults,
 ): DryRunResult {
-  const code = answers.refuse?.[briefQuery(query)];
+  const code = queryResults.rejections?.[formatQuery(query)];
   if (code !== undefined) {
-    const refusal = { code, message: `${code} by the test`, retry: "after-change" } as const;
-    return { kind: "refused", error: refusal };
+    const error = { code, message: `${code} by the test`, retry: "after-change" } as const;
+    return { kind: "refused", error };
   }
   const observation = snapshot.observations.get(objectKey(query.ref.id));
   const live = observation?.kind === "present" ? observation.object : undefined;
@@ -213,16 +223,16 @@ function dryRun(
  */
 export function checkedPlanner(): (snapshot: Snapshot) => Plan {
   const planner = new Planner();
-  let before: Snapshot | undefined;
+  let previousSnapshot: Snapshot | undefined;
   return (snapshot) => {
     const plan = planWith(
       planner,
       snapshot,
-      before === undefined ? "all" : findChangedKeys(before, snapshot),
+      previousSnapshot === undefined ? "all" : findChangedKeys(previousSnapshot, snapshot),
     );
-    const full = before === undefined ? plan : planPass(snapshot);
-    if (!dequal(plan, full)) deepStrictEqual(plan, full);
-    before = snapshot;
+    const fullPlan = previousSnapshot === undefined ? plan : planPass(snapshot);
+    if (!dequal(plan, fullPlan)) deepStrictEqual(plan, fullPlan);
+    previousSnapshot = snapshot;
     return plan;
   };
 }

@@ -30,20 +30,20 @@ export function planWith(
 }
 
 /** The object history after a pass, updated from its observations and the results of its writes. */
-export function learnOutcomes(
+export function historyAfterPass(
   plan: Plan,
   outcomes: ReadonlyMap<ObjectKey, StepResult & { readonly object?: JsonObject }>,
   snapshot: Snapshot,
 ): ReadonlyMap<ObjectKey, ObjectHistory> {
-  const memory = new Map(snapshot.history);
-  for (const [key, learned] of findHistoryUpdates(plan, outcomes, snapshot)) {
-    if (learned === undefined) memory.delete(key);
-    else memory.set(key, learned);
+  const history = new Map(snapshot.history);
+  for (const [key, update] of findHistoryUpdates(plan, outcomes, snapshot)) {
+    if (update === undefined) history.delete(key);
+    else history.set(key, update);
   }
-  return memory;
+  return history;
 }
 
 /** Summarizes every object from scratch. */
-export function summarizePass(record: PassResult): PassSummary {
-  return new StatusSummarizer().summarize(record);
+export function summarizePass(passResult: PassResult): PassSummary {
+  return new StatusSummarizer().summarize(passResult);
 }

@@ -8,12 +8,12 @@ import {
 } from "../../../src/core/model/object/object-id.ts";
 import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
 import type { GraphInput } from "../../../src/core/rollout/graph/input.ts";
-import { type Edge, type Graph, gateText } from "../../../src/core/rollout/graph/model/edge.ts";
+import { type Edge, type Graph, formatGate } from "../../../src/core/rollout/graph/model/edge.ts";
 import type { GraphObject } from "../../../src/core/rollout/graph/model/object-set.ts";
 
 /** Parses an id such as `Deployment.apps/shop/db`. Elastic kinds may omit their group. */
 export function idFrom(text: string): ObjectId {
-  const id = parseObjectId(long(text));
+  const id = parseObjectId(withElasticGroup(text));
   if (id === undefined) throw new Error(`no id: ${text}`);
   return id;
 }
@@ -29,36 +29,36 @@ export function yaml(text: string): JsonObject {
  * The optional parts of a test manifest. `after` is the value of the annotation
  * `lockstep.dev/after`.
  */
-export interface WrittenBody {
+export interface ManifestOptions {
   readonly after?: string;
   readonly annotations?: Readonly<Record<string, Json>>;
   readonly labels?: Readonly<Record<string, string>>;
   /** The spec, as YAML. */
   readonly spec?: string;
   /** Other top-level fields, as YAML. */
-  readonly rest?: string;
+  readonly extraFields?: string;
 }
 
 /** A manifest with this object id, located at `stack.yaml:1:1`. */
-export function manifest(text: string, written: WrittenBody = {}): Manifest {
+export function manifest(text: string, options: ManifestOptions = {}): Manifest {
   const id = idFrom(text);
   const apiVersion = id.group === "" ? "v1" : `${id.group}/v1`;
-  const after = written.after === undefined ? {} : { "lockstep.dev/after": written.after };
+  const after = options.after === undefined ? {} : { "lockstep.dev/after": options.after };
   const metadata = {
     name: id.name,
     ...(id.namespace === "" ? {} : { namespace: id.namespace }),
-    labels: written.labels ?? {},
-    annotations: { ...after, ...written.annotations },
+    labels: options.labels ?? {},
+    annotations: { ...after, ...options.annotations },
   };
-  const spec = written.spec === undefined ? {} : { spec: yaml(written.spec) };
-  const rest = written.rest === undefined ? {} : yaml(written.rest);
+  const spec = options.spec === undefined ? {} : { spec: yaml(options.spec) };
+  const rest = options.extraFields === undefined ? {} : yaml(options.extraFields);
   const body = { apiVersion, kind: id.kind, metadata, ...spec, ...rest };
   return { id, apiVersion, body, location: { file: "stack.yaml", line: 1, column: 1 } };
 }
 
 /** Like `manifest`, but returns a graph object. */
-export function graphObject(text: string, written: WrittenBody = {}): GraphObject {
-  const { id, body } = manifest(text, written);
+export function graphObject(text: string, options: ManifestOptions = {}): GraphObject {
+  const { id, body } = manifest(text, options);
   return { id, body, where: "stack.yaml:1:1" };
 }
 
@@ -67,21 +67,21 @@ export function graphOf(manifests: readonly Manifest[], input: Partial<GraphInpu
 }
 
 /** Formats an edge as `dependent → target [gate and non-default options] origin`. */
-export function briefEdge(edge: Edge): string {
-  const marks = [
-    gateText(edge.gate),
+export function formatEdge(edge: Edge): string {
+  const flags = [
+    formatGate(edge.gate),
     ...(edge.informational ? ["informational"] : []),
     ...(edge.external !== "" ? ["external"] : []),
     ...(edge.compare === "full" ? [] : [edge.compare]),
     ...(edge.unknownVersion === "hold" ? [] : [edge.unknownVersion]),
     ...(edge.trust === "status" ? [] : [edge.trust]),
   ];
-  const ends = `${short(objectKey(edge.dependent))} → ${short(objectKey(edge.target))}`;
-  return `${ends} [${marks.join(" ")}] ${edge.origin}`;
+  const endpoints = `${withoutElasticGroups(objectKey(edge.dependent))} → ${withoutElasticGroups(objectKey(edge.target))}`;
+  return `${endpoints} [${flags.join(" ")}] ${edge.origin}`;
 }
 
 /** Adds the API group to the id of an Elastic kind, such as `Kibana/shop/kb`. */
-export function long(text: string): string {
+export function withElasticGroup(text: string): string {
   const [kind = "", ...rest] = text.split("/");
   const group = ELASTIC_GROUPS.get(kind);
   return [group === undefined ? kind : `${kind}.${group}.k8s.elastic.co`, ...rest].join("/");
@@ -103,6 +103,6 @@ const ELASTIC_GROUPS = new Map([
 ]);
 
 /** Removes Elastic's API groups from a text. They repeat the kind and make tables hard to read. */
-export function short(text: string): string {
+export function withoutElasticGroups(text: string): string {
   return text.replaceAll(/\.[a-z]+\.k8s\.elastic\.co/g, "");
 }

@@ -24,7 +24,7 @@ export function planOf(...objects: readonly ObjectPlan[]): Plan {
 }
 
 /** The plan of a `Ready` object in tier 0 that was applied at `NEW` and needs no write. */
-export function objectPlan(id: string, written: Partial<ObjectPlan> = {}): ObjectPlan {
+export function objectPlan(id: string, overrides: Partial<ObjectPlan> = {}): ObjectPlan {
   return {
     ref: { id: idFrom(id), apiVersion: "v1" },
     tier: 0,
@@ -48,12 +48,12 @@ export function objectPlan(id: string, written: Partial<ObjectPlan> = {}): Objec
     isDriftUnknown: false,
     requeueAtMs: undefined,
     nextHistory: NO_HISTORY,
-    ...written,
+    ...overrides,
   };
 }
 
 /** A step that updates a live object. Its desired hash is the string `hash`. */
-export function writeStep(id: string, written: Partial<WriteStep> = {}): WriteStep {
+export function writeStep(id: string, overrides: Partial<WriteStep> = {}): WriteStep {
   const { name, namespace, kind } = idFrom(id);
   const live = {
     apiVersion: "v1",
@@ -71,14 +71,14 @@ export function writeStep(id: string, written: Partial<WriteStep> = {}): WriteSt
     live,
     transfer: [],
     releases: [],
-    stays: [],
+    retainedFields: [],
     after: [],
     restartsFor: [],
-    ...written,
+    ...overrides,
   };
 }
 
-export function blockerOf(to: string, written: Partial<Blocker> = {}): Blocker {
+export function blockerOf(to: string, overrides: Partial<Blocker> = {}): Blocker {
   return {
     to: idFrom(to),
     gate: "exists",
@@ -86,12 +86,12 @@ export function blockerOf(to: string, written: Partial<Blocker> = {}): Blocker {
     reason: "TargetNotFound",
     want: "exists",
     have: "nothing",
-    ...written,
+    ...overrides,
   };
 }
 
 /** Drift of `/data/x`, which kubectl changed from `1` to `9`. */
-export function driftOf(id: string, written: Partial<Drift> = {}): Drift {
+export function driftOf(id: string, overrides: Partial<Drift> = {}): Drift {
   return {
     id: idFrom(id),
     class: "changed",
@@ -103,12 +103,12 @@ export function driftOf(id: string, written: Partial<Drift> = {}): Drift {
     at: "2026-01-01T00:00:00Z",
     attribution: "recorded",
     sharedWith: [],
-    ...written,
+    ...overrides,
   };
 }
 
 /** The result of a first pass of the stack `shop`, without writes. */
-export function passRecord(plan: Plan, written: Partial<PassResult> = {}): PassResult {
+export function passResultOf(plan: Plan, overrides: Partial<PassResult> = {}): PassResult {
   return {
     plan,
     results: new Map(),
@@ -122,13 +122,13 @@ export function passRecord(plan: Plan, written: Partial<PassResult> = {}): PassR
     cycles: [],
     writes: 0,
     now: "2026-01-02T00:00:00.000Z",
-    ...written,
+    ...overrides,
   };
 }
 
 /** Converts a record keyed by object id to a map keyed by object key. */
 export function resultsOf<Result extends StepResult>(
-  written: Readonly<Record<string, Result>>,
+  overrides: Readonly<Record<string, Result>>,
 ): ReadonlyMap<ObjectKey, Result> {
-  return new Map(Object.entries(written).map(([id, result]) => [keyFrom(id), result]));
+  return new Map(Object.entries(overrides).map(([id, result]) => [keyFrom(id), result]));
 }

@@ -1,23 +1,23 @@
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { ObjectPlan, Plan, Query } from "../../../src/core/plan/model/plan.ts";
-import { short } from "./graph-builders.ts";
+import { withoutElasticGroups } from "./graph-builders.ts";
 
 /** One line per query, or, if there are none, one per object and orphan. */
 export function planLines(plan: Plan): readonly string[] {
-  if (plan.queries.length > 0) return plan.queries.map(briefQuery);
+  if (plan.queries.length > 0) return plan.queries.map(formatQuery);
   const orphans = plan.orphans.map(
     ({ ref, action, reason, step }) =>
-      `${step === undefined ? action : "delete"} orphan ${short(objectKey(ref.id))}: ${short(reason)}`,
+      `${step === undefined ? action : "delete"} orphan ${withoutElasticGroups(objectKey(ref.id))}: ${withoutElasticGroups(reason)}`,
   );
-  return [...plan.objects.map(briefObject), ...orphans];
+  return [...plan.objects.map(formatObjectPlan), ...orphans];
 }
 
 /**
  * Formats a query as `ask <type> <id>`. The type is `preflight` for the dry run of a change, and
  * `dry-run` for a drift check.
  */
-export function briefQuery(query: Query): string {
-  const id = short(objectKey(query.ref.id));
+export function formatQuery(query: Query): string {
+  const id = withoutElasticGroups(objectKey(query.ref.id));
   const isPreflight = query.type === "dry-run" && query.key.startsWith("preflight");
   const commit = query.type === "manifest-at" ? ` ${query.commit.slice(0, 7)}` : "";
   return `ask ${isPreflight ? "preflight" : query.type} ${id}${commit}`;
@@ -28,10 +28,11 @@ export function briefQuery(query: Query): string {
  * (`<target> <reason> have<want`), an error (`refused <code>`), a condition type, or drift
  * (`<class> <path> by <manager> <action>`). `unsettled` means that drift is unknown.
  */
-function briefObject(plan: ObjectPlan): string {
+function formatObjectPlan(plan: ObjectPlan): string {
   const reasons = [
     ...plan.blockers.map(
-      ({ to, reason, have, want }) => `${short(objectKey(to))} ${reason} ${have}<${want}`,
+      ({ to, reason, have, want }) =>
+        `${withoutElasticGroups(objectKey(to))} ${reason} ${have}<${want}`,
     ),
     ...(plan.error === undefined ? [] : [`refused ${plan.error.code}`]),
     ...plan.conditions
@@ -44,18 +45,19 @@ function briefObject(plan: ObjectPlan): string {
     ),
     ...(plan.takesOver.length === 0 ? [] : [`takes over from ${plan.takesOver.join(", ")}`]),
   ];
-  const action = plan.isDriftUnknown ? `${briefAction(plan)}, unsettled` : briefAction(plan);
+  const action = plan.isDriftUnknown ? `${formatAction(plan)}, unsettled` : formatAction(plan);
   const head = reasons.length === 0 ? action : `${action}: `;
   return `${head}${reasons.join(" + ")} [${plan.phase}]`;
 }
 
-function briefAction({ ref, action, step }: ObjectPlan): string {
-  const id = short(objectKey(ref.id));
+function formatAction({ ref, action, step }: ObjectPlan): string {
+  const id = withoutElasticGroups(objectKey(ref.id));
   if (step === undefined) {
     const isWriting = action === "apply" || action === "revert";
     return isWriting ? `would ${action} ${id}` : `${action} ${id}`;
   }
-  const after = step.after.length === 0 ? "" : ` after ${step.after.map(short).join(", ")}`;
+  const after =
+    step.after.length === 0 ? "" : ` after ${step.after.map(withoutElasticGroups).join(", ")}`;
   const transfer = step.transfer.length === 0 ? "" : " with transfer";
   return action === "revert"
     ? `revert ${id}${transfer}${after}`

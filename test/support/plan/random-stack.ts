@@ -14,9 +14,9 @@ import type { StepResult } from "../../../src/core/report/status/summary.ts";
 import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import type { Random } from "../../property/simulation/random.ts";
 import { applyObject, editObject, patchOwners, withStatus } from "../agent/server-side-apply.ts";
-import { learnOutcomes } from "./full-pass.ts";
+import { historyAfterPass } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
-import { billing } from "./sibling-builder.ts";
+import { billingStack } from "./sibling-builder.ts";
 import {
   appliedAt,
   desiredOf,
@@ -25,7 +25,7 @@ import {
   keyOf,
   NOW_MS,
   OLD,
-  readingOf,
+  rolloutStatusOf,
   rulesOf,
   snapshotOf,
 } from "./snapshot-builder.ts";
@@ -39,13 +39,15 @@ const IDS = [
   "ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy",
 ] as const;
 
-const KEYS = ["a", "b"].map((letter) => contentKeys.open({ data: { k1: letter.repeat(44) } }));
+const CONTENT_KEYS = ["a", "b"].map((letter) =>
+  contentKeys.open({ data: { k1: letter.repeat(44) } }),
+);
 
 const AUTOSCALER = manifest("HorizontalPodAutoscaler.autoscaling/shop/web", {
   spec: "scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: web }",
 }).body;
 
-const REFUSAL = { code: "invalid", message: "rejected", retry: "after-change" } as const;
+const WRITE_ERROR = { code: "invalid", message: "rejected", retry: "after-change" } as const;
 
 type Outcome = StepResult & { readonly object?: JsonObject };
 
@@ -54,21 +56,21 @@ type Outcome = StepResult & { readonly object?: JsonObject };
  * autoscalers and other stacks.
  */
 export class RandomStack {
-  readonly #dice: Random;
+  readonly #random: Random;
   readonly #git = new Map<string, Manifest>();
   readonly #live = new Map<ObjectKey, JsonObject>();
   /** The rollout statuses of the other stack. The map is mutated in place, as in the agent. */
-  readonly #siblingReadings = new Map<ObjectKey, RolloutStatus>();
+  readonly #otherStackRollouts = new Map<ObjectKey, RolloutStatus>();
   readonly #commits: DesiredState[] = [];
   readonly #hasWaves: boolean;
   #snapshot: Snapshot;
-  #keys = KEYS[0];
+  #keys = CONTENT_KEYS[0];
 
-  constructor(dice: Random) {
-    this.#dice = dice;
-    this.#hasWaves = dice.chance(0.3);
+  constructor(random: Random) {
+    this.#random = random;
+    this.#hasWaves = random.chance(0.3);
     const rules: Partial<StackRules> = {
-      isPreflighted: dice.chance(0.5),
+      isPreflighted: random.chance(0.5),
       progressDeadlineMs: 60_000,
       fights: { budget: 1, windowMs: 100_000, onBudget: "slow" },
       restarts: { ...rulesOf().restarts, watch: "all", rollAtOnce: 1, budget: 1 },
@@ -78,12 +80,12 @@ export class RandomStack {
           names: [],
           path: "/data/x",
           manager: undefined,
-          untilMs: NOW_MS + dice.int(200_000),
+          untilMs: NOW_MS + random.int(200_000),
         },
       ],
     };
     this.#snapshot = { ...snapshotOf({ git: [], rules }), hooks: { state: "", retry: undefined } };
-    for (const id of IDS) this.#git.set(id, this.#draw(id));
+    for (const id of IDS) this.#git.set(id, this.#randomManifest(id));
     this.#commit();
   }
 
@@ -92,17 +94,17 @@ export class RandomStack {
   }
 
   observe(): Snapshot {
-    const seen = Object.fromEntries(
+    const absentObservations = Object.fromEntries(
       IDS.filter((id) => !this.#live.has(keyFrom(id))).map((id) => [
         id,
         { kind: "absent" } as const,
       ]),
     );
-    const {
-      observations,
-      rollouts: readings,
-      members,
-    } = snapshotOf({ git: [], live: this.live, seen });
+    const { observations, rollouts, members } = snapshotOf({
+      git: [],
+      live: this.live,
+      observations: absentObservations,
+    });
     const lists = new Map([
       ["Secret/shop", ""],
       ["ConfigMap/shop", ""],
@@ -110,50 +112,50 @@ export class RandomStack {
     const sources = {
       keys: this.#keys,
       reason: "",
-      followed: new Map(this.#live),
+      watched: new Map(this.#live),
       lists,
       read: new Map(),
-      leftOut: 0,
+      unwatchedCount: 0,
     };
-    return { ...this.#snapshot, observations, rollouts: readings, members, sources };
+    return { ...this.#snapshot, observations, rollouts, members, sources };
   }
 
   execute(plan: Plan, snapshot: Snapshot): ReadonlyMap<ObjectKey, Outcome> {
     const steps = [...plan.objects, ...plan.orphans].flatMap(({ step }) => step ?? []);
     const outcomes = new Map(steps.map((step) => [objectKey(step.ref.id), this.#write(step)]));
     const hooks = { state: plan.hookState ?? snapshot.hooks?.state ?? "", retry: undefined };
-    this.#set({ history: learnOutcomes(plan, outcomes, snapshot), hooks });
+    this.#updateSnapshot({ history: historyAfterPass(plan, outcomes, snapshot), hooks });
     return outcomes;
   }
 
   changeSomething(): void {
-    const dice = this.#dice;
-    const id = dice.pick(IDS);
+    const random = this.#random;
+    const id = random.pick(IDS);
     const { nowMs, isSuspended } = this.#snapshot;
-    this.#set({ nowMs: nowMs + dice.pick([0, 1, 1, 6_000, 40_000, 120_000]) });
-    if (dice.chance(0.02)) this.#set({ nowMs: nowMs - 100_000 });
-    if (dice.chance(isSuspended === true ? 0.5 : 0.02)) {
-      this.#set({ isSuspended: isSuspended !== true });
+    this.#updateSnapshot({ nowMs: nowMs + random.pick([0, 1, 1, 6_000, 40_000, 120_000]) });
+    if (random.chance(0.02)) this.#updateSnapshot({ nowMs: nowMs - 100_000 });
+    if (random.chance(isSuspended === true ? 0.5 : 0.02)) {
+      this.#updateSnapshot({ isSuspended: isSuspended !== true });
     }
-    if (dice.chance(0.6)) this.#rollOut();
-    dice.pick<() => void>([
+    if (random.chance(0.6)) this.#rollOut();
+    random.pick<() => void>([
       () => undefined,
       () => this.#changeGit(id),
       () => this.#changeLive(keyFrom(id)),
-      () => this.#changeSurroundings(),
+      () => this.#changeEnvironment(),
     ])();
   }
 
   #changeGit(id: string): void {
-    const dice = this.#dice;
-    if (dice.chance(0.15)) {
-      this.#set({
-        desired: this.#commits[dice.int(this.#commits.length)] ?? this.#snapshot.desired,
+    const random = this.#random;
+    if (random.chance(0.15)) {
+      this.#updateSnapshot({
+        desired: this.#commits[random.int(this.#commits.length)] ?? this.#snapshot.desired,
       });
       return;
     }
-    if (dice.chance(0.2)) this.#git.delete(id);
-    else this.#git.set(id, this.#draw(id));
+    if (random.chance(0.2)) this.#git.delete(id);
+    else this.#git.set(id, this.#randomManifest(id));
     this.#commit();
   }
 
@@ -161,7 +163,7 @@ export class RandomStack {
     const live = this.#live.get(key);
     const until = new Date(this.#snapshot.nowMs + 30_000).toISOString();
     const edit = key.startsWith("Deployment") ? { spec: { replicas: 7 } } : { data: { x: "9999" } };
-    const patch = this.#dice.pick<JsonObject>([
+    const patch = this.#random.pick<JsonObject>([
       edit,
       edit,
       {
@@ -170,31 +172,34 @@ export class RandomStack {
           annotations: { [CONTROL_KEYS.skipUntil]: until },
         },
       },
-      { metadata: { labels: { [CONTROL_KEYS.partOf]: billing().applySetId } } },
+      { metadata: { labels: { [CONTROL_KEYS.partOf]: billingStack().applySetId } } },
     ]);
-    if (live === undefined || this.#dice.chance(0.15)) this.#live.delete(key);
+    if (live === undefined || this.#random.chance(0.15)) this.#live.delete(key);
     else this.#live.set(key, editObject(live, "kubectl-edit", patch));
   }
 
-  #changeSurroundings(): void {
-    const dice = this.#dice;
-    const keys = new Set(dice.chance(0.5) ? IDS.map(keyFrom) : []);
-    const user = appliedAt(
+  #changeEnvironment(): void {
+    const random = this.#random;
+    const keys = new Set(random.chance(0.5) ? IDS.map(keyFrom) : []);
+    const dependent = appliedAt(
       manifest("Deployment.apps/shop/user", { after: `${IDS[2]}@lockstep` }),
       OLD,
-      { rules: billing() },
+      { rules: billingStack() },
     );
-    dice.pick<() => unknown>([
+    random.pick<() => unknown>([
       () =>
-        this.#set({
-          autoscalers: { live: dice.chance(0.5) ? [AUTOSCALER] : [], listFailed: new Map() },
+        this.#updateSnapshot({
+          autoscalers: { live: random.chance(0.5) ? [AUTOSCALER] : [], listFailed: new Map() },
         }),
-      () => this.#set({ otherStacks: [billing({ keys, rollouts: this.#siblingReadings })] }),
       () =>
-        this.#siblingReadings.delete(keyOf(user)) ||
-        this.#siblingReadings.set(keyOf(user), readingOf(user, "cache")),
+        this.#updateSnapshot({
+          otherStacks: [billingStack({ keys, rollouts: this.#otherStackRollouts })],
+        }),
+      () =>
+        this.#otherStackRollouts.delete(keyOf(dependent)) ||
+        this.#otherStackRollouts.set(keyOf(dependent), rolloutStatusOf(dependent, "cache")),
       () => {
-        this.#keys = KEYS[dice.int(3)];
+        this.#keys = CONTENT_KEYS[random.int(3)];
       },
     ])();
   }
@@ -217,11 +222,11 @@ export class RandomStack {
 
   #write(step: WriteStep | DeleteStep): Outcome {
     const key = objectKey(step.ref.id);
-    if (this.#dice.chance(0.15)) {
-      return this.#dice.pick<Outcome>([
+    if (this.#random.chance(0.15)) {
+      return this.#random.pick<Outcome>([
         { kind: "skipped" },
         { kind: "conflict" },
-        { kind: "refused", error: REFUSAL },
+        { kind: "refused", error: WRITE_ERROR },
       ]);
     }
     if (!("why" in step) || step.why === "recreate") {
@@ -234,9 +239,9 @@ export class RandomStack {
     return { kind: "written", object };
   }
 
-  #draw(id: string): Manifest {
-    const dice = this.#dice;
-    const version = dice.int(3);
+  #randomManifest(id: string): Manifest {
+    const random = this.#random;
+    const version = random.int(3);
     const annotations = {
       ...(this.#hasWaves
         ? {
@@ -248,17 +253,17 @@ export class RandomStack {
             ),
           }
         : {}),
-      ...(dice.chance(0.1)
-        ? { [CONTROL_KEYS.mode]: dice.pick(["observe", "create-only", "off"]) }
+      ...(random.chance(0.1)
+        ? { [CONTROL_KEYS.mode]: random.pick(["observe", "create-only", "off"]) }
         : {}),
-      ...(dice.chance(0.2)
-        ? { [CONTROL_KEYS.after]: `${dice.pick(IDS)}@${dice.pick(["exists", "rolled-out"])}` }
+      ...(random.chance(0.2)
+        ? { [CONTROL_KEYS.after]: `${random.pick(IDS)}@${random.pick(["exists", "rolled-out"])}` }
         : {}),
-      ...(id.startsWith("Job") && dice.chance(0.5)
-        ? { "argocd.argoproj.io/hook": dice.pick(["PreSync", "PostSync"]) }
+      ...(id.startsWith("Job") && random.chance(0.5)
+        ? { "argocd.argoproj.io/hook": random.pick(["PreSync", "PostSync"]) }
         : {}),
     };
-    const bare = manifest(id, { annotations });
+    const baseManifest = manifest(id, { annotations });
     const envFrom = [{ secretRef: { name: "db" } }, { configMapRef: { name: "settings" } }];
     const template = {
       spec: { containers: [{ name: "app", image: `app:1.${version}.0`, envFrom }] },
@@ -266,22 +271,29 @@ export class RandomStack {
     const content = id.startsWith("Deployment")
       ? { spec: { replicas: 0, template } }
       : { data: { x: `100${version}` } };
-    const [hook] = readHooks(bare.body);
-    return { ...bare, body: { ...bare.body, ...content }, ...(hook === undefined ? {} : { hook }) };
+    const [hook] = readHooks(baseManifest.body);
+    return {
+      ...baseManifest,
+      body: { ...baseManifest.body, ...content },
+      ...(hook === undefined ? {} : { hook }),
+    };
   }
 
   #commit(): void {
     const revision = digest(String(this.#commits.length)).slice(0, 40);
     const manifests = [...this.#git.keys()].toSorted().flatMap((id) => this.#git.get(id) ?? []);
     const desired = desiredOf(manifests, revision);
-    const earlier = manifests.map(
+    const earlierEntries = manifests.map(
       (each) => [manifestAtKey(objectKey(each.id), revision), each] as const,
     );
     this.#commits.push(desired);
-    this.#set({ desired, earlier: new Map([...this.#snapshot.earlier, ...earlier]) });
+    this.#updateSnapshot({
+      desired,
+      earlierManifests: new Map([...this.#snapshot.earlierManifests, ...earlierEntries]),
+    });
   }
 
-  #set(part: Partial<Snapshot>): void {
-    this.#snapshot = { ...this.#snapshot, ...part };
+  #updateSnapshot(changes: Partial<Snapshot>): void {
+    this.#snapshot = { ...this.#snapshot, ...changes };
   }
 }

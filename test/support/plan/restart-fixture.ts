@@ -8,7 +8,7 @@ import { passUntil } from "../stack/follow-stack.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 
 /** The label that makes the test agent watch an object for restarts. */
-export const WATCHED = { "lockstep.dev/watched-by": "lockstep" } as const;
+export const WATCH_LABEL = { "lockstep.dev/watched-by": "lockstep" } as const;
 
 /** A short window for batching changes, so that tests need not wait. */
 export const SHORT_WINDOW = "secrets: { window: 300ms }";
@@ -16,7 +16,7 @@ export const SHORT_WINDOW = "secrets: { window: 300ms }";
 export function secret(
   name: string,
   data: Readonly<Record<string, string>>,
-  labels: JsonObject = WATCHED,
+  labels: JsonObject = WATCH_LABEL,
 ): JsonObject {
   return {
     apiVersion: "v1",
@@ -34,8 +34,8 @@ export function podWithEnv(...sources: readonly JsonObject[]): JsonObject {
   return { containers: [{ name: "web", image: "web:1.0.0", envFrom: sources }] };
 }
 
-export function fromSecret(name: string, more: JsonObject = {}): JsonObject {
-  return { secretRef: { name, ...more } };
+export function fromSecret(name: string, options: JsonObject = {}): JsonObject {
+  return { secretRef: { name, ...options } };
 }
 
 /**
@@ -44,11 +44,11 @@ export function fromSecret(name: string, more: JsonObject = {}): JsonObject {
  */
 export async function openInSync(
   manifests: readonly JsonObject[],
-  made: readonly JsonObject[],
+  existingObjects: readonly JsonObject[],
   options: TestStackOptions = {},
 ): Promise<TestStack> {
   const stack = await openTestStack({ config: [SHORT_WINDOW], ...options });
-  for (const object of made) {
+  for (const object of existingObjects) {
     await create(stack, object);
   }
   await stack.commit(manifestFiles(...manifests));
@@ -78,8 +78,8 @@ export async function countRollouts(stack: TestStack, workload: JsonObject): Pro
   const { namespace } = stack;
   const live = await admin().get(targetIn(namespace, workload));
   const kind = textAt(workload, "kind") === "Deployment" ? "ReplicaSet" : "ControllerRevision";
-  const made = await admin().list({ apiVersion: "apps/v1", kind, namespace });
-  return made.filter((each) =>
+  const existingObjects = await admin().list({ apiVersion: "apps/v1", kind, namespace });
+  return existingObjects.filter((each) =>
     listAt(each, "metadata", "ownerReferences").some(
       (owner) => textAt(owner, "uid") === uidOf(live),
     ),
@@ -100,7 +100,7 @@ export async function passUntilRolled(
 }
 
 /** The keys of Lockstep's content annotations on the pod template. */
-export async function givenContents(
+export async function contentAnnotationKeys(
   stack: TestStack,
   workload: JsonObject,
 ): Promise<readonly string[]> {
@@ -110,6 +110,6 @@ export async function givenContents(
 }
 
 /** A Deployment that reads Secrets as its environment. */
-export function reader(name: string, ...secrets: readonly string[]): JsonObject {
+export function secretConsumer(name: string, ...secrets: readonly string[]): JsonObject {
   return deployment(name, { pod: podWithEnv(...secrets.map((each) => fromSecret(each))) });
 }

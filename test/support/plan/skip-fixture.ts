@@ -4,41 +4,44 @@ import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { label } from "../kubectl/metadata-commands.ts";
 import { idIn, manifestFiles, settings, targetIn } from "../manifests/kube-manifests.ts";
-import { patchAsX } from "../ownership/protected-fields.ts";
+import { patchAsForeignManager } from "../ownership/protected-fields.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 
 /** The ConfigMap that the tests skip. */
 export const SKY = settings("sky", { colour: "blue" });
 const SEA = settings("sea", { colour: "green" });
-export const GREY = settings("sky", { colour: "grey" });
-export const SKIP = "lockstep.dev/skip-reconciliation";
-export const UNTIL = "lockstep.dev/skip-until";
+export const GREY_SKY = settings("sky", { colour: "grey" });
+export const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
+export const SKIP_UNTIL_ANNOTATION = "lockstep.dev/skip-until";
 
 /** A stack in sync with two ConfigMaps. */
-export async function openSky(options: TestStackOptions = {}): Promise<TestStack> {
+export async function openSkyStack(options: TestStackOptions = {}): Promise<TestStack> {
   const stack = await openTestStack(options);
   await stack.commit(manifestFiles(SKY, SEA));
   await stack.sync();
   return stack;
 }
 
-export function skyIn({ namespace }: TestStack): Target {
+export function skyTarget({ namespace }: TestStack): Target {
   return targetIn(namespace, SKY);
 }
 
 export async function colourOf(stack: TestStack): Promise<string | undefined> {
-  return textAt(await admin().get(skyIn(stack)), "data", "colour");
+  return textAt(await admin().get(skyTarget(stack)), "data", "colour");
 }
 
 /**
  * Sets the skip label as one user and changes the colour as another. Waits until the agent's watch
  * has seen both.
  */
-export async function skipAndPaint(stack: TestStack, ...marks: readonly string[]): Promise<void> {
-  await label(skyIn(stack), ...(marks.length === 0 ? [`${SKIP}=true`] : marks));
-  await patchAsX(skyIn(stack), { data: { colour: "red" } });
-  await untilSeen(stack, skyIn(stack));
+export async function skipAndEditColour(
+  stack: TestStack,
+  ...marks: readonly string[]
+): Promise<void> {
+  await label(skyTarget(stack), ...(marks.length === 0 ? [`${SKIP_LABEL}=true`] : marks));
+  await patchAsForeignManager(skyTarget(stack), { data: { colour: "red" } });
+  await untilSeen(stack, skyTarget(stack));
 }
 
 /** The time `seconds` from now, in RFC 3339 format. */
@@ -50,11 +53,11 @@ export function skyStatus(stack: TestStack): ObjectStatus | undefined {
   return stack.object(idIn(stack.namespace, SKY));
 }
 
-export function notesOf(stack: TestStack, type: string): readonly string[] {
+export function conditionMessages(stack: TestStack, type: string): readonly string[] {
   const conditions = skyStatus(stack)?.conditions ?? [];
   return conditions.filter((each) => each.type === type).map(({ message }) => message);
 }
 
-export async function drop(stack: TestStack): Promise<void> {
+export async function removeSkyFromGit(stack: TestStack): Promise<void> {
   await stack.commit({ "configmap-sky.yaml": null }, "Drop it");
 }

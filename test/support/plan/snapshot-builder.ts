@@ -35,7 +35,7 @@ export function digest(text: string): string {
 const RULES: StackRules = {
   name: "shop",
   applySetId: "applyset-shop-v1",
-  earlierSets: new Set(),
+  earlierApplySetIds: new Set(),
   manager: "lockstep",
   renamedFrom: [],
   mode: "enforce",
@@ -66,11 +66,11 @@ const RULES: StackRules = {
 };
 
 /** The rules of the stack `shop`: mode enforce, no preflight. */
-export function rulesOf(more: Partial<StackRules> = {}): StackRules {
-  return { ...RULES, ...more };
+export function rulesOf(overrides: Partial<StackRules> = {}): StackRules {
+  return { ...RULES, ...overrides };
 }
 
-export interface WrittenSnapshot {
+export interface SnapshotOptions {
   /** The manifests at `NEW`, the active commit. */
   readonly git: readonly Manifest[];
   /** The manifests at `OLD`. If omitted, that commit has not been read yet. */
@@ -82,9 +82,9 @@ export interface WrittenSnapshot {
   /** Ids that a GET of this pass did not find. */
   readonly absent?: readonly string[];
   /** The last state of deleted Jobs. */
-  readonly gone?: readonly JsonObject[];
+  readonly deletedJobs?: readonly JsonObject[];
   /** Other observations in the cache, by id. */
-  readonly seen?: Readonly<Record<string, Observation>>;
+  readonly observations?: Readonly<Record<string, Observation>>;
   readonly rules?: Partial<StackRules>;
   readonly history?: ReadonlyMap<ObjectKey, ObjectHistory>;
   readonly nowMs?: number;
@@ -107,42 +107,51 @@ export interface WrittenSnapshot {
  * Builds a snapshot. An object that the options do not list as live, absent or observed is
  * unobserved.
  */
-export function snapshotOf(written: WrittenSnapshot): Snapshot {
-  const rules = rulesOf(written.rules);
-  const live = written.live ?? [];
-  const fresh = new Set((written.fresh ?? []).map(keyFrom));
-  const absent = (written.absent ?? []).map(keyFrom);
-  const present = live.map((object) => [keyOf(object), object] as const);
+export function snapshotOf(options: SnapshotOptions): Snapshot {
+  const rules = rulesOf(options.rules);
+  const live = options.live ?? [];
+  const fresh = new Set((options.fresh ?? []).map(keyFrom));
+  const absent = (options.absent ?? []).map(keyFrom);
+  const liveEntries = live.map((object) => [keyOf(object), object] as const);
   return {
-    nowMs: written.nowMs ?? NOW_MS,
+    nowMs: options.nowMs ?? NOW_MS,
     rules,
     digest,
     memos: new Memos(),
-    desired: desiredOf(written.git),
+    desired: desiredOf(options.git),
     observations: new Map<ObjectKey, Observation>([
-      ...present.map(([key, object]) => [key, { kind: "present", object }] as const),
+      ...liveEntries.map(([key, object]) => [key, { kind: "present", object }] as const),
       ...absent.map((key) => [key, { kind: "absent" }] as const),
-      ...Object.entries(written.seen ?? {}).map(([id, each]) => [keyFrom(id), each] as const),
+      ...Object.entries(options.observations ?? {}).map(
+        ([id, each]) => [keyFrom(id), each] as const,
+      ),
     ]),
-    gone: new Map((written.gone ?? []).map((object) => [keyOf(object), object] as const)),
-    members: new Set(present.flatMap(([key, object]) => (isMember(object, rules) ? [key] : []))),
-    rollouts: new Map(
-      present.map(([key, object]) => [key, readingOf(object, fresh.has(key) ? "fresh" : "cache")]),
+    deletedJobs: new Map(
+      (options.deletedJobs ?? []).map((object) => [keyOf(object), object] as const),
     ),
-    ...besidesOf(written),
+    members: new Set(
+      liveEntries.flatMap(([key, object]) => (isMember(object, rules) ? [key] : [])),
+    ),
+    rollouts: new Map(
+      liveEntries.map(([key, object]) => [
+        key,
+        rolloutStatusOf(object, fresh.has(key) ? "fresh" : "cache"),
+      ]),
+    ),
+    ...environmentOf(options),
     dependents: new Map(),
     freshlyRead: new Set([...absent, ...fresh]),
-    earlier: earlierOf(written),
+    earlierManifests: earlierManifestsOf(options),
     dryRuns: new Map(),
     probes: new Map(),
     versions: new Map(),
-    history: written.history ?? new Map<ObjectKey, ObjectHistory>(),
+    history: options.history ?? new Map<ObjectKey, ObjectHistory>(),
   };
 }
 
 /** The parts of a snapshot that are not about the stack's own objects. */
-function besidesOf(
-  written: WrittenSnapshot,
+function environmentOf(
+  options: SnapshotOptions,
 ): Pick<
   Snapshot,
   | "listFailed"
@@ -155,22 +164,22 @@ function besidesOf(
   | "external"
   | "isSuspended"
 > {
-  const stackChecks = Object.entries(written.stackChecks ?? {});
+  const stackChecks = Object.entries(options.stackChecks ?? {});
   return {
-    listFailed: new Map(Object.entries(written.listFailed ?? {})),
-    listForbidden: new Map(Object.entries(written.listForbidden ?? {})),
+    listFailed: new Map(Object.entries(options.listFailed ?? {})),
+    listForbidden: new Map(Object.entries(options.listForbidden ?? {})),
     stackChecks: new Map(
       stackChecks.map(([id, atMs]) => [keyFrom(id), { atMs, isFromThisPass: false }] as const),
     ),
-    unparsed: written.unparsed ?? [],
+    unparsed: options.unparsed ?? [],
     autoscalers: {
-      live: written.autoscalers ?? [],
-      listFailed: new Map(Object.entries(written.unlistedAutoscalers ?? {})),
+      live: options.autoscalers ?? [],
+      listFailed: new Map(Object.entries(options.unlistedAutoscalers ?? {})),
     },
-    otherStacks: written.otherStacks ?? [],
-    confirmedPrune: written.confirmedPrune ?? "",
-    external: written.external ?? new Map(),
-    isSuspended: written.isSuspended === true,
+    otherStacks: options.otherStacks ?? [],
+    confirmedPrune: options.confirmedPrune ?? "",
+    external: options.external ?? new Map(),
+    isSuspended: options.isSuspended === true,
   };
 }
 
@@ -185,10 +194,10 @@ export function desiredOf(manifests: readonly Manifest[], revision = NEW): Desir
 
 /** The history of some objects, by id. */
 export function historyOf(
-  written: Readonly<Record<string, Partial<ObjectHistory>>>,
+  options: Readonly<Record<string, Partial<ObjectHistory>>>,
 ): ReadonlyMap<ObjectKey, ObjectHistory> {
   return new Map(
-    Object.entries(written).map(([id, each]) => [keyFrom(id), { ...NO_HISTORY, ...each }]),
+    Object.entries(options).map(([id, each]) => [keyFrom(id), { ...NO_HISTORY, ...each }]),
   );
 }
 
@@ -199,11 +208,11 @@ export function historyOf(
 export function appliedAt(
   manifest: Manifest,
   revision = OLD,
-  written: { readonly onto?: JsonObject; readonly rules?: Partial<StackRules> } = {},
+  options: { readonly onto?: JsonObject; readonly rules?: Partial<StackRules> } = {},
 ): JsonObject {
-  const rules = rulesOf(written.rules);
+  const rules = rulesOf(options.rules);
   const { body } = buildDesiredObject(manifest, { rules, revision, digest, memos: new Memos() });
-  return applyObject(written.onto, body, rules.manager);
+  return applyObject(options.onto, body, rules.manager);
 }
 
 /** An applied Elastic object whose status is green, up to date and reports `version`. */
@@ -230,14 +239,17 @@ export function keyOf(object: JsonObject): ObjectKey {
   return objectKey(idOf(object));
 }
 
-export function readingOf(object: JsonObject, source: "cache" | "fresh"): RolloutStatus {
+export function rolloutStatusOf(object: JsonObject, source: "cache" | "fresh"): RolloutStatus {
   const { group } = idOf(object);
-  const isObserved = group === "apps" || group.endsWith(".k8s.elastic.co");
-  const facts = { hasStatusSubresource: isObserved, declaresObservedGeneration: isObserved };
+  const hasObservedGeneration = group === "apps" || group.endsWith(".k8s.elastic.co");
+  const facts = {
+    hasStatusSubresource: hasObservedGeneration,
+    declaresObservedGeneration: hasObservedGeneration,
+  };
   return { object, pods: [], replicaSets: [], facts, readAtMs: NOW_MS, freshness: source };
 }
 
-function earlierOf({ git, before = [] }: WrittenSnapshot): Snapshot["earlier"] {
+function earlierManifestsOf({ git, before = [] }: SnapshotOptions): Snapshot["earlierManifests"] {
   if (typeof before === "string") {
     return new Map(git.map(({ id }) => [manifestAtKey(objectKey(id), OLD), before]));
   }

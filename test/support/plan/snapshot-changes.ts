@@ -6,37 +6,47 @@ import { keyFrom } from "./snapshot-builder.ts";
 
 /** The `changed` argument that the planner needs to get from one snapshot to another. */
 export function findChangedKeys(before: Snapshot, after: Snapshot): ReadonlySet<ObjectKey> {
-  const known = keyedParts(before);
+  const partsBefore = keyedParts(before);
   const keys = keyedParts(after).flatMap((part, index) =>
-    findDifferentKeys(known[index] ?? new Map<string, unknown>(), part),
+    findDifferentKeys(partsBefore[index] ?? new Map<string, unknown>(), part),
   );
   // Skips the manifests of the newly active commit, because no object has read them yet.
-  const read = keys.filter((key) => !key.endsWith(`\n${after.desired.revision}`));
-  return new Set(read.map((key) => keyFrom(subjectOf(key) ?? key)));
+  const relevantKeys = keys.filter((key) => !key.endsWith(`\n${after.desired.revision}`));
+  return new Set(relevantKeys.map((key) => keyFrom(subjectOf(key) ?? key)));
 }
 
 function keyedParts(snapshot: Snapshot): readonly ReadonlyMap<string, unknown>[] {
   const {
     observations,
-    rollouts: readings,
+    rollouts,
     members,
-    gone,
+    deletedJobs,
     edits,
-    freshlyRead: freshlySeen,
+    freshlyRead,
     stackChecks,
     dependents,
   } = snapshot;
-  const { history: memory, dryRuns, probes, versions, earlier, sources } = snapshot;
-  const observed = [observations, readings, members, gone, edits, sources?.followed, memory];
-  const answers = [
-    freshlySeen,
+  const { history, dryRuns, probes, versions, earlierManifests, sources } = snapshot;
+  const observedParts = [
+    observations,
+    rollouts,
+    members,
+    deletedJobs,
+    edits,
+    sources?.watched,
+    history,
+  ];
+  const queryResults = [
+    freshlyRead,
     stackChecks,
     dependents,
     dryRuns,
     probes,
     versions,
-    earlier,
+    earlierManifests,
     sources?.read,
   ];
-  return [...observed, ...answers].map((part) => new Map<string, unknown>(part?.entries()));
+  return [...observedParts, ...queryResults].map(
+    (part) => new Map<string, unknown>(part?.entries()),
+  );
 }

@@ -2,38 +2,40 @@ import { mergePatch } from "../../../simulator/src/requests/patch/patch-formats.
 import { isJsonObject, type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { type Target, targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { marked } from "../manifests/kube-manifests.ts";
-import type { Act, Member } from "./draw-member.ts";
+import { withMetadata } from "../manifests/kube-manifests.ts";
+import type { ForeignChange, StateObject } from "./draw-member.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 const CLIENT_SIDE = "kubectl-client-side-apply";
 
 /** Creates an object before the stack exists, as `kubectl apply` or another GitOps agent would. */
-export async function makeUnmanaged(body: JsonObject, isClientSide: boolean): Promise<void> {
-  const more = mergePatch(body, { metadata: { labels: { theirs: "1" } } });
-  if (!isJsonObject(more)) return;
+export async function createUnmanaged(body: JsonObject, isClientSide: boolean): Promise<void> {
+  const labelled = mergePatch(body, { metadata: { labels: { theirs: "1" } } });
+  if (!isJsonObject(labelled)) return;
   await (isClientSide
-    ? admin().create(withLastApplied(more), { as: CLIENT_SIDE })
-    : admin().apply(more, { as: "kustomize-controller" }));
+    ? admin().create(withLastApplied(labelled), { as: CLIENT_SIDE })
+    : admin().apply(labelled, { as: "kustomize-controller" }));
 }
 
 /** Makes the object's foreign change, if the live object exists. */
-export async function disturbObject(
-  { act, drawn }: Pick<Member, "act" | "drawn">,
+export async function applyForeignChange(
+  { foreignChange, template }: Pick<StateObject, "foreignChange" | "template">,
   body: JsonObject,
 ): Promise<void> {
   const target = targetOf(body);
-  if (act === "nothing" || (await admin().find(target)) === undefined) return;
-  await ACTS[act]({ target, body, edits: drawn.edits });
+  if (foreignChange === "nothing" || (await admin().find(target)) === undefined) return;
+  await FOREIGN_CHANGES[foreignChange]({ target, body, edits: template.edits });
 }
 
-interface Scenario {
+interface ChangeContext {
   readonly target: Target;
   readonly body: JsonObject;
-  readonly edits: Member["drawn"]["edits"];
+  readonly edits: StateObject["template"]["edits"];
 }
 
-const ACTS: Readonly<Record<Exclude<Act, "nothing">, (scene: Scenario) => Promise<void>>> = {
+const FOREIGN_CHANGES: Readonly<
+  Record<Exclude<ForeignChange, "nothing">, (scenario: ChangeContext) => Promise<void>>
+> = {
   change: async ({ target, edits }) => patchAs("kubectl-edit", target, edits.change),
   add: async ({ target, edits }) => patchAs("kubectl-edit", target, edits.add),
   remove: async ({ target, edits }) => patchAs("k9s", target, edits.remove),
@@ -62,9 +64,9 @@ const ACTS: Readonly<Record<Exclude<Act, "nothing">, (scene: Scenario) => Promis
   async "add a finalizer"({ target }) {
     await patchAs("x-tool", target, { metadata: { finalizers: ["example.com/hold"] } });
   },
-  async "delete it with a finalizer"(scene) {
-    await ACTS["add a finalizer"](scene);
-    await admin().delete(scene.target);
+  async "delete it with a finalizer"(scenario) {
+    await FOREIGN_CHANGES["add a finalizer"](scenario);
+    await admin().delete(scenario.target);
   },
 };
 
@@ -73,7 +75,7 @@ async function patchAs(as: string, target: Target, patch: JsonObject): Promise<v
 }
 
 function withLastApplied(body: JsonObject): JsonObject {
-  return marked(body, { annotations: { [LAST_APPLIED]: `${JSON.stringify(body)}\n` } });
+  return withMetadata(body, { annotations: { [LAST_APPLIED]: `${JSON.stringify(body)}\n` } });
 }
 
 /** Converts `stringData` to `data`, which is what the server stores and what other managers own. */

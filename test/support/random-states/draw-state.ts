@@ -1,12 +1,17 @@
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import { idIn, settings } from "../manifests/kube-manifests.ts";
-import { type DrawnEdge, drawAfter, edgesOf } from "../plan/draw-edges.ts";
-import { drawMember, drawWeighted, type Member, type Scenario } from "./draw-member.ts";
-import { DRAWN_KINDS, type DrawnBefore, type DrawnKind, type DrawnObject } from "./drawn-kinds.ts";
-import { admissionPolicy, namespaceObject, ownKind } from "./drawn-prerequisites.ts";
+import { type ExpectedEdge, randomAfter, edgesOf } from "../plan/draw-edges.ts";
+import { generateObject, pickWeighted, type StateObject, type Scenario } from "./draw-member.ts";
+import {
+  OBJECT_TEMPLATES,
+  type ObjectNames,
+  type TemplateKind,
+  type ObjectTemplate,
+} from "./drawn-kinds.ts";
+import { admissionPolicy, namespaceObject, customKind } from "./drawn-prerequisites.ts";
 
 /** A repository with two commits, and the cluster's content when the second one arrives. */
-export interface DrawnState {
+export interface RandomState {
   readonly seed: number;
   /** The stack's namespace, which is unique to this state. */
   readonly namespace: string;
@@ -20,12 +25,12 @@ export interface DrawnState {
   readonly passesMax: number;
   /** A user suspends the stack before the second commit. */
   readonly isSuspended: boolean;
-  readonly members: readonly Member[];
+  readonly members: readonly StateObject[];
   /** The dependencies between objects of the second commit. */
-  readonly edges: readonly DrawnEdge[];
+  readonly edges: readonly ExpectedEdge[];
 }
 
-const KINDS: Readonly<Record<DrawnKind, number>> = {
+const KIND_WEIGHTS: Readonly<Record<TemplateKind, number>> = {
   ConfigMap: 4,
   Secret: 1,
   Service: 2,
@@ -44,14 +49,14 @@ const KINDS: Readonly<Record<DrawnKind, number>> = {
 };
 
 /** The kind that each kind usually refers to. */
-const NEEDS: Partial<Record<DrawnKind, DrawnKind>> = {
+const REFERENCED_KINDS: Partial<Record<TemplateKind, TemplateKind>> = {
   Kibana: "Elasticsearch",
   RoleBinding: "Role",
   HorizontalPodAutoscaler: "Deployment",
   PodDisruptionBudget: "Deployment",
 };
 
-const CONFIGS = {
+const CONFIG_WEIGHTS = {
   "apply: { preflight: true }": 12,
   "apply: { preflight: false }": 2,
   "gates: { unknownVersion: allow }": 1,
@@ -65,107 +70,114 @@ const CONFIGS = {
 const PASSES_MAX = 8;
 
 /** Generates a seed's state. The namespace must be unused. */
-export function drawState(seed: number, namespace: string): DrawnState {
-  const scene = drawScenario(namespace, seededRandom(seed));
-  const { dice, members } = scene;
-  const edges: DrawnEdge[] = [];
-  if (!scene.hasNamespace && dice.chance(0.75)) put(scene, namespaceObject(namespace), "");
-  const count = 3 + dice.int(6);
+export function generateState(seed: number, namespace: string): RandomState {
+  const scenario = generateScenario(namespace, seededRandom(seed));
+  const { random, members } = scenario;
+  const edges: ExpectedEdge[] = [];
+  if (!scenario.hasNamespace && random.chance(0.75))
+    addObject(scenario, namespaceObject(namespace), "");
+  const count = 3 + random.int(6);
   for (let index = 0; index < count; index += 1) {
-    const kind = drawKind(scene);
-    const drawn = DRAWN_KINDS[kind](namesFor(scene, `${kind.toLowerCase()}-${index}`));
-    edges.push(...put(scene, drawn, namespace));
+    const kind = pickKind(scenario);
+    const template = OBJECT_TEMPLATES[kind](namesFor(scenario, `${kind.toLowerCase()}-${index}`));
+    edges.push(...addObject(scenario, template, namespace));
   }
-  if (dice.chance(0.3)) edges.push(...putInner(scene));
-  if (dice.chance(0.08)) edges.push(...putOwnKind(scene));
-  if (dice.chance(0.06)) putPolicy(scene);
-  const { hasNamespace, hasHistory } = scene;
+  if (random.chance(0.3)) edges.push(...addSecondNamespace(scenario));
+  if (random.chance(0.08)) edges.push(...addCustomKind(scenario));
+  if (random.chance(0.06)) addPolicy(scenario);
+  const { hasNamespace, hasHistory } = scenario;
   return {
     seed,
     namespace,
     hasNamespace,
-    config: [drawWeighted(dice, CONFIGS)],
+    config: [pickWeighted(random, CONFIG_WEIGHTS)],
     hasHistory,
-    passesMax: !scene.isCalm && dice.chance(0.2) ? 1 : PASSES_MAX,
-    isSuspended: dice.chance(0.04),
+    passesMax: !scenario.isFaultFree && random.chance(0.2) ? 1 : PASSES_MAX,
+    isSuspended: random.chance(0.04),
     members: [...members.values()],
     edges: edges.filter((ends) => ends.every((id) => members.get(id)?.after !== undefined)),
   };
 }
 
-function drawScenario(namespace: string, dice: Random): Scenario {
-  const hasHistory = dice.chance(0.75);
-  const hasNamespace = hasHistory || dice.chance(0.5);
-  const isCalm = hasHistory && dice.chance(0.3);
-  return { dice, namespace, hasHistory, hasNamespace, isCalm, members: new Map() };
+function generateScenario(namespace: string, random: Random): Scenario {
+  const hasHistory = random.chance(0.75);
+  const hasNamespace = hasHistory || random.chance(0.5);
+  const isFaultFree = hasHistory && random.chance(0.3);
+  return { random, namespace, hasHistory, hasNamespace, isFaultFree, members: new Map() };
 }
 
-function drawKind(scene: Scenario): DrawnKind {
-  const kind = drawWeighted(scene.dice, KINDS);
-  const needed = NEEDS[kind];
+function pickKind(scenario: Scenario): TemplateKind {
+  const kind = pickWeighted(scenario.random, KIND_WEIGHTS);
+  const needed = REFERENCED_KINDS[kind];
   if (needed === undefined) return kind;
-  return namesOf(scene, needed).length > 0 || scene.dice.chance(0.3) ? kind : needed;
+  return namesOf(scenario, needed).length > 0 || scenario.random.chance(0.3) ? kind : needed;
 }
 
-function namesFor(scene: Scenario, name: string): DrawnBefore {
+function namesFor(scenario: Scenario, name: string): ObjectNames {
   return {
     name,
-    workload: pickName(scene, "Deployment"),
-    settings: pickName(scene, "ConfigMap"),
-    role: pickName(scene, "Role"),
-    elasticsearch: pickName(scene, "Elasticsearch"),
+    workload: pickName(scenario, "Deployment"),
+    settings: pickName(scenario, "ConfigMap"),
+    role: pickName(scenario, "Role"),
+    elasticsearch: pickName(scenario, "Elasticsearch"),
   };
 }
 
-function pickName(scene: Scenario, kind: DrawnKind): string {
-  const [first, ...more] = namesOf(scene, kind);
-  return first === undefined || scene.dice.chance(0.15) ? "" : scene.dice.pick([first, ...more]);
+function pickName(scenario: Scenario, kind: TemplateKind): string {
+  const [first, ...more] = namesOf(scenario, kind);
+  return first === undefined || scenario.random.chance(0.15)
+    ? ""
+    : scenario.random.pick([first, ...more]);
 }
 
-function namesOf({ members, namespace }: Scenario, kind: DrawnKind): readonly string[] {
+function namesOf({ members, namespace }: Scenario, kind: TemplateKind): readonly string[] {
   return [...members.keys()].flatMap((id) => {
-    const [type = "", place, name = ""] = id.split("/");
-    return type.split(".")[0] === kind && place === namespace ? [name] : [];
+    const [type = "", objectNamespace, name = ""] = id.split("/");
+    return type.split(".")[0] === kind && objectNamespace === namespace ? [name] : [];
   });
 }
 
 /** Adds an object; `namespace` is empty for a cluster-scoped one. */
-function put(scene: Scenario, drawn: DrawnObject, namespace: string): readonly DrawnEdge[] {
-  const id = idIn(namespace, drawn.body);
-  const after = namespace === "" ? undefined : drawAfter(scene);
-  const member = drawMember(scene, drawn, after?.annotations ?? {});
+function addObject(
+  scenario: Scenario,
+  template: ObjectTemplate,
+  namespace: string,
+): readonly ExpectedEdge[] {
+  const id = idIn(namespace, template.body);
+  const after = namespace === "" ? undefined : randomAfter(scenario);
+  const member = generateObject(scenario, template, after?.annotations ?? {});
   // Deleting a cluster-scoped object also deletes its content, which is not modelled here.
-  const isSpared = namespace === "" && member.act.startsWith("delete");
-  scene.members.set(id, isSpared ? { ...member, act: "nothing" } : member);
+  const skipsDelete = namespace === "" && member.foreignChange.startsWith("delete");
+  scenario.members.set(id, skipsDelete ? { ...member, foreignChange: "nothing" } : member);
   if (namespace === "" || member.after === undefined) return [];
   return edgesOf(id, member.after, { after, namespace });
 }
 
 /** Adds a second Namespace, with a ConfigMap in it. */
-function putInner(scene: Scenario): readonly DrawnEdge[] {
-  const inner = `${scene.namespace}-inner`;
-  const drawn = DRAWN_KINDS.ConfigMap(namesFor(scene, "inside"));
+function addSecondNamespace(scenario: Scenario): readonly ExpectedEdge[] {
+  const inner = `${scenario.namespace}-inner`;
+  const template = OBJECT_TEMPLATES.ConfigMap(namesFor(scenario, "inside"));
   const body = settings("inside", { mode: "1", kept: "x" }, { namespace: inner });
-  const apart = { ...scene, hasNamespace: false };
-  put(apart, namespaceObject(inner), "");
-  return put(apart, { ...drawn, body }, inner);
+  const freshScenario = { ...scenario, hasNamespace: false };
+  addObject(freshScenario, namespaceObject(inner), "");
+  return addObject(freshScenario, { ...template, body }, inner);
 }
 
 /** A CRD with an object of its kind. */
-function putOwnKind(scene: Scenario): readonly DrawnEdge[] {
-  const { crd, object } = ownKind(`${scene.namespace}.example.com`);
-  const apart = { ...scene, hasNamespace: false };
-  put(apart, crd, "");
-  const edges = put(apart, object, scene.namespace);
-  return [...edges, [idIn(scene.namespace, object.body), idIn("", crd.body)]];
+function addCustomKind(scenario: Scenario): readonly ExpectedEdge[] {
+  const { crd, object } = customKind(`${scenario.namespace}.example.com`);
+  const freshScenario = { ...scenario, hasNamespace: false };
+  addObject(freshScenario, crd, "");
+  const edges = addObject(freshScenario, object, scenario.namespace);
+  return [...edges, [idIn(scenario.namespace, object.body), idIn("", crd.body)]];
 }
 
 /**
  * Adds an admission policy in the second commit. A dry run cannot show its rejections until it
  * exists.
  */
-function putPolicy(scene: Scenario): void {
-  for (const drawn of admissionPolicy(scene.namespace)) {
-    put({ ...scene, hasHistory: false, hasNamespace: false }, drawn, "");
+function addPolicy(scenario: Scenario): void {
+  for (const template of admissionPolicy(scenario.namespace)) {
+    addObject({ ...scenario, hasHistory: false, hasNamespace: false }, template, "");
   }
 }

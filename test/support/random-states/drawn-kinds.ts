@@ -4,7 +4,7 @@ import { template } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
 
 /** An object's first manifest, and merge patches for its possible changes. */
-export interface DrawnObject {
+export interface ObjectTemplate {
   readonly body: JsonObject;
   /** The change in the second commit. */
   readonly next: JsonObject;
@@ -22,7 +22,7 @@ export interface DrawnObject {
  * The new object's name, and the names of earlier objects that it can refer to. A name is empty if
  * there is no such object.
  */
-export interface DrawnBefore {
+export interface ObjectNames {
   readonly name: string;
   /** A Deployment or StatefulSet. */
   readonly workload: string;
@@ -32,11 +32,11 @@ export interface DrawnBefore {
 }
 
 /** The foreign edit for kinds that have no better field. */
-export const LABEL: JsonObject = { metadata: { labels: { theirs: "9" } } };
+export const ADD_LABEL: JsonObject = { metadata: { labels: { theirs: "9" } } };
 const UNKNOWN_FIELD: JsonObject = { nobodyKnowsThis: "1" };
 
 /** A generator for each namespaced kind. */
-export const DRAWN_KINDS = {
+export const OBJECT_TEMPLATES = {
   ConfigMap: ({ name }) => ({
     body: settings(name, { mode: "1", kept: "x" }),
     next: { data: { mode: "2", kept: null } },
@@ -50,12 +50,12 @@ export const DRAWN_KINDS = {
     edits: { ...editsOf("data", "mode", "OQ=="), add: { data: { theirs: "OQ==" } } },
   }),
   ServiceAccount: ({ name }) => ({
-    body: { ...typed("v1", "ServiceAccount", name), automountServiceAccountToken: false },
+    body: { ...emptyObject("v1", "ServiceAccount", name), automountServiceAccountToken: false },
     next: { metadata: { labels: { tier: "2" } } },
     refused: UNKNOWN_FIELD,
     edits: {
       change: { automountServiceAccountToken: true },
-      add: LABEL,
+      add: ADD_LABEL,
       remove: { automountServiceAccountToken: null },
     },
   }),
@@ -84,7 +84,7 @@ export const DRAWN_KINDS = {
   }),
   StatefulSet: ({ name }) => ({
     body: {
-      ...typed("apps/v1", "StatefulSet", name),
+      ...emptyObject("apps/v1", "StatefulSet", name),
       spec: {
         replicas: 1,
         serviceName: name,
@@ -99,23 +99,23 @@ export const DRAWN_KINDS = {
   }),
   Job: ({ name }) => ({
     body: {
-      ...typed("batch/v1", "Job", name),
+      ...emptyObject("batch/v1", "Job", name),
       spec: { backoffLimit: 1, template: template(name, "1.0.0", { restartPolicy: "Never" }) },
     },
     // The template is immutable, so the Job is recreated if Git allows it, and rejected otherwise.
     next: { spec: { template: template(name, "1.1.0", { restartPolicy: "Never" }) } },
     refused: { spec: { completions: -1 } },
-    edits: { change: { spec: { backoffLimit: 3 } }, add: LABEL, remove: LABEL },
+    edits: { change: { spec: { backoffLimit: 3 } }, add: ADD_LABEL, remove: ADD_LABEL },
   }),
   Role: ({ name }) => ({
-    body: { ...typed("rbac.authorization.k8s.io/v1", "Role", name), rules: [rule("get")] },
+    body: { ...emptyObject("rbac.authorization.k8s.io/v1", "Role", name), rules: [rule("get")] },
     next: { rules: [rule("get", "list")] },
     refused: { rules: [{ apiGroups: [""], resources: ["pods"] }] },
-    edits: { change: { rules: [rule("watch")] }, add: LABEL, remove: { rules: null } },
+    edits: { change: { rules: [rule("watch")] }, add: ADD_LABEL, remove: { rules: null } },
   }),
   RoleBinding: ({ name, role }) => ({
     body: {
-      ...typed("rbac.authorization.k8s.io/v1", "RoleBinding", name),
+      ...emptyObject("rbac.authorization.k8s.io/v1", "RoleBinding", name),
       roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: role || "nobody" },
       subjects: [subject("one")],
     },
@@ -123,13 +123,13 @@ export const DRAWN_KINDS = {
     refused: { roleRef: { name: "another" } },
     edits: {
       change: { subjects: [subject("mallory")] },
-      add: LABEL,
+      add: ADD_LABEL,
       remove: { subjects: null },
     },
   }),
   HorizontalPodAutoscaler: ({ name, workload }) => ({
     body: {
-      ...typed("autoscaling/v2", "HorizontalPodAutoscaler", name),
+      ...emptyObject("autoscaling/v2", "HorizontalPodAutoscaler", name),
       spec: {
         minReplicas: 1,
         maxReplicas: 3,
@@ -146,16 +146,16 @@ export const DRAWN_KINDS = {
   }),
   PodDisruptionBudget: ({ name, workload }) => ({
     body: {
-      ...typed("policy/v1", "PodDisruptionBudget", name),
+      ...emptyObject("policy/v1", "PodDisruptionBudget", name),
       spec: { minAvailable: 1, selector: { matchLabels: { app: workload || "nobody" } } },
     },
     next: { spec: { minAvailable: 0 } },
     refused: { spec: { maxUnavailable: 1 } },
-    edits: { change: { spec: { minAvailable: 9 } }, add: LABEL, remove: LABEL },
+    edits: { change: { spec: { minAvailable: 9 } }, add: ADD_LABEL, remove: ADD_LABEL },
   }),
   NetworkPolicy: ({ name }) => ({
     body: {
-      ...typed("networking.k8s.io/v1", "NetworkPolicy", name),
+      ...emptyObject("networking.k8s.io/v1", "NetworkPolicy", name),
       spec: { podSelector: { matchLabels: { app: name } }, policyTypes: ["Ingress"] },
     },
     next: { spec: { policyTypes: ["Ingress", "Egress"] } },
@@ -171,25 +171,25 @@ export const DRAWN_KINDS = {
     elastic("Kibana", name, { elasticsearchRef: { name: elasticsearch || "nobody" } }),
   /** A kind that is not served. */
   Gadget: ({ name }) => ({
-    body: { ...typed("nowhere.example.com/v1", "Gadget", name), spec: { size: 1 } },
+    body: { ...emptyObject("nowhere.example.com/v1", "Gadget", name), spec: { size: 1 } },
     next: { spec: { size: 2 } },
     refused: UNKNOWN_FIELD,
-    edits: { change: LABEL, add: LABEL, remove: LABEL },
+    edits: { change: ADD_LABEL, add: ADD_LABEL, remove: ADD_LABEL },
   }),
-} as const satisfies Record<string, (before: DrawnBefore) => DrawnObject>;
+} as const satisfies Record<string, (before: ObjectNames) => ObjectTemplate>;
 
-export type DrawnKind = keyof typeof DRAWN_KINDS;
+export type TemplateKind = keyof typeof OBJECT_TEMPLATES;
 
 /** An object with only an apiVersion, kind and name. */
-export function typed(apiVersion: string, kind: string, name: string): JsonObject {
+export function emptyObject(apiVersion: string, kind: string, name: string): JsonObject {
   return { apiVersion, kind, metadata: { name } };
 }
 
-function editsOf(field: string, key: string, value = "9"): Omit<DrawnObject["edits"], "add"> {
+function editsOf(field: string, key: string, value = "9"): Omit<ObjectTemplate["edits"], "add"> {
   return { change: { [field]: { [key]: value } }, remove: { [field]: { [key]: null } } };
 }
 
-function workloadEdits(): DrawnObject["edits"] {
+function workloadEdits(): ObjectTemplate["edits"] {
   return {
     change: { spec: { revisionHistoryLimit: 9 } },
     add: { spec: { template: { metadata: { annotations: { theirs: "9" } } } } },
@@ -215,14 +215,14 @@ function elastic(
   kind: "Elasticsearch" | "Kibana",
   name: string,
   reference: JsonObject,
-): DrawnObject {
+): ObjectTemplate {
   return {
     body: elasticObject(kind, { name }, { version: "8.19.2", ...reference }),
     next: { spec: { version: "9.1.0" } },
     refused: { spec: { version: 9 } },
     edits: {
       change: { spec: { version: "8.19.1" } },
-      add: LABEL,
+      add: ADD_LABEL,
       remove: { spec: { version: null } },
     },
   };

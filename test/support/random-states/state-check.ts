@@ -13,15 +13,15 @@ export function checkState({
 }: StateResult): readonly string[] {
   const planned = plannedLines(plan);
   const sent = writeLines(sentByPass);
-  const cut = findCut(state.edges, sentByPass);
-  const missing = planned.filter((line) => !sent.includes(line) && !cut.has(idOf(line)));
-  const more = sent.filter((line) => !planned.includes(line));
+  const blockedIds = findBlockedDependents(state.edges, sentByPass);
+  const missing = planned.filter((line) => !sent.includes(line) && !blockedIds.has(idOf(line)));
+  const unplanned = sent.filter((line) => !planned.includes(line));
   return [
     ...sentByPlan.map(({ id, verb }) => `the plan itself wrote: ${id} ${verb}`),
     ...missing.map((line) => `planned, not sent: ${line}`),
-    ...more.map((line) => `sent, not planned: ${line}`),
-    ...findDisorder(state.edges, sentByPass),
-    ...findUnforeseen(state, sentByPass),
+    ...unplanned.map((line) => `sent, not planned: ${line}`),
+    ...findOrderViolations(state.edges, sentByPass),
+    ...findUnpredictedRejections(state, sentByPass),
   ];
 }
 
@@ -30,28 +30,28 @@ function idOf(line: string): string {
 }
 
 /** The objects that depend on a rejected write. */
-function findCut(
+function findBlockedDependents(
   edges: readonly (readonly [string, string])[],
   sent: readonly SentWrite[],
 ): ReadonlySet<string> {
-  const cut = new Set(sent.filter(({ entry }) => entry.code >= 400).map(({ id }) => id));
-  const refused = new Set(cut);
-  for (let size = -1; size < cut.size; ) {
-    size = cut.size;
-    for (const [dependent, target] of edges) if (cut.has(target)) cut.add(dependent);
+  const blockedIds = new Set(sent.filter(({ entry }) => entry.code >= 400).map(({ id }) => id));
+  const refused = new Set(blockedIds);
+  for (let size = -1; size < blockedIds.size; ) {
+    size = blockedIds.size;
+    for (const [dependent, target] of edges) if (blockedIds.has(target)) blockedIds.add(dependent);
   }
-  return new Set([...cut].filter((id) => !refused.has(id)));
+  return new Set([...blockedIds].filter((id) => !refused.has(id)));
 }
 
 /** Checks that a dependent is written only after all writes of its target have completed. */
-function findDisorder(
+function findOrderViolations(
   edges: readonly (readonly [string, string])[],
   sent: readonly SentWrite[],
 ): readonly string[] {
   return edges.flatMap(([dependent, target]) => {
-    const places = sent.map(({ id, verb }, index) => ({ id, verb, index }));
-    const first = places.find(({ id }) => id === dependent)?.index;
-    const last = places.findLast(({ id }) => id === target)?.index;
+    const indexedWrites = sent.map(({ id, verb }, index) => ({ id, verb, index }));
+    const first = indexedWrites.find(({ id }) => id === dependent)?.index;
+    const last = indexedWrites.findLast(({ id }) => id === target)?.index;
     const isInOrder = first === undefined || last === undefined || last < first;
     return isInOrder ? [] : [`${dependent} was written before its target ${target}`];
   });
@@ -61,15 +61,20 @@ function findDisorder(
  * Finds rejected writes that the preflight should have predicted. Skips objects whose namespace is
  * written in the same pass, or whose ownership is transferred first.
  */
-function findUnforeseen(
+function findUnpredictedRejections(
   { config }: StateResult["state"],
   sent: readonly SentWrite[],
 ): readonly string[] {
   if (config.includes("apply: { preflight: false }")) return [];
-  const written = new Set(sent.flatMap(({ id }) => (id.startsWith("Namespace/") ? [id] : [])));
-  const moved = new Set(sent.flatMap(({ id, verb }) => (verb === "transfer" ? [id] : [])));
+  const writtenNamespaces = new Set(
+    sent.flatMap(({ id }) => (id.startsWith("Namespace/") ? [id] : [])),
+  );
+  const transferredIds = new Set(sent.flatMap(({ id, verb }) => (verb === "transfer" ? [id] : [])));
   return sent
     .filter(({ entry }) => entry.code >= 400)
-    .filter(({ id, entry }) => !moved.has(id) && !written.has(`Namespace/${entry.namespace}`))
+    .filter(
+      ({ id, entry }) =>
+        !transferredIds.has(id) && !writtenNamespaces.has(`Namespace/${entry.namespace}`),
+    )
     .map(({ id, verb, entry }) => `not predicted by the preflight: ${id} ${verb} ${entry.code}`);
 }

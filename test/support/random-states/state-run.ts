@@ -17,9 +17,9 @@ import {
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import { type AuditEntry, auditMark, auditSince } from "../cluster/audit-log.ts";
-import { isAtRest } from "../cluster/is-at-rest.ts";
+import { isSettled } from "../cluster/is-at-rest.ts";
 import { targetOf } from "../cluster/kube-client.ts";
-import { admin, makeNamespace, type TestUser } from "../cluster/real-cluster.ts";
+import { admin, createNamespace, type TestUser } from "../cluster/real-cluster.ts";
 import { commitFiles, makeRepository } from "../git/git-repository.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { setElasticStatus } from "../rollout/set-elastic-status.ts";
@@ -28,12 +28,12 @@ import { connectStack } from "../stack/connect-stack.ts";
 import { type SentWrite, sentWrites } from "../stack/sent-writes.ts";
 import { realClock } from "../time/real-clock.ts";
 import { SILENT_LOG } from "../time/system-ports.ts";
-import { disturbObject, makeUnmanaged } from "./disturb-object.ts";
-import { type DrawnState, drawState } from "./draw-state.ts";
+import { applyForeignChange, createUnmanaged } from "./disturb-object.ts";
+import { type RandomState, generateState } from "./draw-state.ts";
 
 /** The plan for a state, and the writes of the pass after it. */
 export interface StateResult {
-  readonly state: DrawnState;
+  readonly state: RandomState;
   readonly plan: StackStatus;
   readonly sentByPlan: readonly SentWrite[];
   readonly sentByPass: readonly SentWrite[];
@@ -41,7 +41,7 @@ export interface StateResult {
   readonly isDisturbed: boolean;
 }
 
-interface Place {
+interface StackSetup {
   readonly name: string;
   readonly namespace: string;
   readonly agentNamespace: string;
@@ -60,13 +60,13 @@ const SYNC_TIMEOUT_MS = 30_000;
 export async function runState(seed: number, user: TestUser): Promise<StateResult> {
   const suffix = randomBytes(4).toString("hex");
   const namespace = `plan-${seed}-${suffix}`;
-  const state = drawState(seed, namespace);
+  const state = generateState(seed, namespace);
   const folder = await mkdtemp(join(tmpdir(), "lockstep-plan-"));
   try {
     const repository = await makeRepository(join(folder, "repository.git"));
     const { config } = state;
     const agentNamespace = `agent-${seed}-${suffix}`;
-    const place = {
+    const setup = {
       name: `s-${suffix}`,
       namespace,
       agentNamespace,
@@ -75,49 +75,51 @@ export async function runState(seed: number, user: TestUser): Promise<StateResul
       config,
       user,
     };
-    await prepare(state, place);
-    return await planAndPass(state, place);
+    await prepare(state, setup);
+    return await planAndPass(state, setup);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
 /** Creates the objects that exist before the stack does. */
-async function makeBefore({ members, namespace }: DrawnState): Promise<void> {
-  for (const [index, { isTheirs, drawn }] of members.entries()) {
-    if (!isTheirs || !isServed(drawn.body)) continue;
-    await makeUnmanaged(inNamespace(drawn.body, namespace), index % 2 === 0);
+async function createPreexisting({ members, namespace }: RandomState): Promise<void> {
+  for (const [index, { isPreexisting, template }] of members.entries()) {
+    if (!isPreexisting || !isServed(template.body)) continue;
+    await createUnmanaged(inNamespace(template.body, namespace), index % 2 === 0);
   }
 }
 
 /** Sets up the cluster and the repository as the plan will see them. */
-async function prepare(state: DrawnState, place: Place): Promise<void> {
+async function prepare(state: RandomState, setup: StackSetup): Promise<void> {
   const { namespace, members } = state;
-  if (state.hasNamespace) await makeNamespace(namespace);
-  await makeBefore(state);
-  const before = manifestFiles(...present(members.map((each) => each.before)));
+  if (state.hasNamespace) await createNamespace(namespace);
+  await createPreexisting(state);
+  const before = manifestFiles(...definedBodies(members.map((each) => each.before)));
   if (state.hasHistory) {
-    await commitFiles(place.repository, { files: { ...before, "note.md": "1" } });
-    await withAgent(place, async (agent) => live(agent, state));
+    await commitFiles(setup.repository, { files: { ...before, "note.md": "1" } });
+    await withAgent(setup, async (agent) => applyFirstCommit(agent, state));
   }
-  for (const member of members.filter(({ drawn }) => isServed(drawn.body))) {
-    const body = inNamespace(member.before ?? member.drawn.body, namespace);
-    await disturbObject(member, body);
+  for (const member of members.filter(({ template }) => isServed(template.body))) {
+    const body = inNamespace(member.before ?? member.template.body, namespace);
+    await applyForeignChange(member, body);
   }
   if (state.isSuspended) {
-    await withAgent(place, async ({ stack }) =>
+    await withAgent(setup, async ({ stack }) =>
       suspendStack(stack, { reason: "freeze", until: "" }),
     );
   }
-  const gone = state.hasHistory ? Object.keys(before).map((path) => [path, null] as const) : [];
-  const after = manifestFiles(...present(members.map((each) => each.after)));
-  await commitFiles(place.repository, {
-    files: { ...Object.fromEntries(gone), ...after, "note.md": "2" },
+  const deletedFiles = state.hasHistory
+    ? Object.keys(before).map((path) => [path, null] as const)
+    : [];
+  const after = manifestFiles(...definedBodies(members.map((each) => each.after)));
+  await commitFiles(setup.repository, {
+    files: { ...Object.fromEntries(deletedFiles), ...after, "note.md": "2" },
   });
   await untilAtRest(state);
 }
 
-function present(bodies: readonly (JsonObject | undefined)[]): readonly JsonObject[] {
+function definedBodies(bodies: readonly (JsonObject | undefined)[]): readonly JsonObject[] {
   return bodies.filter((each) => each !== undefined);
 }
 
@@ -132,27 +134,28 @@ function inNamespace(body: JsonObject, namespace: string): JsonObject {
 }
 
 /** Applies the first commit as far as possible, with a simulated Elastic operator. */
-async function live({ stack }: Agent, state: DrawnState): Promise<void> {
-  await pass(stack, state);
-  if (await runElastic(state)) await pass(stack, state);
+async function applyFirstCommit({ stack }: Agent, state: RandomState): Promise<void> {
+  await runPasses(stack, state);
+  if (await runElastic(state)) await runPasses(stack, state);
 }
 
-async function pass(stack: Reconciler, state: DrawnState): Promise<void> {
-  for (let made = 0; made < state.passesMax; made += 1) {
+async function runPasses(stack: Reconciler, state: RandomState): Promise<void> {
+  for (let passCount = 0; passCount < state.passesMax; passCount += 1) {
     await stack.source.fetch();
-    const { requeues } = await stack.pass();
+    const { needsRequeue } = await stack.pass();
     await untilAtRest(state);
-    if (!requeues) return;
+    if (!needsRequeue) return;
   }
 }
 
 /** Marks every second Elastic object as rolled out. */
-async function runElastic({ namespace, members }: DrawnState): Promise<boolean> {
+async function runElastic({ namespace, members }: RandomState): Promise<boolean> {
   const wanted = members.filter(
-    ({ drawn, before }, index) => isElastic(drawn.body) && before !== undefined && index % 2 === 0,
+    ({ template, before }, index) =>
+      isElastic(template.body) && before !== undefined && index % 2 === 0,
   );
-  for (const { drawn } of wanted) {
-    const target = targetOf(inNamespace(drawn.body, namespace));
+  for (const { template } of wanted) {
+    const target = targetOf(inNamespace(template.body, namespace));
     const found = await admin().find(target);
     if (found === undefined) continue;
     const version = textAt(found, "spec", "version") ?? "";
@@ -171,29 +174,29 @@ function isElastic({ kind }: JsonObject): boolean {
   return kind === "Elasticsearch" || kind === "Kibana";
 }
 
-async function untilAtRest({ namespace, hasNamespace }: DrawnState): Promise<void> {
+async function untilAtRest({ namespace, hasNamespace }: RandomState): Promise<void> {
   if (!hasNamespace) return;
-  await eventually(`${namespace} comes to rest`, async () => isAtRest(namespace));
+  await eventually(`${namespace} comes to rest`, async () => isSettled(namespace));
 }
 
-async function planAndPass(state: DrawnState, place: Place): Promise<StateResult> {
+async function planAndPass(state: RandomState, setup: StackSetup): Promise<StateResult> {
   const planMark = await auditMark();
-  const plan = await withAgent(place, async ({ stack }) => previewStack(stack));
+  const plan = await withAgent(setup, async ({ stack }) => previewStack(stack));
   const passMark = await auditMark();
-  const sentByPlan = await writesSince(planMark, place);
-  await withAgent(place, makeOnePass);
-  const sentByPass = await writesSince(passMark, place);
-  const isDisturbed = await wereOthersThere(planMark, place, sentByPass);
+  const sentByPlan = await writesSince(planMark, setup);
+  await withAgent(setup, runOnePass);
+  const sentByPass = await writesSince(passMark, setup);
+  const isDisturbed = await hadConcurrentWrites(planMark, setup, sentByPass);
   return { state, plan, sentByPlan, sentByPass, isDisturbed };
 }
 
-async function makeOnePass({ stack, lease }: Agent): Promise<void> {
+async function runOnePass({ stack, lease }: Agent): Promise<void> {
   await syncStack(stack, {
     signal: new AbortController().signal,
     schedule: cronSchedule,
     lease,
     isOnePass: true,
-    hasConfirmed: false,
+    hasConfirmedPrune: false,
     timeoutMs: SYNC_TIMEOUT_MS,
     onStatus: () => undefined,
   });
@@ -201,7 +204,7 @@ async function makeOnePass({ stack, lease }: Agent): Promise<void> {
 
 async function writesSince(
   mark: number,
-  { user, agentNamespace }: Place,
+  { user, agentNamespace }: StackSetup,
 ): Promise<readonly SentWrite[]> {
   return sentWrites(await auditSince(mark, { isWrite: true, user: user.name }), agentNamespace);
 }
@@ -209,14 +212,14 @@ async function writesSince(
 /**
  * Whether another client wrote before the pass's first write, or conflicted with one of its writes.
  */
-async function wereOthersThere(
+async function hadConcurrentWrites(
   planMark: number,
-  { user, namespace }: Place,
+  { user, namespace }: StackSetup,
   sentByPass: readonly SentWrite[],
 ): Promise<boolean> {
   const beganAt = sentByPass[0]?.entry.at;
   const all = await auditSince(planMark, { isWrite: true });
-  const others = all.filter((each) => each.user !== user.name && isWithin(each, namespace));
+  const others = all.filter((each) => each.user !== user.name && concernsState(each, namespace));
   return (
     others.some(({ at }) => beganAt === undefined || at < beganAt) ||
     sentByPass.some(({ entry }) => entry.code === 409)
@@ -227,9 +230,9 @@ async function wereOthersThere(
  * Whether a write concerns this state. Events and endpoints are ignored: they change
  * asynchronously, and no plan depends on them.
  */
-function isWithin({ namespace, resource, name }: AuditEntry, own: string): boolean {
+function concernsState({ namespace, resource, name }: AuditEntry, stateNamespace: string): boolean {
   if (["events", "endpoints", "endpointslices"].includes(resource)) return false;
-  return namespace.startsWith(own) || name.startsWith(own);
+  return namespace.startsWith(stateNamespace) || name.startsWith(stateNamespace);
 }
 
 interface Agent {
@@ -239,18 +242,18 @@ interface Agent {
 
 /** Runs a new agent with empty caches, as a CLI command does. */
 async function withAgent<Result>(
-  place: Place,
+  setup: StackSetup,
   act: (agent: Agent) => Promise<Result>,
 ): Promise<Result> {
-  const folder = await mkdtemp(join(place.folder, "agent-"));
+  const folder = await mkdtemp(join(setup.folder, "agent-"));
   const { stack, lease } = connectStack({
-    ...place,
+    ...setup,
     folder,
-    source: { url: place.repository },
+    source: { url: setup.repository },
     clock: realClock,
-    kubeconfig: place.user.kubeconfig,
+    kubeconfig: setup.user.kubeconfig,
     siblings: new Map(),
-    family: new StackRegistry(),
+    registry: new StackRegistry(),
     wrapCluster: (cluster) => cluster,
     log: SILENT_LOG,
   });

@@ -16,9 +16,9 @@ export interface StateRange {
 /** The results of many states. */
 export interface StateResults {
   /** The differences between plan and pass, each with its seed. */
-  readonly faults: readonly string[];
+  readonly failures: readonly string[];
   /** How often each request sequence, such as `transfer, apply`, was planned. */
-  readonly planned: ReadonlyMap<string, number>;
+  readonly plannedCounts: ReadonlyMap<string, number>;
 }
 
 /**
@@ -57,36 +57,37 @@ export async function runStates(
   { first, last }: StateRange,
   users: readonly TestUser[],
 ): Promise<StateResults> {
-  const free = [...users];
+  const idleUsers = [...users];
   const limit = pLimit(users.length);
   const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
   // Waits for all states before failing, so that none writes during the next test.
-  const ends = await Promise.allSettled(
+  const outcomes = await Promise.allSettled(
     seeds.map(async (seed) =>
       limit(async () => {
-        const user = free.pop();
+        const user = idleUsers.pop();
         if (user === undefined) throw new Error("more states at a time than users");
-        return runUndisturbed(seed, user).finally(() => free.push(user));
+        return runUndisturbed(seed, user).finally(() => idleUsers.push(user));
       }),
     ),
   );
-  const planned = new Map<string, number>();
-  const faults = ends.flatMap((end, index) => {
-    const found = end.status === "fulfilled" ? checkState(end.value) : [String(end.reason)];
-    const lines = end.status === "fulfilled" ? plannedLines(end.value.plan) : [];
+  const plannedCounts = new Map<string, number>();
+  const failures = outcomes.flatMap((outcome, index) => {
+    const found =
+      outcome.status === "fulfilled" ? checkState(outcome.value) : [String(outcome.reason)];
+    const lines = outcome.status === "fulfilled" ? plannedLines(outcome.value.plan) : [];
     for (const line of lines) {
       const requests = line.slice(line.indexOf(" ") + 1);
-      planned.set(requests, (planned.get(requests) ?? 0) + 1);
+      plannedCounts.set(requests, (plannedCounts.get(requests) ?? 0) + 1);
     }
     return found.map((fault) => `seed ${first + index}: ${fault}`);
   });
-  return { faults, planned };
+  return { failures, plannedCounts };
 }
 
 async function runUndisturbed(seed: number, user: TestUser): Promise<StateResult> {
-  let played = await runState(seed, user);
-  for (let tries = 1; played.isDisturbed && tries < TRIES_MAX; tries += 1) {
-    played = await runState(seed, user);
+  let result = await runState(seed, user);
+  for (let tries = 1; result.isDisturbed && tries < TRIES_MAX; tries += 1) {
+    result = await runState(seed, user);
   }
-  return played;
+  return result;
 }

@@ -11,7 +11,7 @@ const GRACE_MS = 5_000;
 export interface ChildProgram {
   readonly name: string;
   readonly pid: number;
-  hasEnded(): boolean;
+  hasExited(): boolean;
   /** Sends SIGTERM, and SIGKILL after five seconds. */
   stop(): Promise<void>;
 }
@@ -34,7 +34,7 @@ export class ChildPrograms {
     this.#watchdog.unref();
     // A write fails if the watchdog was killed. `stop` still works without it.
     this.#watchdog.stdin?.on("error", () => {});
-    this.#tell(`folder ${folder}`);
+    this.#notifyWatchdog(`folder ${folder}`);
   }
 
   /** Starts a program with its output in `<folder>/<name>.log`. */
@@ -47,19 +47,19 @@ export class ChildPrograms {
     closeSync(log);
     const { pid } = child;
     if (pid === undefined) throw new Error(`${file} did not start`);
-    this.#tell(`process ${pid}`);
-    let ended = false;
+    this.#notifyWatchdog(`process ${pid}`);
+    let hasExited = false;
     child.once("exit", () => {
-      ended = true;
-      this.#tell(`gone ${pid}`);
+      hasExited = true;
+      this.#notifyWatchdog(`gone ${pid}`);
     });
     child.unref();
     const program: ChildProgram = {
       name,
       pid,
-      hasEnded: () => ended,
+      hasExited: () => hasExited,
       stop: async () => {
-        if (!ended) await endChild(child);
+        if (!hasExited) await stopChild(child);
       },
     };
     this.#children.push(program);
@@ -87,12 +87,12 @@ export class ChildPrograms {
     this.#watchdog.stdin?.end();
   }
 
-  #tell(line: string): void {
+  #notifyWatchdog(line: string): void {
     this.#watchdog.stdin?.write(`${line}\n`);
   }
 }
 
-async function endChild(child: ChildProcess): Promise<void> {
+async function stopChild(child: ChildProcess): Promise<void> {
   const exit = once(child, "exit");
   child.kill("SIGTERM");
   const timer = setTimeout(() => child.kill("SIGKILL"), GRACE_MS);

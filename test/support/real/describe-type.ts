@@ -48,13 +48,13 @@ export function describeType(schema: JsonObject, goFields: readonly JsonObject[]
 /** Names of the types that a row mentions. */
 export function namesIn(row: Json): readonly string[] {
   if (!isJsonObject(row)) return [];
-  const own = textAt(row, "ref");
+  const reference = textAt(row, "ref");
   const inner = [
     ...Object.values(objectAt(row, "fields") ?? {}),
     row["items"] ?? null,
     row["values"] ?? null,
   ].flatMap(namesIn);
-  return own === undefined ? inner : [own, ...inner];
+  return reference === undefined ? inner : [reference, ...inner];
 }
 
 function describeField(field: Json, go: JsonObject | undefined): JsonObject {
@@ -62,10 +62,10 @@ function describeField(field: Json, go: JsonObject | undefined): JsonObject {
   const shape = describeShape(field);
   const goType = textAt(go, "goType") ?? "";
   const zero = zeroOf(go);
-  const written = objectAt(field)?.["default"];
+  const defaultValue = objectAt(field)?.["default"];
   return {
     ...shape,
-    ...(written === undefined || isJsonObject(written) ? {} : { default: written }),
+    ...(defaultValue === undefined || isJsonObject(defaultValue) ? {} : { default: defaultValue }),
     ...(zero === "dropped" ? {} : { zero }),
     ...(goType === goTypeOf(shape) ? {} : { goType }),
   };

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import { generationOf, uidOf } from "../../../src/core/model/object/live-object.ts";
-import { type KubeClient, KubeRefusal, targetOf } from "../cluster/kube-client.ts";
+import { type KubeClient, KubeError, targetOf } from "../cluster/kube-client.ts";
 import {
   type ElasticStatus,
   elasticProgress,
@@ -52,26 +52,30 @@ async function writeStatus(
     await setElasticStatus(client, targetOf(object), status);
   } catch (error) {
     // The object was deleted after it was listed.
-    if (!(error instanceof KubeRefusal && error.status === 404)) throw error;
+    if (!(error instanceof KubeError && error.status === 404)) throw error;
   }
 }
 
 /** The status to write now, or `undefined` if it is up to date. */
 function nextStatus(
   object: JsonObject,
-  play: { readonly readyAt: Map<string, number>; readonly takesMs: number },
+  state: { readonly readyAt: Map<string, number>; readonly takesMs: number },
 ): ElasticStatus | undefined {
-  const done = elasticProgress(object, true);
-  if (Object.entries(done).every(([field, value]) => valueAt(object, "status", field) === value)) {
+  const finalStatus = elasticProgress(object, true);
+  if (
+    Object.entries(finalStatus).every(
+      ([field, value]) => valueAt(object, "status", field) === value,
+    )
+  ) {
     return undefined;
   }
   const key = `${uidOf(object)} ${generationOf(object)}`;
-  const readyAt = play.readyAt.get(key);
+  const readyAt = state.readyAt.get(key);
   if (readyAt === undefined) {
-    play.readyAt.set(key, Date.now() + play.takesMs);
+    state.readyAt.set(key, Date.now() + state.takesMs);
     return elasticProgress(object, false);
   }
   if (Date.now() < readyAt) return undefined;
-  play.readyAt.delete(key);
-  return done;
+  state.readyAt.delete(key);
+  return finalStatus;
 }

@@ -11,7 +11,7 @@ import { readElasticCrds } from "./install-elastic-crds.ts";
 
 const CRD = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
 const NO_FINALIZERS = { merge: { metadata: { finalizers: null } } };
-const KEPT = new Set((await readElasticCrds()).map((crd) => targetOf(crd).name));
+const PREINSTALLED_CRDS = new Set((await readElasticCrds()).map((crd) => targetOf(crd).name));
 
 /**
  * Deletes the CRDs that tests have created, with their resources. The next test file may define the same kind differently,
@@ -19,7 +19,9 @@ const KEPT = new Set((await readElasticCrds()).map((crd) => targetOf(crd).name))
  */
 export async function deleteLeftoverCrds(admin: KubeClient): Promise<void> {
   await eventually("the leftover CRDs are deleted", async () => {
-    const leftovers = (await admin.list(CRD)).filter((crd) => !KEPT.has(targetOf(crd).name));
+    const leftovers = (await admin.list(CRD)).filter(
+      (crd) => !PREINSTALLED_CRDS.has(targetOf(crd).name),
+    );
     await Promise.all(leftovers.map(async (crd) => deleteCrd(admin, crd)));
     return leftovers.length === 0;
   }).catch((error: unknown) => {

@@ -14,33 +14,35 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 const cluster = await readAddress(values.kubeconfig ?? "");
-for (const talk of positionals.flatMap(talksIn)) {
-  await record(talk);
+for (const transcript of positionals.flatMap(selectTranscripts)) {
+  await record(transcript);
 }
 
 /**
  * The transcripts that an argument selects: `reads` is a whole topic, and `reads/get` one
  * transcript.
  */
-function talksIn(written: string): readonly TranscriptFile[] {
-  const [theme = "", name] = written.split("/");
-  return transcriptsAbout(theme).filter((each) => name === undefined || each.name === name);
+function selectTranscripts(argument: string): readonly TranscriptFile[] {
+  const [topic = "", name] = argument.split("/");
+  return transcriptsAbout(topic).filter((each) => name === undefined || each.name === name);
 }
 
 async function record({ name, path }: TranscriptFile): Promise<void> {
-  const turns = parseTranscript(await readFile(path, "utf8"));
+  const steps = parseTranscript(await readFile(path, "utf8"));
   const namespace = `talk-${name}`;
   const names = new Map([["fake", "NODE"]]);
-  const said = new Map<string, readonly (readonly string[])[]>();
-  const ended = parseTranscript(`$ kubectl delete namespace ${namespace} --ignore-not-found`);
+  const outputsByVersion = new Map<string, readonly (readonly string[])[]>();
+  const cleanupSteps = parseTranscript(
+    `$ kubectl delete namespace ${namespace} --ignore-not-found`,
+  );
   for (const program of findKubectls()) {
-    const endpoints = { program, cluster, namespace, names };
-    await runSession(ended, { ...endpoints, namespace: "default" });
-    said.set(program.version, await runSession(turns, endpoints));
+    const targets = { program, cluster, namespace, names };
+    await runSession(cleanupSteps, { ...targets, namespace: "default" });
+    outputsByVersion.set(program.version, await runSession(steps, targets));
   }
-  const recorded = turns.map((turn, at) =>
-    turn.prompt === "%" ? turn : { ...turn, output: joinOutputs(said, at) },
+  const recorded = steps.map((step, index) =>
+    step.prompt === "%" ? step : { ...step, output: joinOutputs(outputsByVersion, index) },
   );
   await writeFile(path, renderTranscript(recorded));
-  process.stdout.write(`${name}: ${turns.length} commands\n`);
+  process.stdout.write(`${name}: ${steps.length} commands\n`);
 }

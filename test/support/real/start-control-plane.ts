@@ -76,9 +76,9 @@ async function startEtcd(plan: ControlPlanePlan, programs: ChildPrograms): Promi
     "--log-level=error",
   ]);
   await untilReady(etcd, async () => {
-    const answer = await request(`${plan.etcdUrl}/health`);
-    await answer.body.dump();
-    return answer.statusCode === 200;
+    const response = await request(`${plan.etcdUrl}/health`);
+    await response.body.dump();
+    return response.statusCode === 200;
   });
 }
 
@@ -157,15 +157,15 @@ function isReady(node: JsonObject): boolean {
 
 /** Compacts etcd through its JSON gateway, whose responses include the current revision. */
 async function compactEtcd(etcdUrl: string): Promise<void> {
-  const present = await postTo(`${etcdUrl}/v3/kv/range`, { key: "AA==", limit: "1" });
-  const revision = textAt(present, "header", "revision") ?? "";
+  const rangeResponse = await postTo(`${etcdUrl}/v3/kv/range`, { key: "AA==", limit: "1" });
+  const revision = textAt(rangeResponse, "header", "revision") ?? "";
   await postTo(`${etcdUrl}/v3/kv/compaction`, { revision, physical: true });
 }
 
 async function postTo(url: string, body: JsonObject): Promise<JsonObject> {
-  const answer = await request(url, { method: "POST", body: JSON.stringify(body) });
-  const text = await answer.body.text();
+  const response = await request(url, { method: "POST", body: JSON.stringify(body) });
+  const text = await response.body.text();
   const value: unknown = JSON.parse(text);
-  if (answer.statusCode !== 200 || !isJsonObject(value)) throw new Error(`${url}: ${text}`);
+  if (response.statusCode !== 200 || !isJsonObject(value)) throw new Error(`${url}: ${text}`);
   return value;
 }

@@ -45,7 +45,7 @@ export async function startGitea(
   const internalToken = randomBytes(32).toString("hex");
   let server: ChildProgram | undefined;
   async function startServer(): Promise<void> {
-    if (server?.hasEnded() === false) return;
+    if (server?.hasExited() === false) return;
     server = programs.start(PROGRAM, program, ["web", ...pathFlags]);
     await untilReady(server, async () => {
       const response = await request(`${url}/api/healthz`);

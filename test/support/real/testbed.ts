@@ -5,34 +5,34 @@ import { runFakeElasticOperator } from "./fake-elastic-operator.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 
-const OPERATOR_TAKES_MS = 3_000;
+const ROLLOUT_MS = 3_000;
 
 const { values: options } = parseArgs({
   options: { "no-operator": { type: "boolean", default: false } },
 });
 
-const plane = await startControlPlane();
-const admin = new KubeClient(plane.address, "testbed/1");
+const controlPlane = await startControlPlane();
+const admin = new KubeClient(controlPlane.address, "testbed/1");
 await installElasticCrds(admin);
-process.stdout.write(welcome(plane.address));
+process.stdout.write(welcome(controlPlane.address));
 
 const stop = new AbortController();
-const ended = new Promise<void>((resolve) => {
+const interrupted = new Promise<void>((resolve) => {
   process.once("SIGINT", resolve);
   process.once("SIGTERM", resolve);
 });
 // The servers do not keep the event loop alive, so this timer does.
-const alive = setInterval(() => {}, 60_000);
+const keepAliveTimer = setInterval(() => {}, 60_000);
 const operator = options["no-operator"]
   ? Promise.resolve()
-  : runFakeElasticOperator(admin, { takesMs: OPERATOR_TAKES_MS, signal: stop.signal });
-await Promise.race([ended, operator.then(async () => ended)]);
-clearInterval(alive);
+  : runFakeElasticOperator(admin, { takesMs: ROLLOUT_MS, signal: stop.signal });
+await Promise.race([interrupted, operator.then(async () => interrupted)]);
+clearInterval(keepAliveTimer);
 process.stdout.write("stopping\n");
 stop.abort();
 await operator;
 await admin.close();
-await plane.stop();
+await controlPlane.stop();
 
 function welcome({ kubeconfig, auditLog, folder }: ClusterAddress): string {
   return `

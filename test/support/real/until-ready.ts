@@ -10,15 +10,15 @@ export async function untilReady(
   check: () => Promise<boolean>,
 ): Promise<void> {
   const deadline = Date.now() + TIMEOUT_MS;
-  let last: unknown;
+  let lastError: unknown;
   while (Date.now() < deadline) {
-    if (program.hasEnded()) throw new Error(`${program.name} ended`, { cause: last });
+    if (program.hasExited()) throw new Error(`${program.name} ended`, { cause: lastError });
     try {
       if (await check()) return;
     } catch (error) {
-      last = error;
+      lastError = error;
     }
     await delay(POLL_MS);
   }
-  throw new Error(`${program.name} was not ready after a minute`, { cause: last });
+  throw new Error(`${program.name} was not ready after a minute`, { cause: lastError });
 }

@@ -3,7 +3,7 @@ import { generationOf, idOf, uidOf } from "../../../src/core/model/object/live-o
 import { type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { applyObject, editObject, withStatus } from "../agent/server-side-apply.ts";
 import { deployment } from "../manifests/kube-manifests.ts";
-import { fromSecret, podWithEnv, secret, WATCHED } from "../plan/restart-fixture.ts";
+import { fromSecret, podWithEnv, secret, WATCH_LABEL } from "../plan/restart-fixture.ts";
 import { keyFrom } from "../plan/snapshot-builder.ts";
 
 /** A StatefulSet with one pod. Its rollout is simpler to simulate than a Deployment's. */
@@ -47,7 +47,7 @@ export class FakeRestartStack {
   }
 
   /** Creates or changes a Secret outside Git. */
-  putSecret(name: string, content: string, labels: JsonObject = WATCHED): void {
+  putSecret(name: string, content: string, labels: JsonObject = WATCH_LABEL): void {
     this.put(secret(name, { content }, labels));
   }
 

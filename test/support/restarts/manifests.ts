@@ -1,12 +1,12 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { WATCHED } from "../plan/restart-fixture.ts";
+import { WATCH_LABEL } from "../plan/restart-fixture.ts";
 import type { ScenarioSource, ScenarioState, ScenarioWorkload } from "./scenario.ts";
 
 /** The manifests that Git holds in this state. */
 export function gitManifests({ sources, workloads }: ScenarioState): readonly JsonObject[] {
-  const ofGit = [...sources.values()].filter(({ isInGit }) => isInGit);
+  const gitSources = [...sources.values()].filter(({ isInGit }) => isInGit);
   return [
-    ...ofGit.map(sourceObject),
+    ...gitSources.map(sourceObject),
     ...[...workloads.values()].map((each) => workloadObject(each, sources)),
   ];
 }
@@ -16,15 +16,15 @@ export function sourceObject({
   name,
   content = 0,
   isLabelled,
-  note,
+  annotationCounter,
 }: ScenarioSource): JsonObject {
   return {
     apiVersion: "v1",
     kind,
     metadata: {
       name,
-      ...(isLabelled ? { labels: WATCHED } : {}),
-      annotations: { note: `n${note}` },
+      ...(isLabelled ? { labels: WATCH_LABEL } : {}),
+      annotations: { note: `n${annotationCounter}` },
     },
     ...contentOf(kind, content),
   };
@@ -43,7 +43,7 @@ export function contentOf(kind: ScenarioSource["kind"], content: number): JsonOb
 }
 
 function workloadObject(
-  { kind, name, choice, uses, tag, note }: ScenarioWorkload,
+  { kind, name, restartAnnotation, uses, tag, annotationCounter }: ScenarioWorkload,
   sources: ScenarioState["sources"],
 ): JsonObject {
   const envFrom = uses.map(({ source, isOptional }) => {
@@ -56,8 +56,8 @@ function workloadObject(
     metadata: {
       name,
       annotations: {
-        note: `n${note}`,
-        ...(choice === undefined ? {} : { "lockstep.dev/restart": choice }),
+        note: `n${annotationCounter}`,
+        ...(restartAnnotation === undefined ? {} : { "lockstep.dev/restart": restartAnnotation }),
       },
     },
     spec: {

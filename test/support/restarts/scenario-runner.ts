@@ -9,29 +9,29 @@ import { type WatchedTemplates, watchTemplates } from "../rollout/template-watch
 import { eventually } from "../runner/eventually.ts";
 import { hasCaughtUp } from "../stack/has-caught-up.ts";
 import { strayWrites } from "../stack/stray-writes.ts";
-import { openTestStack, type TestStack, type WhenDone } from "../stack/test-stack.ts";
+import { openTestStack, type TestStack, type RegisterCleanup } from "../stack/test-stack.ts";
 import { contentOf, gitManifests, sourceObject } from "./manifests.ts";
 import {
   type AgentAction,
   type Burst,
-  briefEvent,
-  changeState,
-  isOfGit,
+  formatEvent,
+  applyEvent,
+  isCommitEvent,
   type Scenario,
   type ScenarioEvent,
   type ScenarioSource,
   type ScenarioState,
 } from "./scenario.ts";
-import { type Expected, expectAfter, expectStart } from "./template-model.ts";
+import { type ExpectedState, expectedStateAfter, initialExpectedState } from "./template-model.ts";
 
-const QUIET_MS = 60_000;
+const SETTLE_TIMEOUT_MS = 60_000;
 
 /** The content number that drift writes. No scenario generates it. */
 const FOREIGN_CONTENT = 2_000_000;
 
 interface Run {
-  readonly story: Scenario;
-  readonly whenDone: WhenDone;
+  readonly scenario: Scenario;
+  readonly registerCleanup: RegisterCleanup;
   readonly templates: WatchedTemplates;
   stack: TestStack;
   state: ScenarioState;
@@ -50,81 +50,91 @@ export interface ScenarioResult {
 }
 
 /** Runs a scenario in its own namespace, and checks the result after each burst. */
-export async function runScenario(scenario: Scenario, whenDone: WhenDone): Promise<ScenarioResult> {
+export async function runScenario(
+  scenario: Scenario,
+  registerCleanup: RegisterCleanup,
+): Promise<ScenarioResult> {
   const config = configOf(scenario);
   const mark = await auditMark();
-  const stack = await openTestStack({ whenDone, config });
-  const templates = await watchTemplates(stack.namespace, whenDone);
+  const stack = await openTestStack({ registerCleanup, config });
+  const templates = await watchTemplates(stack.namespace, registerCleanup);
   const { start: state } = scenario;
-  const run: Run = { story: scenario, whenDone, templates, stack, state, keys: [1], trace: [] };
+  const run: Run = { scenario, registerCleanup, templates, stack, state, keys: [1], trace: [] };
   for (const source of state.sources.values()) {
     if (source.isInGit || source.content === undefined) continue;
     await create(stack, sourceObject(source));
   }
   await stack.commit(manifestFiles(...gitManifests(state)));
-  let expected = expectStart(scenario);
-  if (scenario.isRunning) stack.start();
+  let expected = initialExpectedState(scenario);
+  if (scenario.isLoopRunning) stack.start();
   await settle(run);
-  const faults = [...(await compare(run, expected, "at the start"))];
+  const faults = [...(await compareTemplateCounts(run, expected, "at the start"))];
   for (const burst of scenario.bursts) {
     if (faults.length > 0) break;
     await runBurst(run, burst);
-    expected = expectAfter(expected, burst, { story: scenario, state: run.state });
+    expected = expectedStateAfter(expected, burst, { scenario, state: run.state });
     await settle(run);
-    const where = `after ${burst.act}; ${burst.events.map(briefEvent).join("; ")}`;
+    const where = `after ${burst.agentAction}; ${burst.events.map(formatEvent).join("; ")}`;
     run.trace.push(where);
-    faults.push(...(await compare(run, expected, where)));
+    faults.push(...(await compareTemplateCounts(run, expected, where)));
   }
-  return { faults: [...faults, ...(await findStray(run, mark))], trace: run.trace };
+  return { faults: [...faults, ...(await findUnexpectedWrites(run, mark))], trace: run.trace };
 }
 
 /** Finds writes to Secrets and ConfigMaps that are not in Git. */
-async function findStray({ stack, state }: Run, mark: number): Promise<readonly string[]> {
-  const ofGit = [...state.sources.values()].filter(({ isInGit }) => isInGit);
-  const names = ofGit.map(({ kind, name }) => `${kind.toLowerCase()}s/${name}`);
+async function findUnexpectedWrites(
+  { stack, state }: Run,
+  mark: number,
+): Promise<readonly string[]> {
+  const gitSources = [...state.sources.values()].filter(({ isInGit }) => isInGit);
+  const names = gitSources.map(({ kind, name }) => `${kind.toLowerCase()}s/${name}`);
   return strayWrites(stack, mark, names);
 }
 
-function configOf({ isRunning, isWatchingAll, rollAtOnce }: Scenario): readonly string[] {
+function configOf({ isLoopRunning, isWatchingAll, rollAtOnce }: Scenario): readonly string[] {
   const watch = isWatchingAll ? "all" : "labelled";
-  const window = isRunning ? "400ms" : "100ms";
+  const window = isLoopRunning ? "400ms" : "100ms";
   return [`secrets: { watch: ${watch}, window: ${window}, rollAtOnce: ${rollAtOnce} }`];
 }
 
-async function runBurst(run: Run, { act, events }: Burst): Promise<void> {
-  const { isRunning } = run.story;
-  if (act === "restart") await run.stack.stack.close();
-  else if (isRunning) run.stack.start();
-  await changeKeys(run, act);
+async function runBurst(run: Run, { agentAction, events }: Burst): Promise<void> {
+  const { isLoopRunning } = run.scenario;
+  if (agentAction === "restart") await run.stack.stack.close();
+  else if (isLoopRunning) run.stack.start();
+  await changeKeys(run, agentAction);
   const before = run.state;
   for (const event of events) {
-    run.state = changeState(run.state, event);
-    if (!isOfGit(before, event)) await perform(run, event);
+    run.state = applyEvent(run.state, event);
+    if (!isCommitEvent(before, event)) await performEvent(run, event);
   }
-  if (events.some((event) => isOfGit(before, event))) {
+  if (events.some((event) => isCommitEvent(before, event))) {
     await run.stack.commit(manifestFiles(...gitManifests(run.state)));
   }
-  if (act !== "restart") return;
-  const { stack: like, story: scenario, whenDone } = run;
-  run.stack = await openTestStack({ like, whenDone, config: configOf(scenario) });
-  if (isRunning) run.stack.start();
+  if (agentAction !== "restart") return;
+  const { stack: like, scenario, registerCleanup } = run;
+  run.stack = await openTestStack({ like, registerCleanup, config: configOf(scenario) });
+  if (isLoopRunning) run.stack.start();
 }
 
 /** Runs passes until the watches have caught up and nothing is left to do. */
 async function settle(run: Run): Promise<void> {
   const { stack } = run;
-  if (run.story.isRunning) await untilInSync(run);
+  if (run.scenario.isLoopRunning) await untilInSync(run);
   await stack.stop();
   // Before the first pass there are no watches to wait for.
   if (stack.stack.status.revision !== "") {
     await eventually("the watches have caught up", async () => hasCaughtUp(stack));
   }
   try {
-    await eventually("passes write nothing", async () => isQuiet(stack), { timeoutMs: QUIET_MS });
+    await eventually("passes write nothing", async () => hasStoppedWriting(stack), {
+      timeoutMs: SETTLE_TIMEOUT_MS,
+    });
   } catch (error) {
     const { objects, refusals } = stack.stack.status;
-    const open = objects.filter(({ phase }) => phase !== "Ready");
-    throw new Error(JSON.stringify({ trace: run.trace, open, refusals }), { cause: error });
+    const unreadyObjects = objects.filter(({ phase }) => phase !== "Ready");
+    throw new Error(JSON.stringify({ trace: run.trace, open: unreadyObjects, refusals }), {
+      cause: error,
+    });
   }
 }
 
@@ -132,36 +142,38 @@ async function settle(run: Run): Promise<void> {
 async function untilInSync({ stack }: Run): Promise<void> {
   await eventually(
     "the loop has converged",
-    async () => isAtRest(stack.stack.status) && (await hasCaughtUp(stack)),
-    { timeoutMs: QUIET_MS },
+    async () => isSettled(stack.stack.status) && (await hasCaughtUp(stack)),
+    { timeoutMs: SETTLE_TIMEOUT_MS },
   );
 }
 
-async function isQuiet(stack: TestStack): Promise<boolean> {
+async function hasStoppedWriting(stack: TestStack): Promise<boolean> {
   const { writes } = await stack.pass();
-  if (!isAtRest(stack.stack.status) || !(await hasCaughtUp(stack))) return false;
-  const again = await stack.pass();
-  return isAtRest(again) && again.writes === writes;
+  if (!isSettled(stack.stack.status) || !(await hasCaughtUp(stack))) return false;
+  const secondPass = await stack.pass();
+  return isSettled(secondPass) && secondPass.writes === writes;
 }
 
-function isAtRest({ inSync, objects }: StackStatus): boolean {
+function isSettled({ inSync, objects }: StackStatus): boolean {
   const isDue = objects.some(({ conditions }) =>
     conditions.some(({ type }) => type === "RestartDue"),
   );
   return inSync && !isDue;
 }
 
-async function compare(
+async function compareTemplateCounts(
   { stack, state, templates }: Run,
-  expected: Expected,
+  expected: ExpectedState,
   where: string,
 ): Promise<readonly string[]> {
   const all = await Promise.all(
     [...state.workloads.values()].map(async ({ kind, name }) => {
       const { namespace } = stack;
       await templates.until(await admin().get({ apiVersion: "apps/v1", kind, namespace, name }));
-      const [wanted, had] = [expected.templates.get(name), templates.count(name)];
-      return wanted === had ? [] : [`${name}: ${had} pod templates, not ${wanted}, ${where}`];
+      const [expectedCount, actualCount] = [expected.templates.get(name), templates.count(name)];
+      return expectedCount === actualCount
+        ? []
+        : [`${name}: ${actualCount} pod templates, not ${expectedCount}, ${where}`];
     }),
   );
   return all.flat();
@@ -190,7 +202,7 @@ async function changeKeys(run: Run, act: AgentAction): Promise<void> {
 }
 
 /** Performs an event directly on the cluster. */
-async function perform({ stack, state }: Run, event: ScenarioEvent): Promise<void> {
+async function performEvent({ stack, state }: Run, event: ScenarioEvent): Promise<void> {
   const { namespace } = stack;
   const source = state.sources.get(event.name);
   if (source === undefined) {
@@ -206,8 +218,8 @@ const SOURCE_ACTIONS: ReadonlyMap<ScenarioEvent["what"], SourceAction> = new Map
   ScenarioEvent["what"],
   SourceAction
 >([
-  ["content", async (stack, source) => fill(stack, source)],
-  ["drift", async (stack, source) => fill(stack, { ...source, content: FOREIGN_CONTENT })],
+  ["content", async (stack, source) => writeContent(stack, source)],
+  ["drift", async (stack, source) => writeContent(stack, { ...source, content: FOREIGN_CONTENT })],
   ["metadata", editMetadata],
   ["label", editMetadata],
   ["delete", async (stack, source) => admin().delete(targetOf(stack, source))],
@@ -224,7 +236,7 @@ function targetOf({ namespace }: TestStack, { kind, name }: ScenarioSource): Tar
   return { apiVersion: "v1", kind, namespace, name };
 }
 
-async function fill(stack: TestStack, source: ScenarioSource): Promise<void> {
+async function writeContent(stack: TestStack, source: ScenarioSource): Promise<void> {
   const { data: _, binaryData: __, ...rest } = await admin().get(targetOf(stack, source));
   const content = contentOf(source.kind, source.content ?? 0);
   await admin().update({ ...rest, ...content }, { as: "person" });
@@ -232,7 +244,7 @@ async function fill(stack: TestStack, source: ScenarioSource): Promise<void> {
 
 async function editMetadata(stack: TestStack, source: ScenarioSource): Promise<void> {
   const labels = { "lockstep.dev/watched-by": source.isLabelled ? "lockstep" : null };
-  const metadata = { labels, annotations: { note: `n${source.note}` } };
+  const metadata = { labels, annotations: { note: `n${source.annotationCounter}` } };
   await admin().patch(targetOf(stack, source), { merge: { metadata } }, { as: "person" });
 }
 

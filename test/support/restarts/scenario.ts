@@ -8,10 +8,10 @@ export interface ScenarioSource {
   /** Whether it has the label that enables restarts. */
   readonly isLabelled: boolean;
   /** A counter in an annotation, which each metadata edit increments. */
-  readonly note: number;
+  readonly annotationCounter: number;
 }
 
-export interface ScenarioUse {
+export interface SourceReference {
   readonly source: string;
   readonly isOptional: boolean;
 }
@@ -21,12 +21,12 @@ export interface ScenarioWorkload {
   readonly kind: "Deployment" | "StatefulSet" | "DaemonSet";
   readonly name: string;
   /** The value of its `lockstep.dev/restart` annotation. */
-  readonly choice: "on" | "off" | undefined;
-  readonly uses: readonly ScenarioUse[];
+  readonly restartAnnotation: "on" | "off" | undefined;
+  readonly uses: readonly SourceReference[];
   /** The image tag, which is part of the pod template. */
   readonly tag: number;
   /** A counter in an annotation outside the pod template. */
-  readonly note: number;
+  readonly annotationCounter: number;
 }
 
 /** What the test wrote so far, by name. */
@@ -43,7 +43,7 @@ export type ScenarioEvent =
   /** Git changes the image, or an annotation outside the pod template. */
   | { readonly what: "image" | "annotate"; readonly name: string }
   /** Git changes what the pods use. */
-  | { readonly what: "use"; readonly name: string; readonly uses: readonly ScenarioUse[] }
+  | { readonly what: "use"; readonly name: string; readonly uses: readonly SourceReference[] }
   /** A source in Git is changed by hand, and the agent reverts it. */
   | { readonly what: "drift"; readonly name: string }
   /** `kubectl rollout restart`, a deletion of the workload, or a reset of its `managedFields`. */
@@ -64,7 +64,7 @@ export type AgentAction =
 
 /** Events without a pass between them. The stack settles after each burst. */
 export interface Burst {
-  readonly act: AgentAction;
+  readonly agentAction: AgentAction;
   readonly events: readonly ScenarioEvent[];
 }
 
@@ -73,15 +73,18 @@ export interface Scenario {
   readonly bursts: readonly Burst[];
   readonly isWatchingAll: boolean;
   /** Whether the agent's loop runs during the events. Otherwise its passes follow them. */
-  readonly isRunning: boolean;
+  readonly isLoopRunning: boolean;
   readonly rollAtOnce: number;
 }
 
 /** The state after an event. */
-export function changeState(state: ScenarioState, event: ScenarioEvent): ScenarioState {
+export function applyEvent(state: ScenarioState, event: ScenarioEvent): ScenarioState {
   const source = state.sources.get(event.name);
   if (source !== undefined) {
-    return { ...state, sources: new Map([...state.sources, [source.name, after(source, event)]]) };
+    return {
+      ...state,
+      sources: new Map([...state.sources, [source.name, changeSource(source, event)]]),
+    };
   }
   const workload = state.workloads.get(event.name);
   if (workload === undefined) throw new Error(`nothing is named ${event.name}`);
@@ -89,29 +92,30 @@ export function changeState(state: ScenarioState, event: ScenarioEvent): Scenari
   return { ...state, workloads: new Map([...state.workloads, [workload.name, changed]]) };
 }
 
-function after(source: ScenarioSource, event: ScenarioEvent): ScenarioSource {
+function changeSource(source: ScenarioSource, event: ScenarioEvent): ScenarioSource {
   if ("content" in event) return { ...source, content: event.content };
   if ("isLabelled" in event) return { ...source, isLabelled: event.isLabelled };
   if (event.what === "delete") return { ...source, content: undefined };
   if (event.what === "drift") return source;
-  return { ...source, note: source.note + 1 };
+  return { ...source, annotationCounter: source.annotationCounter + 1 };
 }
 
 function changeWorkload(workload: ScenarioWorkload, event: ScenarioEvent): ScenarioWorkload {
   if (event.what === "image") return { ...workload, tag: workload.tag + 1 };
-  if (event.what === "annotate") return { ...workload, note: workload.note + 1 };
+  if (event.what === "annotate")
+    return { ...workload, annotationCounter: workload.annotationCounter + 1 };
   return event.what === "use" ? { ...workload, uses: event.uses } : workload;
 }
 
 /** Whether the event is a commit. */
-export function isOfGit({ sources }: ScenarioState, { what, name }: ScenarioEvent): boolean {
+export function isCommitEvent({ sources }: ScenarioState, { what, name }: ScenarioEvent): boolean {
   const source = sources.get(name);
   if (source !== undefined) return source.isInGit && what !== "drift";
   return what === "image" || what === "annotate" || what === "use";
 }
 
 /** Formats an event for the trace: `content s17-b 4`. */
-export function briefEvent(event: ScenarioEvent): string {
+export function formatEvent(event: ScenarioEvent): string {
   const { what, name } = event;
   if ("content" in event) return `${what} ${name} ${event.content}`;
   if ("isLabelled" in event) return `${what} ${name} ${event.isLabelled ? "on" : "off"}`;

@@ -1,7 +1,7 @@
 import { suiteSize } from "../runner/soak.ts";
 
 /** The number of sequences that share a stack. Stacks run concurrently. */
-const GROUP = 5;
+const SEEDS_PER_STACK = 5;
 /**
  * The default seeds. The short range has one stack whose loop runs throughout, and one that runs
  * single passes and watches all Secrets.
@@ -14,11 +14,11 @@ const DEFAULT_RANGE = suiteSize({ sample: "115-124", soak: "30-129" });
  */
 export function scenarioSeeds(): readonly (readonly [group: number, seeds: readonly number[]])[] {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
-  const { RESTART_SEED: one, RESTART_SEEDS: range } = process.env;
-  const [from = "0", to = from] = (one ?? range ?? DEFAULT_RANGE).split("-");
+  const { RESTART_SEED: singleSeed, RESTART_SEEDS: range } = process.env;
+  const [from = "0", to = from] = (singleSeed ?? range ?? DEFAULT_RANGE).split("-");
   const groups = new Map<number, number[]>();
   for (let seed = Number(from); seed <= Number(to); seed += 1) {
-    const group = Math.floor(seed / GROUP);
+    const group = Math.floor(seed / SEEDS_PER_STACK);
     groups.set(group, [...(groups.get(group) ?? []), seed]);
   }
   return [...groups];

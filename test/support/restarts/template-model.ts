@@ -3,7 +3,7 @@ import type {
   Burst,
   Scenario,
   ScenarioState,
-  ScenarioUse,
+  SourceReference,
   ScenarioWorkload,
 } from "./scenario.ts";
 
@@ -15,7 +15,7 @@ type Baseline =
   | { readonly kind: "content"; readonly content: number; readonly key: number };
 
 /** The expected state once the stack has settled. */
-export interface Expected {
+export interface ExpectedState {
   /** By workload: how many pod templates it has had. */
   readonly templates: ReadonlyMap<string, number>;
   /** The baseline against which changes are detected, by workload and source. */
@@ -25,7 +25,7 @@ export interface Expected {
 }
 
 /** The expected state just after all workloads were created. */
-export function expectStart(scenario: Scenario): Expected {
+export function initialExpectedState(scenario: Scenario): ExpectedState {
   const workloads = [...scenario.start.workloads.values()];
   const first = {
     templates: new Map(workloads.map(({ name }) => [name, 1])),
@@ -33,7 +33,7 @@ export function expectStart(scenario: Scenario): Expected {
     keys: [1],
   };
   const known = workloads.flatMap((workload) => [
-    ...updateBaselines(workload, { story: scenario, state: scenario.start, before: first }).known,
+    ...updateBaselines(workload, { scenario, state: scenario.start, before: first }).known,
   ]);
   return { ...first, known: new Map(known) };
 }
@@ -44,38 +44,38 @@ export function expectStart(scenario: Scenario): Expected {
  * optional source. The first observation, a metadata or label change, an identical recreation, an
  * unknown key and a deletion cause none.
  */
-export function expectAfter(
-  before: Expected,
+export function expectedStateAfter(
+  before: ExpectedState,
   burst: Burst,
-  { story: scenario, state }: { readonly story: Scenario; readonly state: ScenarioState },
-): Expected {
-  const keys = changeKeys(before.keys, burst.act);
-  const judged = [...state.workloads.values()].map((workload) => {
+  { scenario, state }: { readonly scenario: Scenario; readonly state: ScenarioState },
+): ExpectedState {
+  const keys = changeKeys(before.keys, burst.agentAction);
+  const results = [...state.workloads.values()].map((workload) => {
     const events = burst.events.filter(({ name }) => name === workload.name);
     const isRecreated = events.some(({ what }) => what === "lose");
-    const isOfGit = events.some(({ what }) => what === "image" || what === "use");
+    const hasTemplateCommit = events.some(({ what }) => what === "image" || what === "use");
     const isRolled = events.some(({ what }) => what === "roll");
     const known = isRecreated ? new Map<string, Baseline>() : before.known;
-    const learned = updateBaselines(workload, {
-      story: scenario,
+    const update = updateBaselines(workload, {
+      scenario,
       state,
       before: { ...before, known, keys },
     });
-    const isOurs = isRecreated || isOfGit || learned.isChanged;
-    const count = (before.templates.get(workload.name) ?? 0) + (isOurs ? 1 : 0);
-    return { name: workload.name, count: count + (isRolled ? 1 : 0), known: learned.known };
+    const hasAgentChange = isRecreated || hasTemplateCommit || update.isChanged;
+    const count = (before.templates.get(workload.name) ?? 0) + (hasAgentChange ? 1 : 0);
+    return { name: workload.name, count: count + (isRolled ? 1 : 0), known: update.known };
   });
   return {
-    templates: new Map(judged.map(({ name, count }) => [name, count])),
-    known: new Map(judged.flatMap(({ known }) => [...known])),
+    templates: new Map(results.map(({ name, count }) => [name, count])),
+    known: new Map(results.flatMap(({ known }) => [...known])),
     keys,
   };
 }
 
 interface ModelInput {
-  readonly story: Scenario;
+  readonly scenario: Scenario;
   readonly state: ScenarioState;
-  readonly before: Expected;
+  readonly before: ExpectedState;
 }
 
 function updateBaselines(
@@ -83,39 +83,47 @@ function updateBaselines(
   input: ModelInput,
 ): { readonly known: ReadonlyMap<string, Baseline>; readonly isChanged: boolean } {
   const all = workload.uses.map((use) => {
-    const place = `${workload.name} ${use.source}`;
-    return { location: place, ...updateBaseline(workload, use, input) };
+    const location = `${workload.name} ${use.source}`;
+    return { location, ...updateBaseline(workload, use, input) };
   });
   return {
     known: new Map(
-      all.flatMap(({ location: place, now }) => (now === undefined ? [] : [[place, now]])),
+      all.flatMap(({ location, now }) => (now === undefined ? [] : [[location, now]])),
     ),
     isChanged: all.some(({ isChanged }) => isChanged),
   };
 }
 
 function updateBaseline(
-  { name, choice }: ScenarioWorkload,
-  { source: used, isOptional }: ScenarioUse,
-  { story: scenario, state, before }: ModelInput,
+  { name, restartAnnotation }: ScenarioWorkload,
+  { source: sourceName, isOptional }: SourceReference,
+  { scenario, state, before }: ModelInput,
 ): { readonly now: Baseline | undefined; readonly isChanged: boolean } {
-  const source = state.sources.get(used);
-  const last = before.known.get(`${name} ${used}`);
-  if (source === undefined || choice === "off") return { now: undefined, isChanged: false };
+  const source = state.sources.get(sourceName);
+  const previous = before.known.get(`${name} ${sourceName}`);
+  if (source === undefined || restartAnnotation === "off")
+    return { now: undefined, isChanged: false };
   const { content, isLabelled } = source;
   if (content === undefined) {
-    return { now: last ?? (isOptional ? { kind: "absent" } : undefined), isChanged: false };
+    return { now: previous ?? (isOptional ? { kind: "absent" } : undefined), isChanged: false };
   }
-  const isWatched = scenario.isWatchingAll || choice === "on" || isLabelled;
+  const isWatched = scenario.isWatchingAll || restartAnnotation === "on" || isLabelled;
   if (!isWatched) return { now: undefined, isChanged: false };
   const key = before.keys.at(-1) ?? 0;
-  return { now: { kind: "content", content, key }, isChanged: isOther(last, content, before.keys) };
+  return {
+    now: { kind: "content", content, key },
+    isChanged: hasContentChanged(previous, content, before.keys),
+  };
 }
 
-function isOther(last: Baseline | undefined, content: number, keys: readonly number[]): boolean {
-  if (last === undefined) return false;
-  if (last.kind === "absent") return true;
-  return keys.includes(last.key) && last.content !== content;
+function hasContentChanged(
+  previous: Baseline | undefined,
+  content: number,
+  keys: readonly number[],
+): boolean {
+  if (previous === undefined) return false;
+  if (previous.kind === "absent") return true;
+  return keys.includes(previous.key) && previous.content !== content;
 }
 
 /** The digest keys after an action. Key numbers are never reused, even after all keys were lost. */

@@ -8,9 +8,9 @@ import { type ElasticStatus, elasticProgress, setElasticStatus } from "./set-ela
  * Writes the status of a finished rollout: the live spec's version runs, and its generation is
  * observed.
  */
-export async function rollOut(target: Target, changed: ElasticStatus = {}): Promise<void> {
+export async function rollOut(target: Target, overrides: ElasticStatus = {}): Promise<void> {
   const live = await admin().get(target);
-  await setElasticStatus(admin(), target, { ...elasticProgress(live, true), ...changed });
+  await setElasticStatus(admin(), target, { ...elasticProgress(live, true), ...overrides });
 }
 
 /**

@@ -1,17 +1,17 @@
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { manifest, type WrittenBody } from "../plan/graph-builders.ts";
+import { manifest, type ManifestOptions } from "../plan/graph-builders.ts";
 import { OLD, runningAt } from "../plan/snapshot-builder.ts";
 
 /** Elasticsearch `es` at a version. */
-export function es(version: string, more: WrittenBody = {}): Manifest {
-  return manifest("Elasticsearch/shop/es", { spec: `{version: ${version}}`, ...more });
+export function es(version: string, overrides: ManifestOptions = {}): Manifest {
+  return manifest("Elasticsearch/shop/es", { spec: `{version: ${version}}`, ...overrides });
 }
 
 /** Kibana `kb` at a version, which refers to `es`. */
-export function kb(version: string, more: WrittenBody = {}): Manifest {
+export function kb(version: string, overrides: ManifestOptions = {}): Manifest {
   const spec = `{version: ${version}, elasticsearchRef: {name: es}}`;
-  return manifest("Kibana/shop/kb", { spec, ...more });
+  return manifest("Kibana/shop/kb", { spec, ...overrides });
 }
 
 /** Beat `b` at 8.19.2, which refers to `es`. */
@@ -21,6 +21,6 @@ export function beat(type: string): Manifest {
 }
 
 /** Elasticsearch and Kibana as applied at `OLD`, each running its desired version. */
-export function running(esVersion: string, kbVersion: string): readonly JsonObject[] {
+export function runningPair(esVersion: string, kbVersion: string): readonly JsonObject[] {
   return [runningAt(es(esVersion), OLD, esVersion), runningAt(kb(kbVersion), OLD, kbVersion)];
 }

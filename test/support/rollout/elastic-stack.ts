@@ -1,4 +1,4 @@
-import { briefEntry } from "../cluster/audit-log.ts";
+import { summarizeEntry } from "../cluster/audit-log.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import type { Files } from "../git/git-repository.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
@@ -44,20 +44,20 @@ export interface ElasticStack {
    * Runs passes until Kibana's blockers, joined into one line, pass the check. Returns that line.
    */
   untilKibanaHeld(what: string, check: (line: string) => boolean): Promise<string>;
-  running(tier: Tier): readonly string[];
+  runningVersions(tier: Tier): readonly string[];
 }
 
 /** Opens a stack with all three tiers in sync at the old version. */
 export async function openElasticStack(): Promise<ElasticStack> {
   const stack = await openTestStack();
   await stack.commit(elasticFiles(OLD));
-  const scene = viewElasticStack(stack);
-  await rollOutAll(stack, [scene.es, scene.kibana, scene.apm]);
-  return scene;
+  const fixture = wrapElasticStack(stack);
+  await rollOutAll(stack, [fixture.es, fixture.kibana, fixture.apm]);
+  return fixture;
 }
 
 /** Wraps an open stack with the helpers for the three tiers. */
-export function viewElasticStack(stack: TestStack): ElasticStack {
+export function wrapElasticStack(stack: TestStack): ElasticStack {
   function idOf(tier: Tier): string {
     return elasticId(tier, stack.namespace, NAMES[tier]);
   }
@@ -67,7 +67,7 @@ export function viewElasticStack(stack: TestStack): ElasticStack {
   function isApplied(tier: Tier): boolean {
     return stack.object(idOf(tier))?.appliedRevision === stack.stack.source.tip;
   }
-  function kibanaHeld(): string {
+  function kibanaBlockers(): string {
     return blockersOf(stack, idOf("Kibana")).join("; ");
   }
   return {
@@ -80,10 +80,10 @@ export function viewElasticStack(stack: TestStack): ElasticStack {
       await passUntil(stack, `${tier} is applied`, () => isApplied(tier));
     },
     async untilKibanaHeld(what, check) {
-      await passUntil(stack, what, () => check(kibanaHeld()));
-      return kibanaHeld();
+      await passUntil(stack, what, () => check(kibanaBlockers()));
+      return kibanaBlockers();
     },
-    running: (tier) => stack.object(idOf(tier))?.version.running ?? [],
+    runningVersions: (tier) => stack.object(idOf(tier))?.version.running ?? [],
   };
 }
 
@@ -96,5 +96,5 @@ export async function patchesSince(
   const entries = await writesSince(stack, mark);
   return entries
     .filter((each) => resource === undefined || each.resource === resource)
-    .map(briefEntry);
+    .map(summarizeEntry);
 }

@@ -6,7 +6,7 @@ import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts"
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { compileHealth } from "../../../src/core/rollout/health/configured-rules.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
-import { findRelated } from "../../../src/core/rollout/pods/related.ts";
+import { findRelatedReads } from "../../../src/core/rollout/pods/related.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import { connectTestCluster } from "../cluster/connect-test-cluster.ts";
 import { targetOf } from "../cluster/kube-client.ts";
@@ -16,16 +16,16 @@ import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { briefVerdict } from "./rollout-builders.ts";
 
 /** The spec of a pod with one container. */
-export const ONE_POD: JsonObject = { containers: [{ name: "a", image: "a:1.0.0" }] };
+export const POD_SPEC: JsonObject = { containers: [{ name: "a", image: "a:1.0.0" }] };
 /** The spec of a Job's pod with one container. */
-export const ONE_OFF: JsonObject = { restartPolicy: "Never", ...ONE_POD };
+export const JOB_POD_SPEC: JsonObject = { restartPolicy: "Never", ...POD_SPEC };
 
 /** A namespace on the real cluster, with helpers to create objects and assess their health. */
 export interface HealthFixture {
   readonly namespace: string;
   readonly suffix: string;
   /** A base64 CA bundle that the API server accepts. */
-  readonly bundle: string;
+  readonly caBundle: string;
   object(apiVersion: string, kind: string, spec: JsonObject): JsonObject;
   claim(name: string, spec: JsonObject): JsonObject;
   autoscaler(target: string): JsonObject;
@@ -33,7 +33,7 @@ export interface HealthFixture {
   webhook(): JsonObject;
   /** Creates the objects, and deletes them when the test ends. */
   create(...objects: readonly JsonObject[]): Promise<void>;
-  judge(object: JsonObject): Promise<string>;
+  verdictOf(object: JsonObject): Promise<string>;
   untilVerdict(object: JsonObject, verdict: string): Promise<void>;
 }
 
@@ -50,12 +50,12 @@ export async function openHealthFixture(): Promise<HealthFixture> {
   return {
     namespace,
     suffix,
-    bundle: await clusterCa(),
+    caBundle: await clusterCa(),
     object,
     claim(name, spec) {
       const resources = { requests: { storage: "1Gi" } };
-      const all = { accessModes: ["ReadWriteOnce"], storageClassName: "by-hand", resources };
-      return named(name, object("v1", "PersistentVolumeClaim", { ...all, ...spec }));
+      const defaults = { accessModes: ["ReadWriteOnce"], storageClassName: "by-hand", resources };
+      return named(name, object("v1", "PersistentVolumeClaim", { ...defaults, ...spec }));
     },
     autoscaler(target) {
       const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: target };
@@ -63,7 +63,7 @@ export async function openHealthFixture(): Promise<HealthFixture> {
       return named(target, object("autoscaling/v2", "HorizontalPodAutoscaler", spec));
     },
     job(name, spec, pod = {}) {
-      const template = { spec: { ...ONE_OFF, ...pod } };
+      const template = { spec: { ...JOB_POD_SPEC, ...pod } };
       return named(name, object("batch/v1", "Job", { template, ...spec }));
     },
     webhook: () => ({
@@ -90,13 +90,13 @@ export async function openHealthFixture(): Promise<HealthFixture> {
         onTestFinished(async () => admin().delete(targetOf(each)));
       }
     },
-    judge: async (each) => judge(cluster, each),
+    verdictOf: async (each) => readVerdict(cluster, each),
     async untilVerdict(each, verdict) {
       await eventually(
         `${textAt(each, "kind")} is judged ${verdict}`,
         async () => {
-          const seen = await judge(cluster, each);
-          if (seen !== verdict) throw new Error(seen);
+          const actual = await readVerdict(cluster, each);
+          if (actual !== verdict) throw new Error(actual);
           return true;
         },
         { timeoutMs: 40_000 },
@@ -106,28 +106,32 @@ export async function openHealthFixture(): Promise<HealthFixture> {
 }
 
 /** Assesses health as the agent does before it opens a gate. */
-async function judge(cluster: ClusterPort, object: JsonObject): Promise<string> {
+async function readVerdict(cluster: ClusterPort, object: JsonObject): Promise<string> {
   const ref = { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" };
   const paths = compileHealth([]).versionPaths;
-  const answer = await queryCluster(
+  const result = await queryCluster(
     { type: "rollout", ref },
     { cluster, clock: SYSTEM_CLOCK },
     {
       paths,
       cache: {
-        relatedOf: (_, live) => findRelated(live, paths, false),
+        relatedOf: (_, live) => findRelatedReads(live, paths, false),
         readOwned: async () => undefined,
       },
       lists: new OwnedLists(cluster),
       managers: [],
     },
   );
-  const reading = answer.type === "object" ? answer.rollout : undefined;
-  return reading === undefined ? "absent" : briefVerdict(assessHealth(reading));
+  const rollout = result.type === "object" ? result.rollout : undefined;
+  return rollout === undefined ? "absent" : briefVerdict(assessHealth(rollout));
 }
 
 /** A cluster-scoped object with a unique name. */
-export function clusterWide(apiVersion: string, kind: string, spec: JsonObject): JsonObject {
+export function clusterScopedObject(
+  apiVersion: string,
+  kind: string,
+  spec: JsonObject,
+): JsonObject {
   return { apiVersion, kind, metadata: { name: `x-${randomBytes(4).toString("hex")}` }, spec };
 }
 
@@ -139,10 +143,10 @@ async function clusterCa(): Promise<string> {
 }
 
 /** A CRD of kind `Thing` with the given plural. */
-export function definition(group: string, plural: string): JsonObject {
+export function thingCrd(group: string, plural: string): JsonObject {
   const schema = { openAPIV3Schema: { type: "object" } };
   return {
-    ...clusterWide("apiextensions.k8s.io/v1", "CustomResourceDefinition", {
+    ...clusterScopedObject("apiextensions.k8s.io/v1", "CustomResourceDefinition", {
       group,
       scope: "Namespaced",
       names: { kind: "Thing", plural },

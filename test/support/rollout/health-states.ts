@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
-import { liveObject, readingOf } from "./rollout-builders.ts";
+import { liveObject, rolloutStatusOf } from "./rollout-builders.ts";
 
 const FIXTURES = new URL("../../fixtures/health/", import.meta.url);
 
@@ -36,17 +36,17 @@ export function readStateFolder(folder: string): readonly HealthState[] {
 
 /** Parses `verdict | conditions as Type=Status:Reason | status fields | object fields`. */
 export function parseState(kind: string, line: string): HealthState {
-  const [label = "", written = "", fields = "", rest = ""] = line
+  const [label = "", conditionList = "", fields = "", objectFields = ""] = line
     .split("|")
     .map((cell) => cell.trim());
-  const conditions = written.split(" ").map((each) => {
+  const conditions = conditionList.split(" ").map((each) => {
     const [type, status, reason] = each.split(/[=:]/);
     return { type, status, reason };
   });
-  const status = joinFields(written && `conditions: ${JSON.stringify(conditions)}`, fields);
+  const status = joinFields(conditionList && `conditions: ${JSON.stringify(conditions)}`, fields);
   const object = liveObject(
     `${kind}/n/x`,
-    `{${joinFields(status && `status: {${status}}`, rest)}}`,
+    `{${joinFields(status && `status: {${status}}`, objectFields)}}`,
   );
   return { kind, label, title: `${kind} ${line.trim()}`, object };
 }
@@ -57,6 +57,6 @@ function joinFields(...fields: readonly string[]): string {
 
 /** Lockstep's verdict on the state: `ready`, `waiting` or `failed`. */
 export function assessState({ object }: HealthState): string {
-  const { kind } = assessHealth(readingOf(object));
+  const { kind } = assessHealth(rolloutStatusOf(object));
   return kind === "ok" ? "ready" : kind;
 }

@@ -26,7 +26,7 @@ export interface NewProduct {
 /**
  * Builds a product with a unique API group and namespace. Its CRDs are deleted when the test ends.
  */
-export function makeNewProduct(version: string): NewProduct {
+export function createNewProduct(version: string): NewProduct {
   const suffix = randomBytes(4).toString("hex");
   const group = `p${suffix}.test.lockstep.dev`;
   const namespace = `product-${suffix}`;
@@ -71,19 +71,25 @@ function crdTarget(name: string): Target {
 /** A CRD with the desired version in `spec.version` and the running one in `status.version`. */
 function crd(group: string, names: { readonly kind: string; readonly plural: string }): JsonObject {
   const { apiVersion, kind, name } = crdTarget(`${names.plural}.${group}`);
-  const open = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+  const anyObject = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
   const version = { type: "string" };
   const observedGeneration = { type: "integer", format: "int64" };
   const properties = {
-    spec: { ...open, properties: { version } },
-    status: { ...open, properties: { version, observedGeneration } },
+    spec: { ...anyObject, properties: { version } },
+    status: { ...anyObject, properties: { version, observedGeneration } },
   };
   const schema = { openAPIV3Schema: { type: "object", properties } };
-  const served = { name: "v1", served: true, storage: true, subresources: { status: {} }, schema };
+  const crdVersion = {
+    name: "v1",
+    served: true,
+    storage: true,
+    subresources: { status: {} },
+    schema,
+  };
   return {
     apiVersion,
     kind,
     metadata: { name },
-    spec: { group, scope: "Namespaced", names: { ...names }, versions: [served] },
+    spec: { group, scope: "Namespaced", names: { ...names }, versions: [crdVersion] },
   };
 }

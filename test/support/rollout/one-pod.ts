@@ -8,14 +8,14 @@ import {
 import type { ControllerFixture } from "../embedded/controller-fixture.ts";
 
 /** The address of the pod under test. */
-export const ONE = { apiVersion: "v1", kind: "Pod", name: "one" };
+export const TEST_POD = { apiVersion: "v1", kind: "Pod", name: "one" };
 
 /**
  * Formats the pod's state: `Running ready main=running`, or `Pending main=ErrImagePull r2` after
  * two restarts.
  */
 export function briefPod(context: ControllerFixture): string {
-  const live = context.get(ONE);
+  const live = context.get(TEST_POD);
   if (live === undefined) return "gone";
   const ready = listAt(live, "status", "conditions").find(
     (each) => textAt(each, "type") === "Ready",
@@ -40,10 +40,10 @@ export function briefPod(context: ControllerFixture): string {
 
 /** Changes the image of the pod's only container in place. */
 export function setImage(context: ControllerFixture, image: string): void {
-  const [live] = listAt(context.get(ONE), "spec", "containers").filter(isJsonObject);
-  context.patch(ONE, { spec: { containers: [{ ...live, image }] } });
+  const [live] = listAt(context.get(TEST_POD), "spec", "containers").filter(isJsonObject);
+  context.patch(TEST_POD, { spec: { containers: [{ ...live, image }] } });
 }
 
-export function containers(image: string, more: JsonObject = {}): JsonObject {
-  return { containers: [{ name: "main", image, ...more }] };
+export function containers(image: string, overrides: JsonObject = {}): JsonObject {
+  return { containers: [{ name: "main", image, ...overrides }] };
 }

@@ -1,21 +1,23 @@
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { parseKind } from "../../../src/core/model/object/object-id.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { marked, settings, targetIn } from "../manifests/kube-manifests.ts";
+import { withMetadata, settings, targetIn } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { parseState } from "./health-states.ts";
 
-export const OPEN = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
-export const THING = "Thing.health.test.lockstep.dev";
+export const ANY_OBJECT_SCHEMA = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+export const THING_KIND = "Thing.health.test.lockstep.dev";
 
-export function resource(key: string, name: string, spec: JsonObject): JsonObject {
-  const { kind, group } = parseKind(key);
+export function customResource(groupKind: string, name: string, spec: JsonObject): JsonObject {
+  const { kind, group } = parseKind(groupKind);
   return { apiVersion: `${group}/v1alpha1`, kind, metadata: { name }, spec };
 }
 
-export function after(name: string, target: string): JsonObject {
-  return marked(settings(name, { a: "1" }), { annotations: { "lockstep.dev/after": target } });
+export function dependentConfigMap(name: string, target: string): JsonObject {
+  return withMetadata(settings(name, { a: "1" }), {
+    annotations: { "lockstep.dev/after": target },
+  });
 }
 
 export async function findLive(
@@ -34,7 +36,7 @@ export async function writeStatus(
   target: JsonObject,
   state: string,
 ): Promise<void> {
-  const { status } = parseState(THING, state).object;
+  const { status } = parseState(THING_KIND, state).object;
   await admin().patch(
     targetIn(stack.namespace, target),
     { merge: { status } },
@@ -46,10 +48,12 @@ export async function writeStatus(
  * Installs a CRD with this status schema, and waits until it is served. It is never deleted,
  * because concurrent tests may use the kind.
  */
-export async function serve(key: string, status: JsonObject): Promise<void> {
-  const { kind, group } = parseKind(key);
+export async function installCrd(groupKind: string, status: JsonObject): Promise<void> {
+  const { kind, group } = parseKind(groupKind);
   const plural = `${kind.toLowerCase()}${kind.endsWith("s") ? "es" : "s"}`;
-  const schema = { openAPIV3Schema: { type: "object", properties: { spec: OPEN, status } } };
+  const schema = {
+    openAPIV3Schema: { type: "object", properties: { spec: ANY_OBJECT_SCHEMA, status } },
+  };
   const versions = [
     { name: "v1alpha1", served: true, storage: true, schema, subresources: { status: {} } },
   ];
@@ -71,7 +75,7 @@ export async function serve(key: string, status: JsonObject): Promise<void> {
 }
 
 /** Applies a workload as the operator of a live resource does. */
-export async function operate(owner: JsonObject, workload: JsonObject): Promise<void> {
+export async function applyOwnedWorkload(owner: JsonObject, workload: JsonObject): Promise<void> {
   const { apiVersion = "", kind = "" } = owner;
   const { name = "", namespace = "", uid = "" } = objectAt(owner, "metadata") ?? {};
   const ownerReferences = [{ apiVersion, kind, name, uid, controller: true }];

@@ -11,7 +11,10 @@ import { idFrom, yaml } from "../plan/graph-builders.ts";
 const FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: false };
 
 /** A rollout status for an object. */
-export function readingOf(object: JsonObject, rest: Partial<RolloutStatus> = {}): RolloutStatus {
+export function rolloutStatusOf(
+  object: JsonObject,
+  overrides: Partial<RolloutStatus> = {},
+): RolloutStatus {
   return {
     object,
     pods: [],
@@ -19,32 +22,32 @@ export function readingOf(object: JsonObject, rest: Partial<RolloutStatus> = {})
     facts: FACTS,
     readAtMs: 0,
     freshness: "fresh",
-    ...rest,
+    ...overrides,
   };
 }
 
 /** A live object at generation 2, from its id and its other fields as YAML. */
-export function liveObject(text: string, members = "{}"): JsonObject {
-  const { group, kind, namespace, name } = idFrom(text);
+export function liveObject(id: string, fieldsYaml = "{}"): JsonObject {
+  const { group, kind, namespace, name } = idFrom(id);
   const metadata: JsonObject = { name, namespace, uid: `uid-${name}`, generation: 2 };
-  const written = yaml(members);
+  const fields = yaml(fieldsYaml);
   return {
     apiVersion: group === "" ? "v1" : `${group}/v1`,
     kind,
-    ...written,
-    metadata: { ...metadata, ...objectAt(written, "metadata") },
+    ...fields,
+    metadata: { ...metadata, ...objectAt(fields, "metadata") },
   };
 }
 
 /** A pod template, or the body of a pod, that runs `app:<version>`. */
-export function shapeOf(version: string): JsonObject {
+export function podTemplateAt(version: string): JsonObject {
   return {
     metadata: { labels: { app: "x" } },
     spec: { containers: [{ name: "app", image: `registry:5000/team/app:${version}` }] },
   };
 }
 
-export interface WrittenPod {
+export interface PodOptions {
   readonly version: string;
   /** The pod's template revision. Defaults to `new`, the current template. */
   readonly revision?: "new" | "old";
@@ -60,8 +63,8 @@ export interface WrittenPod {
 export function workload(
   kind: "Deployment" | "StatefulSet" | "DaemonSet",
   version: string,
-  written: {
-    readonly pods: readonly WrittenPod[];
+  fields: {
+    readonly pods: readonly PodOptions[];
     readonly spec?: string;
     readonly status?: string;
   },
@@ -70,17 +73,17 @@ export function workload(
   const spec: JsonObject = {
     replicas: 3,
     selector: { matchLabels: { app: "x" } },
-    template: shapeOf(version),
-    ...yaml(written.spec ?? "{}"),
+    template: podTemplateAt(version),
+    ...yaml(fields.spec ?? "{}"),
   };
-  const status = { ...yaml(HEALTHY[kind]), ...yaml(written.status ?? "{}") };
+  const status = { ...yaml(HEALTHY_STATUS[kind]), ...yaml(fields.status ?? "{}") };
   const replicaSets =
     kind === "Deployment" ? [replicaSet("new", spec), replicaSet("old", spec)] : [];
-  const pods = written.pods.map((pod, index) => podOf(pod, { kind, index }));
-  return readingOf({ ...object, spec, status }, { pods, replicaSets });
+  const pods = fields.pods.map((pod, index) => podOf(pod, { kind, index }));
+  return rolloutStatusOf({ ...object, spec, status }, { pods, replicaSets });
 }
 
-const HEALTHY = {
+const HEALTHY_STATUS = {
   Deployment: `{observedGeneration: 2, replicas: 3, updatedReplicas: 3, readyReplicas: 3, availableReplicas: 3,
     conditions: [{type: Available, status: "True"}, {type: Progressing, status: "True", reason: NewReplicaSetAvailable}]}`,
   StatefulSet: `{observedGeneration: 2, replicas: 3, updatedReplicas: 3, readyReplicas: 3, availableReplicas: 3,
@@ -92,7 +95,7 @@ const HEALTHY = {
 function replicaSet(revision: "new" | "old", spec: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
   const labels = { app: "x", "pod-template-hash": revision };
-  const present = { ...template, metadata: { ...objectAt(template, "metadata"), labels } };
+  const base = { ...template, metadata: { ...objectAt(template, "metadata"), labels } };
   return {
     ...liveObject(`ReplicaSet.apps/shop/x-${revision}`),
     metadata: {
@@ -101,11 +104,11 @@ function replicaSet(revision: "new" | "old", spec: JsonObject): JsonObject {
       uid: `uid-x-${revision}`,
       ownerReferences: [{ kind: "Deployment", name: "x", uid: "uid-x", controller: true }],
     },
-    spec: { template: revision === "new" ? present : shapeOf("old") },
+    spec: { template: revision === "new" ? base : podTemplateAt("old") },
   };
 }
 
-function podOf(pod: WrittenPod, of: { readonly kind: string; readonly index: number }): JsonObject {
+function podOf(pod: PodOptions, of: { readonly kind: string; readonly index: number }): JsonObject {
   const revision = pod.revision ?? "new";
   const owner =
     of.kind === "Deployment"
@@ -123,58 +126,61 @@ function podOf(pod: WrittenPod, of: { readonly kind: string; readonly index: num
     apiVersion: "v1",
     kind: "Pod",
     metadata,
-    spec: shapeOf(pod.version)["spec"] ?? {},
+    spec: podTemplateAt(pod.version)["spec"] ?? {},
     status: yaml(pod.status ?? "{phase: Running}"),
   };
 }
 
 /** An Elastic object at generation 2, observed, ready and green, that declares and reports the given versions. */
-export function elastic(
-  text: string,
+export function elasticRollout(
+  id: string,
   version: string,
   status: { readonly version?: string | undefined; readonly more?: string } = {},
 ): RolloutStatus {
   const reported = status.version === undefined ? {} : { version: status.version };
   const more = yaml(status.more ?? "{observedGeneration: 2, health: green}");
   const object = {
-    ...liveObject(text),
+    ...liveObject(id),
     spec: { version, count: 1 },
     status: { ...reported, ...more },
   };
-  return readingOf(object, {
+  return rolloutStatusOf(object, {
     facts: { hasStatusSubresource: true, declaresObservedGeneration: true },
   });
 }
 
 /** A settled edge endpoint of this stack: it is present, and its live spec matches Git. */
-export function endpointOf(reading: RolloutStatus, rest: Partial<EdgeEndpoint> = {}): EdgeEndpoint {
+export function endpointOf(
+  rollout: RolloutStatus,
+  overrides: Partial<EdgeEndpoint> = {},
+): EdgeEndpoint {
   return {
-    id: idOf(reading.object),
+    id: idOf(rollout.object),
     observation: "present",
-    rollout: reading,
-    desired: reading.object,
+    rollout,
+    desired: rollout.object,
     change: "none",
     memos: new Memos(),
     isRecreated: false,
     isDrifted: false,
     error: undefined,
     stall: undefined,
-    ...rest,
+    ...overrides,
   };
 }
 
 /** An edge endpoint that is not in the cluster. */
-export function absentEndpoint(text: string, rest: Partial<EdgeEndpoint> = {}): EdgeEndpoint {
-  const present = endpointOf(readingOf(liveObject(text)));
-  return { ...present, observation: "absent", rollout: undefined, desired: undefined, ...rest };
+export function absentEndpoint(id: string, overrides: Partial<EdgeEndpoint> = {}): EdgeEndpoint {
+  const base = endpointOf(rolloutStatusOf(liveObject(id)));
+  return { ...base, observation: "absent", rollout: undefined, desired: undefined, ...overrides };
 }
 
 export function edgeBetween(
   ends: { readonly dependent: EdgeEndpoint; readonly target: EdgeEndpoint; readonly gate: Gate },
-  choices: Partial<Edge> = {},
+  overrides: Partial<Edge> = {},
 ): Edge {
   const { dependent, target, gate } = ends;
-  return makeEdge({ dependent: dependent.id, target: target.id, gate, origin: "test" }, choices);
+  return makeEdge({ dependent: dependent.id, target: target.id, gate, origin: "test" }, overrides);
 }
 
 /** A verdict on one line: `ok`, `RollingOut: 2 of 3 pods updated`, `failed: …`. */
@@ -193,10 +199,10 @@ export function briefVerdict(verdict: Verdict): string {
  * A gate result on one line: `open`, or `VersionBehind, wants 9.1.0, has 8.19.2`; overrides as
  * `allowed: …`.
  */
-export function briefFinding(finding: GateResult): string {
+export function briefGateResult(result: GateResult): string {
   const lines = [
-    ...finding.blockers.map(briefBlocker),
-    ...finding.overrides.map((each) => `allowed: ${each.detail}`),
+    ...result.blockers.map(briefBlocker),
+    ...result.overrides.map((each) => `allowed: ${each.detail}`),
   ];
   return lines.length === 0 ? "open" : lines.join(" + ");
 }

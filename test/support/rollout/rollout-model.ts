@@ -8,7 +8,7 @@ import { checkSkew } from "../../../src/core/rollout/gates/skew.ts";
 import { type Edge, makeEdge } from "../../../src/core/rollout/graph/model/edge.ts";
 import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import { idFrom } from "../plan/graph-builders.ts";
-import { readingOf } from "./rollout-builders.ts";
+import { rolloutStatusOf } from "./rollout-builders.ts";
 
 /**
  * An object's desired spec. `config` stands for everything except the version. The rollout of a
@@ -39,22 +39,22 @@ function isSameSpec(a: ModelSpec | undefined, b: ModelSpec | undefined): boolean
 }
 
 /** The highest version that runs or is about to, or -Infinity if the object is absent. */
-export function trueCeil(object: ModelObject): number {
-  return Math.max(...truth(object), Number.NEGATIVE_INFINITY);
+export function highestVersion(object: ModelObject): number {
+  return Math.max(...actualVersions(object), Number.NEGATIVE_INFINITY);
 }
 
 /** The lowest version that runs or is about to, or -Infinity if the object is absent. */
-export function trueFloor(object: ModelObject): number {
-  return object.live === undefined ? Number.NEGATIVE_INFINITY : Math.min(...truth(object));
+export function lowestVersion(object: ModelObject): number {
+  return object.live === undefined ? Number.NEGATIVE_INFINITY : Math.min(...actualVersions(object));
 }
 
-function truth(object: ModelObject): readonly number[] {
+function actualVersions(object: ModelObject): readonly number[] {
   if (object.live === undefined) return [];
   return [...object.pods, object.live.spec].map((each) => each.version);
 }
 
 /** One controller step: it observes the spec, or replaces one pod if it can. */
-export function roll(object: ModelObject): void {
+export function stepController(object: ModelObject): void {
   if (object.live === undefined) return;
   if (!object.live.isObserved) {
     object.live.isObserved = true;
@@ -69,12 +69,12 @@ export function roll(object: ModelObject): void {
 }
 
 /** A user writes the live spec. */
-export function edit(object: ModelObject | undefined, spec: ModelSpec): void {
+export function editLiveSpec(object: ModelObject | undefined, spec: ModelSpec): void {
   if (object?.live !== undefined) object.live = { spec, isObserved: false };
 }
 
 /** A user deletes the object and its pods. */
-export function vanish(object: ModelObject | undefined): void {
+export function deleteObject(object: ModelObject | undefined): void {
   if (object === undefined) return;
   object.live = undefined;
   object.pods = [];
@@ -106,20 +106,20 @@ export function runPass(
   const start = model.map((object) => endpointOfObject(object));
   const endpoints = start.map((endpoint, index) => {
     const object = model[index];
-    const isHeldBelow = object !== undefined && isHeld(object, start);
-    return { ...endpoint, isDowngradeHeld: isHeldBelow };
+    const isDowngradeHeld = object !== undefined && isHeld(object, start);
+    return { ...endpoint, isDowngradeHeld };
   });
   for (const index of order) {
     const object = model[index];
     if (object === undefined) continue;
-    const chosen = chooseWrite(object, endpoints);
-    if (chosen === undefined) continue;
-    const before = { ceil: trueCeil(object), floor: trueFloor(object) };
-    object.live = { spec: chosen, isObserved: false };
-    object.applied = chosen;
+    const specToWrite = chooseWrite(object, endpoints);
+    if (specToWrite === undefined) continue;
+    const before = { ceil: highestVersion(object), floor: lowestVersion(object) };
+    object.live = { spec: specToWrite, isObserved: false };
+    object.applied = specToWrite;
     const endpoint = endpoints[index];
     if (endpoint !== undefined) {
-      endpoints[index] = { ...endpoint, change: "sent", planned: bodyOf(object, chosen) };
+      endpoints[index] = { ...endpoint, change: "sent", planned: bodyOf(object, specToWrite) };
     }
     onWrite({ object, before });
   }
@@ -130,26 +130,26 @@ function chooseWrite(
   endpoints: readonly EdgeEndpoint[],
 ): ModelSpec | undefined {
   const isPending = !isSameSpec(object.applied, object.git);
-  if (isPending && isOpen("change", object.git, { object, parties: endpoints })) return object.git;
+  if (isPending && isWriteAllowed("change", object.git, { object, endpoints })) return object.git;
   const { applied } = object;
   if (applied === undefined || isSameSpec(object.live?.spec, applied)) return undefined;
-  return isOpen("revert", applied, { object, parties: endpoints }) ? applied : undefined;
+  return isWriteAllowed("revert", applied, { object, endpoints }) ? applied : undefined;
 }
 
-function isOpen(
+function isWriteAllowed(
   kind: "change" | "revert",
-  wish: ModelSpec,
+  modelSpec: ModelSpec,
   {
     object,
-    parties: endpoints,
-  }: { readonly object: ModelObject; readonly parties: readonly EdgeEndpoint[] },
+    endpoints,
+  }: { readonly object: ModelObject; readonly endpoints: readonly EdgeEndpoint[] },
 ): boolean {
   const self = endpoints[object.index];
   if (self === undefined) return false;
-  const targets = object.targets.flatMap((index) => endsOf(self, endpoints[index]));
+  const targets = object.targets.flatMap((index) => resolveEdge(self, endpoints[index]));
   const dependents = dependentsOf(object, self, endpoints);
   const skew = checkSkew(
-    { kind, self, body: bodyOf(object, wish), targets, dependents },
+    { kind, self, body: bodyOf(object, modelSpec), targets, dependents },
     new Map(),
   );
   const gates = kind === "change" ? targets.map((end) => evaluateGate(end, new Map())) : [];
@@ -170,11 +170,11 @@ function dependentsOf(
   endpoints: readonly EdgeEndpoint[],
 ): readonly ResolvedEdge[] {
   return endpoints.flatMap((endpoint) =>
-    targetsOf(endpoint).includes(object.index) ? endsOf(endpoint, self, endpoint) : [],
+    targetsOf(endpoint).includes(object.index) ? resolveEdge(endpoint, self, endpoint) : [],
   );
 }
 
-function endsOf(
+function resolveEdge(
   dependent: EdgeEndpoint,
   target: EdgeEndpoint | undefined,
   other: EdgeEndpoint | undefined = target,
@@ -195,11 +195,11 @@ function targetsOf(endpoint: EdgeEndpoint): readonly number[] {
 }
 
 function endpointOfObject(object: ModelObject): EdgeEndpoint {
-  const reading = readingOfObject(object);
+  const rollout = rolloutStatusOfObject(object);
   return {
     id: idOfObject(object),
-    observation: reading === undefined ? "absent" : "present",
-    rollout: reading,
+    observation: rollout === undefined ? "absent" : "present",
+    rollout,
     desired: bodyOf(object, object.git),
     change: isSameSpec(object.applied, object.git) ? "none" : "pending",
     memos: new Memos(),
@@ -217,43 +217,45 @@ function idOfObject(object: ModelObject): ObjectId {
   return idFrom(`${kind}/n/${name}`);
 }
 
-function revisionOf(wish: ModelSpec): string {
-  return `r${wish.version}-${wish.config}-${wish.bad}`;
+function revisionOf(modelSpec: ModelSpec): string {
+  return `r${modelSpec.version}-${modelSpec.config}-${modelSpec.bad}`;
 }
 
-function bodyOf(object: ModelObject, wish: ModelSpec): JsonObject {
+function bodyOf(object: ModelObject, modelSpec: ModelSpec): JsonObject {
   const { group, kind, name, namespace } = idOfObject(object);
   const metadata = { name, namespace, uid: name };
-  const version = `9.${wish.version}.0`;
+  const version = `9.${modelSpec.version}.0`;
   const spec: JsonObject =
     object.kind === "status"
       ? { version }
       : {
           replicas: REPLICAS,
           selector: { matchLabels: { app: name } },
-          template: { metadata: { labels: labelsOf(name, wish) }, spec: { containers: [] } },
+          template: { metadata: { labels: labelsOf(name, modelSpec) }, spec: { containers: [] } },
         };
   return { apiVersion: `${group}/v1`, kind, metadata, spec };
 }
 
-function labelsOf(name: string, wish: ModelSpec): JsonObject {
+function labelsOf(name: string, modelSpec: ModelSpec): JsonObject {
   return {
     app: name,
-    "app.kubernetes.io/version": `9.${wish.version}.0`,
-    "controller-revision-hash": revisionOf(wish),
+    "app.kubernetes.io/version": `9.${modelSpec.version}.0`,
+    "controller-revision-hash": revisionOf(modelSpec),
   };
 }
 
-function readingOfObject(object: ModelObject): RolloutStatus | undefined {
+function rolloutStatusOfObject(object: ModelObject): RolloutStatus | undefined {
   const { live } = object;
   if (live === undefined) return undefined;
   const { name } = idOfObject(object);
   const counts =
-    object.kind === "status" ? elasticStatus(object, live.spec) : setStatus(object, live.spec);
+    object.kind === "status"
+      ? elasticStatus(object, live.spec)
+      : statefulSetStatus(object, live.spec);
   const status = { ...counts, observedGeneration: live.isObserved ? 2 : 1 };
   const metadata = { name, namespace: "n", uid: name, generation: 2 };
   const pods = object.kind === "pods" ? object.pods.map((pod) => podOf(name, pod)) : [];
-  return readingOf({ ...bodyOf(object, live.spec), metadata, status }, { pods });
+  return rolloutStatusOf({ ...bodyOf(object, live.spec), metadata, status }, { pods });
 }
 
 function elasticStatus(object: ModelObject, spec: ModelSpec): JsonObject {
@@ -266,7 +268,7 @@ function elasticStatus(object: ModelObject, spec: ModelSpec): JsonObject {
   };
 }
 
-function setStatus(object: ModelObject, spec: ModelSpec): JsonObject {
+function statefulSetStatus(object: ModelObject, spec: ModelSpec): JsonObject {
   const ready = isReady(object, spec) ? REPLICAS : 0;
   return {
     updateRevision: revisionOf(spec),
@@ -281,10 +283,10 @@ function isReady(object: ModelObject, spec: ModelSpec): boolean {
   return object.pods.length === REPLICAS && !spec.bad;
 }
 
-function podOf(name: string, wish: ModelSpec): JsonObject {
+function podOf(name: string, modelSpec: ModelSpec): JsonObject {
   const ownerReferences = [{ kind: "StatefulSet", name, uid: name, controller: true }];
   return {
-    metadata: { name: `${name}-pod`, labels: labelsOf(name, wish), ownerReferences },
+    metadata: { name: `${name}-pod`, labels: labelsOf(name, modelSpec), ownerReferences },
     status: { phase: "Running" },
   };
 }

@@ -1,17 +1,17 @@
-import { auditSince, isPodEnd } from "../cluster/audit-log.ts";
+import { auditSince, isFinalPodDelete } from "../cluster/audit-log.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
 /**
  * The events in the stack's namespace since the mark, in audit log order: `db written` for each
  * workload write by the agent, and `a pod of db gone` when a node reports that a pod has stopped.
  */
-export async function rolloutScenario(stack: TestStack, mark: number): Promise<readonly string[]> {
-  const seen = await auditSince(mark, { namespace: stack.namespace, isWrite: true });
-  const gone = new Set<string>();
-  return seen.flatMap((entry) => {
+export async function rolloutEvents(stack: TestStack, mark: number): Promise<readonly string[]> {
+  const entries = await auditSince(mark, { namespace: stack.namespace, isWrite: true });
+  const stoppedPods = new Set<string>();
+  return entries.flatMap((entry) => {
     if (entry.user === stack.user.name && entry.group === "apps") return [`${entry.name} written`];
-    if (!isPodEnd(entry) || gone.has(entry.name)) return [];
-    gone.add(entry.name);
+    if (!isFinalPodDelete(entry) || stoppedPods.has(entry.name)) return [];
+    stoppedPods.add(entry.name);
     return [`a pod of ${entry.name.split("-")[0]} gone`];
   });
 }

@@ -5,9 +5,9 @@ import { checkSkew } from "../../../src/core/rollout/gates/skew.ts";
 import type { Edge } from "../../../src/core/rollout/graph/model/edge.ts";
 import {
   absentEndpoint,
-  briefFinding,
+  briefGateResult,
   edgeBetween,
-  elastic,
+  elasticRollout,
   endpointOf,
 } from "./rollout-builders.ts";
 
@@ -26,19 +26,22 @@ export function endpoint(
     readonly git?: string;
     readonly spec: string;
     readonly status?: string;
-    readonly more?: string;
+    readonly flags?: string;
   },
-  rest: Partial<EdgeEndpoint> = {},
+  overrides: Partial<EdgeEndpoint> = {},
 ): EdgeEndpoint {
-  const { git = state.spec, spec, status = spec, more = GREEN } = state;
-  const reading = elastic(id, spec, { version: status === "none" ? undefined : status, more });
+  const { git = state.spec, spec, status = spec, flags = GREEN } = state;
+  const rollout = elasticRollout(id, spec, {
+    version: status === "none" ? undefined : status,
+    more: flags,
+  });
   const change = git === spec ? "none" : "pending";
-  return endpointOf(reading, { desired: elastic(id, git).object, change, ...rest });
+  return endpointOf(rollout, { desired: elasticRollout(id, git).object, change, ...overrides });
 }
 
-interface Writes {
+interface WriteOptions {
   readonly kind?: "change" | "revert";
-  readonly choices?: Partial<Edge>;
+  readonly edgeOverrides?: Partial<Edge>;
   readonly body?: JsonObject;
   readonly isRecreate?: boolean;
 }
@@ -47,32 +50,45 @@ interface Writes {
 export function dependentWrite(
   self: EdgeEndpoint,
   target: EdgeEndpoint,
-  writes: Writes = {},
+  options: WriteOptions = {},
 ): string {
-  const edge = edgeBetween({ dependent: self, target, gate: { kind: "lockstep" } }, writes.choices);
-  return written(self, { targets: [{ edge, endpoint: target }], dependents: [] }, writes);
+  const edge = edgeBetween(
+    { dependent: self, target, gate: { kind: "lockstep" } },
+    options.edgeOverrides,
+  );
+  return checkWriteSkew(self, { targets: [{ edge, endpoint: target }], dependents: [] }, options);
 }
 
 /** Checks version skew for a write of the target, by default to Git's version. */
 export function targetWrite(
   self: EdgeEndpoint,
   dependent: EdgeEndpoint,
-  writes: Writes = {},
+  options: WriteOptions = {},
 ): string {
-  const edge = edgeBetween({ dependent, target: self, gate: { kind: "lockstep" } }, writes.choices);
-  return written(self, { targets: [], dependents: [{ edge, endpoint: dependent }] }, writes);
+  const edge = edgeBetween(
+    { dependent, target: self, gate: { kind: "lockstep" } },
+    options.edgeOverrides,
+  );
+  return checkWriteSkew(
+    self,
+    { targets: [], dependents: [{ edge, endpoint: dependent }] },
+    options,
+  );
 }
 
-export function written(
+export function checkWriteSkew(
   self: EdgeEndpoint,
-  ends: { readonly targets: readonly ResolvedEdge[]; readonly dependents: readonly ResolvedEdge[] },
-  { kind = "change", body = self.desired ?? {}, isRecreate: isMadeAnew = false }: Writes,
+  edges: {
+    readonly targets: readonly ResolvedEdge[];
+    readonly dependents: readonly ResolvedEdge[];
+  },
+  { kind = "change", body = self.desired ?? {}, isRecreate = false }: WriteOptions,
 ): string {
-  return briefFinding(checkSkew({ kind, self, body, isRecreate: isMadeAnew, ...ends }, new Map()));
+  return briefGateResult(checkSkew({ kind, self, body, isRecreate, ...edges }, new Map()));
 }
 
 export const NEW_KB = absentEndpoint(KB, {
-  desired: elastic(KB, "9.1.0").object,
+  desired: elasticRollout(KB, "9.1.0").object,
   change: "pending",
 });
-export const BUMPED = { git: "9.1.0", spec: "8.19.2" };
+export const PENDING_UPGRADE = { git: "9.1.0", spec: "8.19.2" };

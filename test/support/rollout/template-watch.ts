@@ -21,9 +21,9 @@ export interface WatchedTemplates {
   until(live: JsonObject): Promise<void>;
 }
 
-interface Seen {
+interface TemplateHistory {
   readonly count: number;
-  readonly last: string;
+  readonly lastTemplate: string;
   readonly version: bigint;
 }
 
@@ -35,12 +35,12 @@ const PLURALS = ["daemonsets", "deployments", "statefulsets"] as const;
  */
 export async function watchTemplates(
   namespace: string,
-  whenDone: (end: () => Promise<void>) => void,
+  registerCleanup: (end: () => Promise<void>) => void,
 ): Promise<WatchedTemplates> {
   const { url, ca, token } = realCluster();
   const agent = new Agent({ connect: { ca } });
-  whenDone(async () => agent.destroy());
-  const seen = new Map<string, Seen>();
+  registerCleanup(async () => agent.destroy());
+  const histories = new Map<string, TemplateHistory>();
   await Promise.all(
     PLURALS.map(async (plural) => {
       const path = `/apis/apps/v1/namespaces/${namespace}/${plural}?watch=true`;
@@ -51,31 +51,34 @@ export async function watchTemplates(
         bodyTimeout: 0,
       });
       createInterface({ input: response.body })
-        .on("line", (line) => see(line, seen))
+        .on("line", (line) => recordEvent(line, histories))
         // Closing the connection aborts the stream with an error.
         .on("error", () => {});
     }),
   );
   return {
-    count: (name) => seen.get(name)?.count ?? 0,
+    count: (name) => histories.get(name)?.count ?? 0,
     async until(live) {
       const wanted = BigInt(resourceVersionOf(live));
       const name = textAt(live, "metadata", "name") ?? "";
-      await eventually(`the watch shows ${name}`, () => (seen.get(name)?.version ?? 0n) >= wanted);
+      await eventually(
+        `the watch shows ${name}`,
+        () => (histories.get(name)?.version ?? 0n) >= wanted,
+      );
     },
   };
 }
 
-const NEVER: Seen = { count: 0, last: "", version: 0n };
+const EMPTY_HISTORY: TemplateHistory = { count: 0, lastTemplate: "", version: 0n };
 
-function see(line: string, seen: Map<string, Seen>): void {
+function recordEvent(line: string, histories: Map<string, TemplateHistory>): void {
   const event: unknown = JSON.parse(line);
   const object = isJsonObject(event) ? (objectAt(event, "object") ?? {}) : {};
   const name = textAt(object, "metadata", "name") ?? "";
-  const before = seen.get(name) ?? NEVER;
+  const before = histories.get(name) ?? EMPTY_HISTORY;
   const version = BigInt(resourceVersionOf(object));
-  const last = `${uidOf(object)} ${JSON.stringify(objectAt(object, "spec", "template"))}`;
+  const lastTemplate = `${uidOf(object)} ${JSON.stringify(objectAt(object, "spec", "template"))}`;
   // A delete event repeats the last template, and a recreated workload has another uid.
-  const count = last === before.last ? before.count : before.count + 1;
-  seen.set(name, { count, last, version });
+  const count = lastTemplate === before.lastTemplate ? before.count : before.count + 1;
+  histories.set(name, { count, lastTemplate, version });
 }

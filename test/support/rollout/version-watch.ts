@@ -7,11 +7,11 @@ import type { KubeAddress } from "../cluster/kube-client.ts";
 /** The version changes that a watch delivered, in the order in which the server wrote them. */
 export interface WatchedVersions {
   /** Distinct lines such as `Kibana wants 9.1.0` and `Kibana runs 9.1.0`. */
-  seen(): readonly string[];
+  changes(): readonly string[];
   stop(): Promise<void>;
 }
 
-interface Sight {
+interface VersionEvent {
   readonly revision: number;
   readonly text: string;
 }
@@ -22,7 +22,7 @@ export async function watchVersions(
   paths: readonly string[],
 ): Promise<WatchedVersions> {
   const agent = new Agent({ connect: { ca: address.ca } });
-  const sights: Sight[] = [];
+  const events: VersionEvent[] = [];
   await Promise.all(
     paths.map(async (path) => {
       const response = await request(`${address.url}${path}?watch=true`, {
@@ -33,22 +33,22 @@ export async function watchVersions(
       });
       createInterface({ input: response.body })
         .on("line", (line) => {
-          sights.push(...sightsOf(line));
+          events.push(...parseVersionEvents(line));
         })
         // Closing the connection aborts the stream with an error.
         .on("error", () => {});
     }),
   );
   return {
-    seen: () => {
-      const texts = sights.toSorted((a, b) => a.revision - b.revision).map(({ text }) => text);
+    changes: () => {
+      const texts = events.toSorted((a, b) => a.revision - b.revision).map(({ text }) => text);
       return [...new Set(texts)];
     },
     stop: async () => agent.destroy(),
   };
 }
 
-function sightsOf(line: string): readonly Sight[] {
+function parseVersionEvents(line: string): readonly VersionEvent[] {
   const event: unknown = JSON.parse(line);
   const object: JsonObject =
     isJsonObject(event) && isJsonObject(event["object"]) ? event["object"] : {};

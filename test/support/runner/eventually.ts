@@ -11,23 +11,23 @@ const TIMEOUT_MS = 30_000;
  * check that throws is retried, and its last error becomes the cause of a timeout.
  */
 export async function eventually<Value>(
-  what: string,
+  description: string,
   check: () => Promise<Value | undefined | false> | Value | undefined | false,
   { timeoutMs = TIMEOUT_MS }: { readonly timeoutMs?: number } = {},
 ): Promise<Value> {
   const startMs = Date.now();
   const deadline = startMs + timeoutMs;
-  let last: unknown;
+  let lastError: unknown;
   while (Date.now() < deadline) {
     try {
       const value = await check();
       if (value !== undefined && value !== false) return value;
-      last = undefined;
+      lastError = undefined;
     } catch (error) {
-      last = error;
+      lastError = error;
     }
     await delay(Math.min(POLL_MS.min + (Date.now() - startMs) / 40, POLL_MS.max));
   }
-  const why = last instanceof Error ? `: ${last.message}` : "";
-  throw new Error(`not within ${timeoutMs} ms: ${what}${why}`, { cause: last });
+  const detail = lastError instanceof Error ? `: ${lastError.message}` : "";
+  throw new Error(`not within ${timeoutMs} ms: ${description}${detail}`, { cause: lastError });
 }

@@ -4,7 +4,7 @@ import { elasticTarget } from "../rollout/elastic-objects.ts";
 import { type ElasticStatus, setElasticStatus } from "../rollout/set-elastic-status.ts";
 import { type History, hasHiddenPods, isSettled } from "./observer/history.ts";
 import type { Observation } from "./observer/observation.ts";
-import type { Part } from "./scenario-generator.ts";
+import type { ScenarioObject } from "./scenario-generator.ts";
 import { versionText } from "./write-manifest.ts";
 
 const POLL_MS = 50;
@@ -14,7 +14,7 @@ interface Rollout {
   readonly generation: number;
   readonly steps: readonly ElasticStatus[];
   /** The number of steps already written. */
-  done: number;
+  writtenCount: number;
   dueAt: number;
 }
 
@@ -24,17 +24,21 @@ interface Rollout {
  */
 export async function runFakeOperator(
   client: KubeClient,
-  stage: { readonly namespace: string; readonly history: History; readonly parts: readonly Part[] },
+  context: {
+    readonly namespace: string;
+    readonly history: History;
+    readonly parts: readonly ScenarioObject[];
+  },
   signal: AbortSignal,
 ): Promise<void> {
   const rollouts = new Map<string, Rollout>();
   while (!signal.aborted) {
-    for (const part of stage.parts) {
-      const object = stage.history.latest(part.name);
+    for (const part of context.parts) {
+      const object = context.history.latest(part.name);
       if (object === undefined || !hasHiddenPods(object)) continue;
       const status = nextStatus(part, object, rollouts);
       if (status !== undefined) {
-        await writeStatus(client, { part, namespace: stage.namespace, status });
+        await writeStatus(client, { part, namespace: context.namespace, status });
       }
     }
     await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
@@ -42,41 +46,48 @@ export async function runFakeOperator(
 }
 
 function nextStatus(
-  part: Part,
+  part: ScenarioObject,
   object: Observation,
   rollouts: Map<string, Rollout>,
 ): ElasticStatus | undefined {
   const { generation } = object;
-  const known = rollouts.get(part.name);
-  if (known?.generation !== generation) {
+  const rollout = rollouts.get(part.name);
+  if (rollout?.generation !== generation) {
     if (isSettled(object)) return undefined;
     const steps = stepsOf(part, object);
-    rollouts.set(part.name, { generation, steps, done: 0, dueAt: Date.now() + part.paceMs });
+    rollouts.set(part.name, {
+      generation,
+      steps,
+      writtenCount: 0,
+      dueAt: Date.now() + part.statusIntervalMs,
+    });
     return undefined;
   }
-  const step = known.steps[known.done];
-  if (step === undefined || Date.now() < known.dueAt) return undefined;
-  known.done += 1;
-  known.dueAt = Date.now() + part.paceMs;
+  const step = rollout.steps[rollout.writtenCount];
+  if (step === undefined || Date.now() < rollout.dueAt) return undefined;
+  rollout.writtenCount += 1;
+  rollout.dueAt = Date.now() + part.statusIntervalMs;
   return step;
 }
 
 function stepsOf(
-  part: Part,
-  { generation, version, reportedVersion: saidVersion }: Observation,
+  part: ScenarioObject,
+  { generation, version, reportedVersion }: Observation,
 ): readonly ElasticStatus[] {
-  const seen = {
+  const inProgress = {
     observedGeneration: generation,
     phase: "ApplyingChanges",
     health: "yellow",
   } as const;
-  const isDown = saidVersion !== undefined && saidVersion > version;
+  const isDowngrade = reportedVersion !== undefined && reportedVersion > version;
   // The lowest running version changes with the first pod of a downgrade, and with the last pod of
   // an upgrade.
-  const first = isDown ? { version: versionText(version) } : {};
+  const first = isDowngrade ? { version: versionText(version) } : {};
   const last = { version: versionText(version) };
   const end = { ...last, observedGeneration: generation, phase: "Ready", health: "green" } as const;
-  return part.reportsVersionFirst ? [first, last, end] : [seen, { ...seen, ...first }, end];
+  return part.reportsVersionFirst
+    ? [first, last, end]
+    : [inProgress, { ...inProgress, ...first }, end];
 }
 
 async function writeStatus(
@@ -85,7 +96,7 @@ async function writeStatus(
     part,
     namespace,
     status,
-  }: { readonly part: Part; readonly namespace: string; readonly status: ElasticStatus },
+  }: { readonly part: ScenarioObject; readonly namespace: string; readonly status: ElasticStatus },
 ): Promise<void> {
   if (part.kind === "Deployment" || part.kind === "StatefulSet") return;
   await setElasticStatus(client, elasticTarget(part.kind, namespace, part.name), status);

@@ -4,11 +4,11 @@ import { type Random, seededRandom } from "../../property/simulation/random.ts";
 type PartKind = "Deployment" | "StatefulSet" | "Elasticsearch" | "Kibana" | "ApmServer";
 
 /** One object of the stack. It depends only on parts earlier in the list. */
-export interface Part {
+export interface ScenarioObject {
   readonly name: string;
   readonly kind: PartKind;
   /** The fake operator's delay between status updates. */
-  readonly paceMs: number;
+  readonly statusIntervalMs: number;
   /** The operator reports the version before it updates `observedGeneration`. */
   readonly reportsVersionFirst: boolean;
 }
@@ -29,7 +29,7 @@ export interface DesiredState {
  * One step of a scenario. It runs `afterMs` after the previous step or, with `isAfterRest`,
  * after the stack has converged.
  */
-export type Act = { readonly afterMs: number; readonly isAfterRest: boolean } & (
+export type ScenarioStep = { readonly afterMs: number; readonly isAfterRest: boolean } & (
   | { readonly what: "commit"; readonly edits: readonly DesiredState[] }
   | { readonly what: "edit"; readonly part: number; readonly edit: Edit }
   /** Kills the agent once this many objects have the latest commit. */
@@ -44,56 +44,56 @@ export type Edit =
 
 /** Everything that a seed determines. The interleaving with the cluster varies between runs. */
 export interface Scenario {
-  readonly parts: readonly Part[];
-  readonly acts: readonly Act[];
+  readonly parts: readonly ScenarioObject[];
+  readonly steps: readonly ScenarioStep[];
 }
 
 const KINDS = ["Deployment", "StatefulSet", "Elasticsearch", "Kibana", "ApmServer"] as const;
 
 const VERSION_MAX = 9;
 
-const WAYS = ["up", "down", "both", "cut"] as const;
+const DIRECTIONS = ["up", "down", "both", "cut"] as const;
 
 const FIELDS = ["label", "history", "replicas", "version", "version"] as const;
 
-export function drawScenario(seed: number): Scenario {
-  const dice = seededRandom(seed);
-  const parts = Array.from({ length: 3 + dice.int(4) }, (_, index) => ({
+export function generateScenario(seed: number): Scenario {
+  const random = seededRandom(seed);
+  const parts = Array.from({ length: 3 + random.int(4) }, (_, index) => ({
     name: `o${index}`,
-    kind: dice.pick(KINDS),
-    paceMs: 100 + dice.int(900),
-    reportsVersionFirst: dice.chance(0.4),
+    kind: random.pick(KINDS),
+    statusIntervalMs: 100 + random.int(900),
+    reportsVersionFirst: random.chance(0.4),
   }));
-  let wishes = satisfiable(
-    parts.map((_, index) => firstDesiredState(dice, index)),
-    () => dice.chance(0.5),
+  let desiredStates = capAtTargetVersions(
+    parts.map((_, index) => firstDesiredState(random, index)),
+    () => random.chance(0.5),
   );
-  const acts: Act[] = [{ what: "commit", ...AT_ONCE, edits: wishes }];
-  const commits = 1 + dice.int(3);
-  const killAt = dice.chance(0.3) ? dice.int(commits) : -1;
+  const steps: ScenarioStep[] = [{ what: "commit", ...AT_ONCE, edits: desiredStates }];
+  const commits = 1 + random.int(3);
+  const killAt = random.chance(0.3) ? random.int(commits) : -1;
   for (let index = 0; index < commits; index += 1) {
-    if (index === 0 || dice.chance(0.4)) acts.push(drawEdit(dice, parts));
-    wishes = nextDesiredStates(dice, wishes);
-    acts.push({ what: "commit", ...drawTime(dice), edits: wishes });
-    if (index === killAt) acts.push(...drawKill(dice));
+    if (index === 0 || random.chance(0.4)) steps.push(generateEdit(random, parts));
+    desiredStates = nextDesiredStates(random, desiredStates);
+    steps.push({ what: "commit", ...generateTiming(random), edits: desiredStates });
+    if (index === killAt) steps.push(...generateKill(random));
     // This edit happens during the commit's rollout.
-    if (dice.chance(0.4)) acts.push({ ...drawEdit(dice, parts), isAfterRest: false });
+    if (random.chance(0.4)) steps.push({ ...generateEdit(random, parts), isAfterRest: false });
   }
-  return { parts, acts };
+  return { parts, steps };
 }
 
 const AT_ONCE = { afterMs: 0, isAfterRest: false } as const;
 
-function drawTime(dice: Random): Pick<Act, "afterMs" | "isAfterRest"> {
-  return { afterMs: 200 + dice.int(3500), isAfterRest: dice.chance(0.6) };
+function generateTiming(random: Random): Pick<ScenarioStep, "afterMs" | "isAfterRest"> {
+  return { afterMs: 200 + random.int(3500), isAfterRest: random.chance(0.6) };
 }
 
-function firstDesiredState(dice: Random, index: number): DesiredState {
+function firstDesiredState(random: Random, index: number): DesiredState {
   return {
-    version: drawVersion(dice),
-    replicas: 1 + dice.int(2),
-    ...drawSpeeds(dice),
-    targets: drawTargets(dice, index),
+    version: generateVersion(random),
+    replicas: 1 + random.int(2),
+    ...generatePodDelays(random),
+    targets: generateTargets(random, index),
   };
 }
 
@@ -101,91 +101,101 @@ function firstDesiredState(dice: Random, index: number): DesiredState {
  * Generates the next commit. It mostly upgrades, mostly downgrades, does both, or removes an edge
  * while it downgrades the edge's target.
  */
-function nextDesiredStates(dice: Random, before: readonly DesiredState[]): readonly DesiredState[] {
-  const way = dice.pick(WAYS);
-  if (way === "cut") return cutEdge(dice, before);
-  const by = 1 + dice.int(2);
-  const next = before.map((wish, index) => {
-    const speeds = dice.chance(0.3) ? drawSpeeds(dice) : {};
-    const targets = dice.chance(0.1) ? drawTargets(dice, index) : wish.targets;
-    const isUp = way === "both" ? dice.chance(0.5) : way === "up";
-    const moved = dice.chance(0.85) ? wish.version + (isUp ? by : -by) : wish.version;
-    return { ...wish, ...speeds, targets, version: Math.min(VERSION_MAX, Math.max(1, moved)) };
+function nextDesiredStates(
+  random: Random,
+  before: readonly DesiredState[],
+): readonly DesiredState[] {
+  const direction = random.pick(DIRECTIONS);
+  if (direction === "cut") return removeEdge(random, before);
+  const distance = 1 + random.int(2);
+  const next = before.map((desired, index) => {
+    const speeds = random.chance(0.3) ? generatePodDelays(random) : {};
+    const targets = random.chance(0.1) ? generateTargets(random, index) : desired.targets;
+    const isUp = direction === "both" ? random.chance(0.5) : direction === "up";
+    const nextVersion = random.chance(0.85)
+      ? desired.version + (isUp ? distance : -distance)
+      : desired.version;
+    return {
+      ...desired,
+      ...speeds,
+      targets,
+      version: Math.min(VERSION_MAX, Math.max(1, nextVersion)),
+    };
   });
-  return satisfiable(next, () => way !== "down" && dice.chance(0.4));
+  return capAtTargetVersions(next, () => direction !== "down" && random.chance(0.4));
 }
 
-function cutEdge(dice: Random, before: readonly DesiredState[]): readonly DesiredState[] {
+function removeEdge(random: Random, before: readonly DesiredState[]): readonly DesiredState[] {
   const edges = before.flatMap(({ targets }, from) => targets.map((to) => ({ from, to })));
   const [first, ...rest] = edges;
   if (first === undefined) return before;
-  const { from, to } = dice.pick([first, ...rest]);
-  const below = Math.max(1, (before[from]?.version ?? 1) - 1);
-  const next = before.map((wish, index) => {
-    if (index === to) return { ...wish, version: below };
-    if (index !== from) return wish;
-    return { ...wish, targets: wish.targets.filter((target) => target !== to) };
+  const { from, to } = random.pick([first, ...rest]);
+  const lowerVersion = Math.max(1, (before[from]?.version ?? 1) - 1);
+  const next = before.map((desired, index) => {
+    if (index === to) return { ...desired, version: lowerVersion };
+    if (index !== from) return desired;
+    return { ...desired, targets: desired.targets.filter((target) => target !== to) };
   });
-  return satisfiable(next, () => false);
+  return capAtTargetVersions(next, () => false);
 }
 
-function drawVersion(dice: Random): number {
-  return 3 + dice.int(VERSION_MAX - 4);
+function generateVersion(random: Random): number {
+  return 3 + random.int(VERSION_MAX - 4);
 }
 
-function drawSpeeds(dice: Random): { readonly readyMs: number; readonly stopsMs: number } {
-  return { readyMs: 100 + dice.int(1200), stopsMs: 50 + dice.int(1200) };
+function generatePodDelays(random: Random): { readonly readyMs: number; readonly stopsMs: number } {
+  return { readyMs: 100 + random.int(1200), stopsMs: 50 + random.int(1200) };
 }
 
-function drawTargets(dice: Random, index: number): readonly number[] {
-  const earlier = Array.from({ length: index }, (_, target) => target);
+function generateTargets(random: Random, index: number): readonly number[] {
+  const earlierIndices = Array.from({ length: index }, (_, target) => target);
   // The second part always depends on the first, so every scenario has an edge.
-  if (index === 1) return earlier;
-  return earlier.filter((target) => dice.chance(target === index - 1 ? 0.75 : 0.3));
+  if (index === 1) return earlierIndices;
+  return earlierIndices.filter((target) => random.chance(target === index - 1 ? 0.75 : 0.3));
 }
 
 /**
  * Caps each version at those of its targets. Some are raised to the cap, so that they must wait for
  * their targets.
  */
-function satisfiable(
-  wishes: readonly DesiredState[],
-  wantsAsMuch: () => boolean,
+function capAtTargetVersions(
+  desiredStates: readonly DesiredState[],
+  shouldMatchTargets: () => boolean,
 ): readonly DesiredState[] {
-  const fitting: DesiredState[] = [];
-  for (const wish of wishes) {
-    const limits = wish.targets.map((target) => fitting[target]?.version ?? VERSION_MAX);
-    const version = limits.length > 0 && wantsAsMuch() ? VERSION_MAX : wish.version;
-    fitting.push({ ...wish, version: Math.min(version, ...limits) });
+  const cappedStates: DesiredState[] = [];
+  for (const desired of desiredStates) {
+    const limits = desired.targets.map((target) => cappedStates[target]?.version ?? VERSION_MAX);
+    const version = limits.length > 0 && shouldMatchTargets() ? VERSION_MAX : desired.version;
+    cappedStates.push({ ...desired, version: Math.min(version, ...limits) });
   }
-  return fitting;
+  return cappedStates;
 }
 
 /**
  * Generates a kill, often followed by a foreign edit that rolls out while no agent holds the Lease.
  */
-function drawKill(dice: Random): readonly Act[] {
-  const kill: Act = { what: "kill", ...AT_ONCE, written: 1 + dice.int(2) };
-  const edit: Edit = { field: "all versions", value: 1 + dice.int(3) };
-  return dice.chance(0.6) ? [kill, { what: "edit", ...AT_ONCE, part: 0, edit }] : [kill];
+function generateKill(random: Random): readonly ScenarioStep[] {
+  const kill: ScenarioStep = { what: "kill", ...AT_ONCE, written: 1 + random.int(2) };
+  const edit: Edit = { field: "all versions", value: 1 + random.int(3) };
+  return random.chance(0.6) ? [kill, { what: "edit", ...AT_ONCE, part: 0, edit }] : [kill];
 }
 
-function drawEdit(dice: Random, parts: readonly Part[]): Act {
-  const field = dice.pick(FIELDS);
+function generateEdit(random: Random, parts: readonly ScenarioObject[]): ScenarioStep {
+  const field = random.pick(FIELDS);
   const edit: Edit =
     field === "label" || field === "history"
       ? { field }
-      : { field, value: field === "replicas" ? 1 + dice.int(3) : drawVersion(dice) };
-  return { what: "edit", ...drawTime(dice), part: dice.int(parts.length), edit };
+      : { field, value: field === "replicas" ? 1 + random.int(3) : generateVersion(random) };
+  return { what: "edit", ...generateTiming(random), part: random.int(parts.length), edit };
 }
 
 /** Summarizes a scenario for a test title: `4 objects, 3 commits, 1 edit, a kill`. */
-export function briefScenario({ parts, acts }: Scenario): string {
-  const edits = acts.filter(({ what }) => what === "edit").length;
+export function briefScenario({ parts, steps }: Scenario): string {
+  const edits = steps.filter(({ what }) => what === "edit").length;
   return [
     `${parts.length} objects`,
-    `${acts.filter(({ what }) => what === "commit").length} commits`,
+    `${steps.filter(({ what }) => what === "commit").length} commits`,
     ...(edits > 0 ? [edits === 1 ? "1 edit" : `${edits} edits`] : []),
-    ...(acts.some(({ what }) => what === "kill") ? ["a kill"] : []),
+    ...(steps.some(({ what }) => what === "kill") ? ["a kill"] : []),
   ].join(", ");
 }

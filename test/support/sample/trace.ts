@@ -7,10 +7,10 @@ export function traceHistory(history: History): readonly string[] {
   const lines = changes
     .toSorted((a, b) => a.revision - b.revision)
     .map((observation) => ({ sight: observation, text: traceObservation(observation) }));
-  const last = new Map<string, string>();
+  const lastLineByUid = new Map<string, string>();
   return lines.flatMap(({ sight: observation, text }) => {
-    if (last.get(observation.uid) === text) return [];
-    last.set(observation.uid, text);
+    if (lastLineByUid.get(observation.uid) === text) return [];
+    lastLineByUid.set(observation.uid, text);
     return [`${observation.revision} ${text}`];
   });
 }
@@ -19,9 +19,9 @@ function traceObservation(observation: Observation): string {
   if (observation.kind === "Pod") {
     return `  ${observation.name} ${observation.isGone ? "gone" : `runs 9.${observation.version} ${observation.phase}`}`;
   }
-  const { kind, name, version, size, commit, reportedVersion: saidVersion, phase } = observation;
-  const isSeen = observation.observedGeneration === observation.generation;
-  const said = saidVersion === undefined ? "" : ` says 9.${saidVersion}`;
-  const status = `${said} ${phase}${isSeen ? "" : " unseen"}`;
-  return `${kind} ${name} wants 9.${version} x${size} ${commit.slice(0, 6)}${status}`;
+  const { kind, name, version, replicas, commit, reportedVersion, phase } = observation;
+  const isObserved = observation.observedGeneration === observation.generation;
+  const reportedText = reportedVersion === undefined ? "" : ` says 9.${reportedVersion}`;
+  const status = `${reportedText} ${phase}${isObserved ? "" : " unseen"}`;
+  return `${kind} ${name} wants 9.${version} x${replicas} ${commit.slice(0, 6)}${status}`;
 }

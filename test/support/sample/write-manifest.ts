@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { workload } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
-import type { DesiredState, Part } from "./scenario-generator.ts";
+import type { DesiredState, ScenarioObject } from "./scenario-generator.ts";
 
 const GROUPS = {
   Deployment: "apps",
@@ -19,31 +19,31 @@ export function versionText(version: number): string {
  * A part's manifest in one commit. An edge is a reference field if the kinds have one, and
  * otherwise an annotation.
  */
-export function writeManifest(
-  parts: readonly Part[],
+export function buildManifest(
+  parts: readonly ScenarioObject[],
   index: number,
-  wish: DesiredState,
+  desired: DesiredState,
 ): JsonObject {
   const part = parts[index];
   if (part === undefined) throw new Error(`no part ${index}`);
   const { after, references } = chooseEdges(
     part,
-    wish.targets.flatMap((each) => parts[each] ?? []),
+    desired.targets.flatMap((each) => parts[each] ?? []),
   );
   const annotations = after === "" ? {} : { "lockstep.dev/after": after };
   const metadata = { name: part.name, annotations };
   if (part.kind === "Deployment" || part.kind === "StatefulSet") {
-    return { ...workload(part.kind, part.name, workloadSpec(part, wish)), metadata };
+    return { ...workload(part.kind, part.name, workloadSpec(part, desired)), metadata };
   }
-  const version = versionText(wish.version);
-  return elasticObject(part.kind, metadata, { version, count: wish.replicas, ...references });
+  const version = versionText(desired.version);
+  return elasticObject(part.kind, metadata, { version, count: desired.replicas, ...references });
 }
 
 function chooseEdges(
-  part: Part,
-  targets: readonly Part[],
+  part: ScenarioObject,
+  targets: readonly ScenarioObject[],
 ): { readonly after: string; readonly references: JsonObject } {
-  const references = new Map<string, Part>();
+  const references = new Map<string, ScenarioObject>();
   for (const target of targets) {
     const field = referenceField(part, target);
     if (field !== undefined && !references.has(field)) references.set(field, target);
@@ -54,7 +54,7 @@ function chooseEdges(
   return { after: others.map(edgeText).join(", "), references: Object.fromEntries(fields) };
 }
 
-function referenceField(from: Part, to: Part): string | undefined {
+function referenceField(from: ScenarioObject, to: ScenarioObject): string | undefined {
   const isElasticsearch = to.kind === "Elasticsearch";
   if (from.kind === "Kibana") return isElasticsearch ? "elasticsearchRef" : undefined;
   if (from.kind !== "ApmServer") return undefined;
@@ -62,22 +62,22 @@ function referenceField(from: Part, to: Part): string | undefined {
   return to.kind === "Kibana" ? "kibanaRef" : undefined;
 }
 
-function edgeText({ kind, name }: Part): string {
+function edgeText({ kind, name }: ScenarioObject): string {
   return `${kind}.${GROUPS[kind]}/${name}@lockstep`;
 }
 
-function workloadSpec({ name }: Part, wish: DesiredState): JsonObject {
+function workloadSpec({ name }: ScenarioObject, desired: DesiredState): JsonObject {
   return {
-    replicas: wish.replicas,
+    replicas: desired.replicas,
     template: {
       metadata: {
         labels: { app: name },
         annotations: {
-          "test.lockstep.dev/ready-after": `${wish.readyMs}ms`,
-          "test.lockstep.dev/stops-after": `${wish.stopsMs}ms`,
+          "test.lockstep.dev/ready-after": `${desired.readyMs}ms`,
+          "test.lockstep.dev/stops-after": `${desired.stopsMs}ms`,
         },
       },
-      spec: { containers: [{ name, image: `${name}:${versionText(wish.version)}` }] },
+      spec: { containers: [{ name, image: `${name}:${versionText(desired.version)}` }] },
     },
   };
 }

@@ -3,14 +3,14 @@ import type { Random } from "../../property/simulation/random.ts";
 import type { Target } from "../cluster/kube-client.ts";
 
 /** A live edit of one value. `null` removes the key. */
-export interface MadeEdit {
+export interface FieldEdit {
   readonly target: Target;
   readonly steps: readonly Step[];
   readonly value: string | number | null;
 }
 
 /** Strings that are easy to serialize wrongly as YAML, and a few plain ones. */
-const TEXTS: readonly [string, ...string[]] = [
+const STRING_VALUES: readonly [string, ...string[]] = [
   "web",
   "yes",
   "0644",
@@ -43,8 +43,8 @@ const TEXTS: readonly [string, ...string[]] = [
   "-- x",
 ];
 
-const MAPS = 14;
-const KEYS = 6;
+const CONFIG_MAPS_PER_STYLE = 14;
+const KEYS_PER_CONFIG_MAP = 6;
 
 /**
  * Manifests in mixed YAML styles: comments, anchors, flow style, block scalars, quotes, several
@@ -52,9 +52,12 @@ const KEYS = 6;
  */
 export function styledFiles(): Readonly<Record<string, string>> {
   return {
-    "maps/blocks.yaml": range(MAPS).map(blockMap).join("--- # next\n"),
-    "maps/brackets.yaml": range(MAPS).map(bracketMap).join("---\n").replaceAll("\n", "\r\n"),
-    "maps/anchors.yaml": range(MAPS).map(anchorMap).join("...\n---\n"),
+    "maps/blocks.yaml": range(CONFIG_MAPS_PER_STYLE).map(blockMap).join("--- # next\n"),
+    "maps/brackets.yaml": range(CONFIG_MAPS_PER_STYLE)
+      .map(flowMap)
+      .join("---\n")
+      .replaceAll("\n", "\r\n"),
+    "maps/anchors.yaml": range(CONFIG_MAPS_PER_STYLE).map(anchorMap).join("...\n---\n"),
     "web/deployments.yaml": `# Who serves.\n${range(4).map(styledDeployment).join("\n---\n\n")}`,
     "web/services.yaml": range(4).map(styledService).join("---\n"),
     "elastic/kibana.yaml": styledKibana(),
@@ -86,7 +89,7 @@ data:
 `;
 }
 
-function bracketMap(index: number): string {
+function flowMap(index: number): string {
   return `# brackets
 apiVersion: v1
 kind: ConfigMap
@@ -173,21 +176,21 @@ spec:
 }
 
 /** Every field that can be edited. */
-function places(namespace: string): readonly (readonly [Target, readonly Step[]])[] {
-  function at(apiVersion: string, kind: string, name: string): Target {
+function editableFields(namespace: string): readonly (readonly [Target, readonly Step[]])[] {
+  function targetOf(apiVersion: string, kind: string, name: string): Target {
     return { apiVersion, kind, name, namespace };
   }
   const maps = ["block", "bracket", "anchor"].flatMap((style) =>
-    range(MAPS).flatMap((index) =>
-      range(KEYS + 1).map(
-        (key) => [at("v1", "ConfigMap", `${style}-${index}`), ["data", `k${key}`]] as const,
+    range(CONFIG_MAPS_PER_STYLE).flatMap((index) =>
+      range(KEYS_PER_CONFIG_MAP + 1).map(
+        (key) => [targetOf("v1", "ConfigMap", `${style}-${index}`), ["data", `k${key}`]] as const,
       ),
     ),
   );
-  const notes = range(4).flatMap((index) =>
+  const annotations = range(4).flatMap((index) =>
     [
-      at("apps/v1", "Deployment", `deployment-${index}`),
-      at("v1", "Service", `service-${index}`),
+      targetOf("apps/v1", "Deployment", `deployment-${index}`),
+      targetOf("v1", "Service", `service-${index}`),
     ].flatMap((target) =>
       range(3).map((key) => [target, ["metadata", "annotations", `k${key}`]] as const),
     ),
@@ -196,21 +199,22 @@ function places(namespace: string): readonly (readonly [Target, readonly Step[]]
     range(3).map(
       (key) =>
         [
-          at("apps/v1", "Deployment", `deployment-${index}`),
+          targetOf("apps/v1", "Deployment", `deployment-${index}`),
           ["spec", "template", "spec", "containers", 0, "env", key, "value"],
         ] as const,
     ),
   );
   const ports = range(4).flatMap((index) =>
     range(2).map(
-      (port) => [at("v1", "Service", `service-${index}`), ["spec", "ports", port, "port"]] as const,
+      (port) =>
+        [targetOf("v1", "Service", `service-${index}`), ["spec", "ports", port, "port"]] as const,
     ),
   );
-  const kibana = at("kibana.k8s.elastic.co/v1", "Kibana", "main");
+  const kibana = targetOf("kibana.k8s.elastic.co/v1", "Kibana", "main");
   const config = [["k0"], ["k1"], ["deep", "k2"], ["new"]].map(
     (steps) => [kibana, ["spec", "config", ...steps]] as const,
   );
-  return [...maps, ...notes, ...env, ...ports, ...config];
+  return [...maps, ...annotations, ...env, ...ports, ...config];
 }
 
 /**
@@ -218,40 +222,42 @@ function places(namespace: string): readonly (readonly [Target, readonly Step[]]
  * the edits change only ConfigMaps and remove nothing.
  */
 export function drawEdits(
-  dice: Random,
+  random: Random,
   count: number,
   { namespace, isMapsOnly = false }: { readonly namespace: string; readonly isMapsOnly?: boolean },
-): readonly MadeEdit[] {
-  const left = places(namespace).filter(([{ kind }]) => !isMapsOnly || kind === "ConfigMap");
-  const edits: MadeEdit[] = [];
-  while (edits.length < count && left.length > 0) {
-    const [place] = left.splice(dice.int(left.length), 1);
-    if (place === undefined) break;
-    const [target, steps] = place;
-    const drawn = drawValue(dice, target, steps);
+): readonly FieldEdit[] {
+  const remainingFields = editableFields(namespace).filter(
+    ([{ kind }]) => !isMapsOnly || kind === "ConfigMap",
+  );
+  const edits: FieldEdit[] = [];
+  while (edits.length < count && remainingFields.length > 0) {
+    const [field] = remainingFields.splice(random.int(remainingFields.length), 1);
+    if (field === undefined) break;
+    const [target, steps] = field;
+    const randomValue = drawValue(random, target, steps);
     // `isMapsOnly` avoids removals: a removed field has no manager, so it cannot be attributed to a
     // person.
-    edits.push({ target, steps, value: isMapsOnly ? (drawn ?? "web") : drawn });
+    edits.push({ target, steps, value: isMapsOnly ? (randomValue ?? "web") : randomValue });
   }
   return edits;
 }
 
-function drawValue(dice: Random, { kind }: Target, steps: readonly Step[]): MadeEdit["value"] {
-  if (steps.at(-1) === "port") return 1_000 + dice.int(60_000);
-  if (kind === "ConfigMap" && dice.chance(0.1)) return null;
-  const text = dice.pick(TEXTS);
+function drawValue(random: Random, { kind }: Target, steps: readonly Step[]): FieldEdit["value"] {
+  if (steps.at(-1) === "port") return 1_000 + random.int(60_000);
+  if (kind === "ConfigMap" && random.chance(0.1)) return null;
+  const text = random.pick(STRING_VALUES);
   // The server drops an environment variable's empty value.
   return steps.at(-1) === "value" && text === ""
     ? "x"
-    : `${text}${dice.chance(0.5) ? dice.int(1_000) : ""}`;
+    : `${text}${random.chance(0.5) ? random.int(1_000) : ""}`;
 }
 
 /** The JSON patch that makes these edits to the live object. */
-export function patchOf(live: JsonObject, edits: readonly MadeEdit[]): JsonObject[] {
+export function patchOf(live: JsonObject, edits: readonly FieldEdit[]): JsonObject[] {
   return edits.flatMap(({ steps, value }) => {
     const path = steps.map((step) => `/${step}`).join("");
-    const isThere = valueAt(live, ...steps) !== undefined;
-    if (value === null) return isThere ? [{ op: "remove", path }] : [];
-    return [{ op: isThere ? "replace" : "add", path, value }];
+    const exists = valueAt(live, ...steps) !== undefined;
+    if (value === null) return exists ? [{ op: "remove", path }] : [];
+    return [{ op: exists ? "replace" : "add", path, value }];
   });
 }

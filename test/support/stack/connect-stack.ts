@@ -9,7 +9,7 @@ import { openSource } from "../../../src/adapters/git/source.ts";
 import { connectKubernetes } from "../../../src/adapters/kubernetes/connection.ts";
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
-import { makeSetup } from "../../../src/agent/runtime/setup.ts";
+import { createSetup } from "../../../src/agent/runtime/setup.ts";
 import { checkOut } from "../../../src/agent/source/checkout.ts";
 import type { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
@@ -23,7 +23,7 @@ import { pathWith } from "../real/programs.ts";
 import type { Installation } from "./installation.ts";
 
 /** How the stack reaches the repository that the test commits to. */
-export interface WrittenSource {
+export interface SourceSettings {
   readonly url: string;
   readonly allowHosts?: readonly string[];
   readonly caFile?: string;
@@ -32,13 +32,13 @@ export interface WrittenSource {
 }
 
 /** The settings of a test stack. The caller creates and closes the resources in it. */
-export interface StackConnection {
+export interface ConnectStackOptions {
   readonly name: string;
   /** The cluster's name in reports. Defaults to `test`. */
   readonly clusterName?: string | undefined;
   readonly namespace: string;
   readonly agentNamespace: string;
-  readonly source: WrittenSource;
+  readonly source: SourceSettings;
   readonly clock: ClockPort;
   readonly kubeconfig: string;
   /** The agent's working folder. */
@@ -48,9 +48,9 @@ export interface StackConnection {
   /** Earlier names of the field manager. */
   readonly renamedFrom?: readonly string[];
   /** Other stacks of the same config, by name, each with its repository. */
-  readonly siblings: ReadonlyMap<string, WrittenSource>;
+  readonly siblings: ReadonlyMap<string, SourceSettings>;
   /** The agent's open stacks. */
-  readonly family: StackRegistry;
+  readonly registry: StackRegistry;
   readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
   readonly log: LogPort;
   /** Updates the roles for each commit that renders, before the agent acts on it. */
@@ -61,7 +61,7 @@ export interface StackConnection {
  * Connects the real agent code to a real server and repository, as `main.ts` does. It does not
  * depend on Vitest.
  */
-export function connectStack(to: StackConnection): {
+export function connectStack(to: ConnectStackOptions): {
   readonly stack: Reconciler;
   readonly lease: LeasePort;
   readonly config: AgentConfig;
@@ -96,7 +96,7 @@ export function connectStack(to: StackConnection): {
     log: to.log,
     clock: to.clock,
   });
-  const surroundings = {
+  const environment = {
     workDir: to.folder,
     configFolder: to.folder,
     token: undefined,
@@ -105,17 +105,17 @@ export function connectStack(to: StackConnection): {
     searchPath: pathWith("kubectl"),
     clock: to.clock,
   };
-  const commits = chooseCommitter(config, stackConfig, to.folder);
+  const committer = chooseCommitter(config, stackConfig, to.folder);
   const { branch } = stackConfig.reports;
   const stack = new Reconciler(
-    makeSetup(config, stackConfig, {
+    createSetup(config, stackConfig, {
       ports: {
         cluster: to.wrapCluster(cluster),
-        source: openSource(stackConfig.source, surroundings),
-        ledger: openReportBranch(stackConfig.source, { branch, ...commits }, surroundings),
+        source: openSource(stackConfig.source, environment),
+        reportBranch: openReportBranch(stackConfig.source, { branch, ...committer }, environment),
         external: createExternalClient({ findServer }),
-        proposals: openProposalPorts(stackConfig, commits, {
-          ...surroundings,
+        proposals: openProposalPorts(stackConfig, committer, {
+          ...environment,
           forgeToken: undefined,
         }),
         clock: to.clock,
@@ -135,16 +135,16 @@ export function connectStack(to: StackConnection): {
       memos: new Memos(),
       sha256: (value) => createHash("sha256").update(value).digest("base64url"),
       openRenderers: (each) =>
-        openRenderers(each, surroundings, {
+        openRenderers(each, environment, {
           // A getter, so that only tests that render need the programs.
           get PATH() {
             return pathWith("helm", "kustomize", "sops");
           },
         }),
       openOtherSource: ({ name, source }) =>
-        openSource(source, { ...surroundings, workDir: join(to.folder, "siblings", name) }),
+        openSource(source, { ...environment, workDir: join(to.folder, "siblings", name) }),
     }),
-    to.family,
+    to.registry,
     {
       async checkOut(commit, options) {
         const result = await checkOut(commit, options);

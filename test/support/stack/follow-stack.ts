@@ -16,8 +16,8 @@ export async function passUntil(
 }
 
 /** Runs a fixed number of passes, usually to show that they write nothing. */
-export async function passes(stack: TestStack, count: number): Promise<void> {
-  for (let made = 0; made < count; made += 1) {
+export async function runPasses(stack: TestStack, count: number): Promise<void> {
+  for (let index = 0; index < count; index += 1) {
     await stack.pass();
   }
 }

@@ -16,7 +16,7 @@ import type { GiteaClient } from "../forge/gitea-client.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 
 /** A pull request as Gitea's API reports it. */
-interface ShownPullRequest {
+interface GiteaPullRequest {
   readonly number: number;
   readonly title: string;
   readonly body: string;
@@ -44,7 +44,7 @@ export interface GiteaStack {
    */
   pass(): Promise<StackStatus>;
   /** All pull requests, oldest first. */
-  pulls(): Promise<readonly ShownPullRequest[]>;
+  pulls(): Promise<readonly GiteaPullRequest[]>;
   /** Files of a pull request's diff, as `path +added -removed`. */
   diffOf(number: number): Promise<readonly string[]>;
   /** The text of a file on a branch. */
@@ -74,31 +74,31 @@ export async function openGiteaStack(
     await writeFile(tokenFile, `${token}\n`);
   }
   await setToken(forge.token);
-  const { lines = [], reports = {}, at: _, through = forge.gitea.url, ...rest } = options;
+  const { lines = [], reports = {}, at: _, through = forge.gitea.url, ...stackOptions } = options;
   const pullRequest = { forge: "gitea", api: forge.gitea.api, repository, tokenFile };
   const source = { url: `${through}/${repository}.git`, tokenFile, username: person.user };
-  const ends = `reports: ${JSON.stringify({ every: "1s", ...reports, pullRequest })}`;
-  const view = { repository, person, setToken, config: [...lines, ends] };
-  const stack = await openTestStack({ ...rest, source, config: [...lines, ends] });
-  return viewStack(stack, view, async (others) =>
-    openTestStack({ ...rest, like: stack, config: [...others, ends] }),
+  const reportsLine = `reports: ${JSON.stringify({ every: "1s", ...reports, pullRequest })}`;
+  const sharedFields = { repository, person, setToken, config: [...lines, reportsLine] };
+  const stack = await openTestStack({ ...stackOptions, source, config: [...lines, reportsLine] });
+  return toGiteaStack(stack, sharedFields, async (newLines) =>
+    openTestStack({ ...stackOptions, like: stack, config: [...newLines, reportsLine] }),
   );
 }
 
-function viewStack(
+function toGiteaStack(
   stack: TestStack,
-  view: Pick<GiteaStack, "repository" | "person" | "config" | "setToken">,
+  sharedFields: Pick<GiteaStack, "repository" | "person" | "config" | "setToken">,
   reopen: (lines: readonly string[]) => Promise<TestStack>,
 ): GiteaStack {
-  const { repository, person } = view;
+  const { repository, person } = sharedFields;
   async function list(path: string): Promise<readonly Json[]> {
-    const answer = await person.ask("GET", `/repos/${repository}${path}`);
-    return isJsonList(answer) ? answer : [];
+    const response = await person.request("GET", `/repos/${repository}${path}`);
+    return isJsonList(response) ? response : [];
   }
   return {
-    ...view,
+    ...sharedFields,
     stack,
-    reopen: async (lines) => viewStack(await reopen(lines), view, reopen),
+    reopen: async (lines) => toGiteaStack(await reopen(lines), sharedFields, reopen),
     commit: async (files) => person.commitFiles(repository, { branch: "main", files }),
     async pass() {
       await stack.sync();
@@ -106,7 +106,7 @@ function viewStack(
       return stack.pass();
     },
     pulls: async () =>
-      (await list("/pulls?state=all&sort=oldest")).filter(isJsonObject).map(shownOf),
+      (await list("/pulls?state=all&sort=oldest")).filter(isJsonObject).map(toPullRequest),
     diffOf: async (number) =>
       (await list(`/pulls/${number}/files`)).map(
         (each) =>
@@ -114,7 +114,7 @@ function viewStack(
       ),
     async read(path, branch) {
       const at = `/repos/${repository}/contents/${path}?ref=${encodeURIComponent(branch)}`;
-      const content = textAt(await person.ask("GET", at), "content") ?? "";
+      const content = textAt(await person.request("GET", at), "content") ?? "";
       return Buffer.from(content, "base64").toString("utf8");
     },
   };
@@ -127,7 +127,7 @@ export async function settle({ stack }: TestStack): Promise<void> {
   await stack.commitStatuses.settle();
 }
 
-function shownOf(pull: JsonObject): ShownPullRequest {
+function toPullRequest(pull: JsonObject): GiteaPullRequest {
   return {
     number: numberAt(pull, "number") ?? 0,
     title: textAt(pull, "title") ?? "",

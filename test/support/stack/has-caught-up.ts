@@ -18,17 +18,17 @@ const KINDS: ReadonlySet<string> = new Set([
  * deletions. Use it only to wait: assertions read from the server.
  */
 export async function hasCaughtUp({ stack }: TestStack): Promise<boolean> {
-  const followings = stack.cache.watches.all.filter(({ selection }) => KINDS.has(selection.kind));
-  const all = await Promise.all(followings.map(async (each) => isEqualToStored(each)));
+  const watches = stack.cache.watches.all.filter(({ selection }) => KINDS.has(selection.kind));
+  const all = await Promise.all(watches.map(async (each) => isEqualToStored(each)));
   return all.every(Boolean);
 }
 
-async function isEqualToStored(following: ResourceWatch): Promise<boolean> {
-  const { apiVersion, kind, namespace, labelSelector, name } = following.selection;
-  const place = namespace === "" ? {} : { namespace };
-  const stored = await admin().list({ apiVersion, kind, ...place }, labelSelector);
+async function isEqualToStored(watch: ResourceWatch): Promise<boolean> {
+  const { apiVersion, kind, namespace, labelSelector, name } = watch.selection;
+  const scope = namespace === "" ? {} : { namespace };
+  const stored = await admin().list({ apiVersion, kind, ...scope }, labelSelector);
   const wanted = name === "" ? stored : stored.filter((each) => idOf(each).name === name);
-  const { kind: state, objects } = following.state();
+  const { kind: state, objects } = watch.state();
   return state === "synced" && versions(wanted) === versions([...objects.values()]);
 }
 

@@ -14,7 +14,7 @@ export class HookStack {
   readonly #options: TestStackOptions;
 
   static async open(context: TestContext, more: TestStackOptions = {}): Promise<HookStack> {
-    const options = { whenDone: context.onTestFinished, ...more };
+    const options = { registerCleanup: context.onTestFinished, ...more };
     return new HookStack(await openTestStack(options), await auditMark(), options);
   }
 

@@ -18,7 +18,7 @@ import {
 } from "../../../src/core/config/install/rbac.ts";
 import { type JsonObject, textAt, valueAt } from "../../../src/core/model/object/json.ts";
 import type { ClusterInspector } from "../../../src/ports/inspector.ts";
-import { KubeRefusal } from "../cluster/kube-client.ts";
+import { KubeError } from "../cluster/kube-client.ts";
 import { admin, realCluster, type TestUser } from "../cluster/real-cluster.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
@@ -26,7 +26,7 @@ import { SILENT_LOG, SYSTEM_CLOCK } from "../time/system-ports.ts";
 
 type Desired = StackContent["desired"];
 
-const NOTHING = { desired: { manifests: [], graph: { edges: [] } }, leaving: [] };
+const EMPTY_CONTENT = { desired: { manifests: [], graph: { edges: [] } }, orphans: [] };
 
 /** The installations by agent namespace. */
 const installations = new Map<string, Installation>();
@@ -75,7 +75,7 @@ export class Installation {
 
   /** Grants what the stack needs at a commit, and revokes what it no longer needs. Without a commit it only adds. */
   async install(agent: AgentConfig["agent"], stack: StackConfig, desired?: Desired): Promise<void> {
-    const turn = this.#queue.then(async () => {
+    const task = this.#queue.then(async () => {
       const reader = connectAsAdmin();
       try {
         return await this.#install(agent, stack, desired, reader);
@@ -83,8 +83,8 @@ export class Installation {
         await reader.cluster.close();
       }
     });
-    this.#queue = turn.catch(() => undefined);
-    await turn;
+    this.#queue = task.catch(() => undefined);
+    await task;
   }
 
   async #install(
@@ -95,19 +95,19 @@ export class Installation {
   ): Promise<void> {
     const key = JSON.stringify(stack);
     if (rendered === undefined && this.#stacks.has(key)) return;
-    const desired = rendered ?? NOTHING.desired;
+    const desired = rendered ?? EMPTY_CONTENT.desired;
     const options = { agent, cluster: reader.cluster, sha256 };
     // A stack's first commit has no orphans, and the search would list every kind.
     const isFirst = ![stack.name, ...stack.renamedFrom].some((name) => this.#contents.has(name));
     const leftovers =
-      rendered && !isFirst ? await findOrphans(stack, desired, options) : { leaving: [] };
+      rendered && !isFirst ? await findOrphans(stack, desired, options) : { orphans: [] };
     const content = { stack, desired, ...leftovers };
     if (rendered) this.#contents.set(stack.name, content);
     const contents = [content, ...this.#contents.values()];
     const resources = await findResources(contents, reader, { log: SILENT_LOG });
     this.#stacks.set(key, stack);
     const permissions = [...this.#stacks.values()].flatMap((each) => {
-      const latest = { ...(this.#contents.get(each.name) ?? NOTHING), stack: each };
+      const latest = { ...(this.#contents.get(each.name) ?? EMPTY_CONTENT), stack: each };
       return permissionsOf(latest, agent, resources, contents).agent;
     });
     await this.#grant(permissions);
@@ -169,7 +169,7 @@ async function createNamespace(name: string): Promise<boolean> {
     await admin().create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
     return true;
   } catch (error) {
-    if (!(error instanceof KubeRefusal)) throw error;
+    if (!(error instanceof KubeError)) throw error;
     return error.status === 409;
   }
 }

@@ -2,7 +2,7 @@ import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
 import type { ApplyRequest, ClusterPort } from "../../../src/ports/cluster-port.ts";
 
 /** Callbacks that run just before or after the agent's requests. */
-export interface Interposed {
+export interface RequestHooks {
   readonly beforeRead?: (ref: ObjectRef) => Promise<void>;
   readonly beforeCreate?: (ref: ObjectRef) => Promise<void>;
   readonly beforeDryRun?: () => Promise<void>;
@@ -16,7 +16,7 @@ export interface Interposed {
 }
 
 /** Wraps the cluster port, so that a test can act between the agent's decision and its write. */
-export function interpose(cluster: ClusterPort, actions: Interposed): ClusterPort {
+export function interpose(cluster: ClusterPort, actions: RequestHooks): ClusterPort {
   return {
     findKind: async (kind) => cluster.findKind(kind),
     async read(ref) {
@@ -33,9 +33,9 @@ export function interpose(cluster: ClusterPort, actions: Interposed): ClusterPor
         return cluster.apply(request);
       }
       await actions.beforeApply?.(request);
-      const answer = await cluster.apply(request);
+      const response = await cluster.apply(request);
       await actions.afterApply?.(request);
-      return answer;
+      return response;
     },
     async create(request) {
       await actions.beforeCreate?.(request.ref);
@@ -47,9 +47,9 @@ export function interpose(cluster: ClusterPort, actions: Interposed): ClusterPor
     },
     async patchOwnership(request) {
       await actions.beforePatch?.();
-      const answer = await cluster.patchOwnership(request);
+      const response = await cluster.patchOwnership(request);
       await actions.afterPatch?.();
-      return answer;
+      return response;
     },
     async delete(request) {
       await actions.beforeDelete?.();

@@ -7,11 +7,11 @@ type Interceptor = (send: () => Promise<unknown>) => Promise<unknown>;
 export interface NumberedRequests {
   readonly wrap: (cluster: ClusterPort) => ClusterPort;
   /** Restarts the count at 0, and intercepts request number `at` once. */
-  arm(at: number, deed: Interceptor): void;
+  arm(at: number, interceptor: Interceptor): void;
   /** Whether the intercepted request has been made. */
-  hasCome(): boolean;
+  hasIntercepted(): boolean;
   /** Fails all further requests, as if the process had been killed. */
-  cut(): void;
+  kill(): void;
 }
 
 /** Thrown to simulate that the process was killed. */
@@ -20,54 +20,54 @@ export class Killed extends Error {
 }
 
 export function numberRequests(): NumberedRequests {
-  let armed: { readonly at: number; readonly deed: Interceptor } | undefined;
+  let armed: { readonly at: number; readonly interceptor: Interceptor } | undefined;
   let next = 0;
-  let isCut = false;
-  async function pass<Answer>(send: () => Promise<Answer>): Promise<Answer> {
-    if (isCut) throw new Killed();
+  let isKilled = false;
+  async function intercept<Result>(send: () => Promise<Result>): Promise<Result> {
+    if (isKilled) throw new Killed();
     const number = next;
     next += 1;
     if (armed?.at !== number) return send();
-    const { deed } = armed;
+    const { interceptor } = armed;
     armed = undefined;
-    let answer: { readonly value: Answer } | undefined;
-    await deed(async () => {
-      answer = { value: await send() };
+    let response: { readonly value: Result } | undefined;
+    await interceptor(async () => {
+      response = { value: await send() };
     });
-    return answer === undefined ? send() : answer.value;
+    return response === undefined ? send() : response.value;
   }
   return {
-    wrap: (cluster) => numbered(cluster, pass),
-    arm(at, deed) {
-      armed = { at, deed };
+    wrap: (cluster) => wrapRequests(cluster, intercept),
+    arm(at, interceptor) {
+      armed = { at, interceptor };
       next = 0;
     },
-    hasCome: () => armed === undefined,
-    cut() {
-      isCut = true;
+    hasIntercepted: () => armed === undefined,
+    kill() {
+      isKilled = true;
     },
   };
 }
 
-type Pass = <Answer>(send: () => Promise<Answer>) => Promise<Answer>;
+type SendRequest = <Result>(send: () => Promise<Result>) => Promise<Result>;
 
-function numbered(cluster: ClusterPort, pass: Pass): ClusterPort {
+function wrapRequests(cluster: ClusterPort, intercept: SendRequest): ClusterPort {
   return {
     // Not counted, because discovery is usually cached.
     findKind: async (kind) => cluster.findKind(kind),
-    read: async (ref) => pass(async () => cluster.read(ref)),
-    readMany: async (refs) => pass(async () => cluster.readMany(refs)),
-    list: async (selection) => pass(async () => cluster.list(selection)),
+    read: async (ref) => intercept(async () => cluster.read(ref)),
+    readMany: async (refs) => intercept(async () => cluster.readMany(refs)),
+    list: async (selection) => intercept(async () => cluster.list(selection)),
     readCapabilities: async (isFresh) => cluster.readCapabilities(isFresh),
     findKindsOf: async (labelSelector, group) =>
-      pass(async () => cluster.findKindsOf(labelSelector, group)),
-    apply: async (request) => pass(async () => cluster.apply(request)),
-    create: async (request) => pass(async () => cluster.create(request)),
-    probeCreate: async (request) => pass(async () => cluster.probeCreate(request)),
-    patchOwnership: async (request) => pass(async () => cluster.patchOwnership(request)),
-    delete: async (request) => pass(async () => cluster.delete(request)),
+      intercept(async () => cluster.findKindsOf(labelSelector, group)),
+    apply: async (request) => intercept(async () => cluster.apply(request)),
+    create: async (request) => intercept(async () => cluster.create(request)),
+    probeCreate: async (request) => intercept(async () => cluster.probeCreate(request)),
+    patchOwnership: async (request) => intercept(async () => cluster.patchOwnership(request)),
+    delete: async (request) => intercept(async () => cluster.delete(request)),
     watch: (selection, onChange) => cluster.watch(selection, onChange),
-    recordEvent: async (event) => pass(async () => cluster.recordEvent(event)),
+    recordEvent: async (event) => intercept(async () => cluster.recordEvent(event)),
     requestCounts: () => cluster.requestCounts(),
     close: async () => cluster.close(),
   };

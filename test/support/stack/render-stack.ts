@@ -56,14 +56,14 @@ export interface RenderStack {
 
 /** The real renderers on a repository in memory. */
 export async function openRenderStack(options: Options = {}): Promise<RenderStack> {
-  const written = {
+  const stackConfig = {
     name: "shop",
     namespace: "store",
     source: { url: "repository", path: "app", ...options.source },
     ...options.config,
   };
   const parsed = parseConfig(
-    JSON.stringify({ cluster: { name: "test", connect: "kubeconfig" }, stacks: [written] }),
+    JSON.stringify({ cluster: { name: "test", connect: "kubeconfig" }, stacks: [stackConfig] }),
     "test.yaml",
   );
   const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
@@ -71,7 +71,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
   const workDir = options.workDir ?? (await folderWith({}));
   const searchPath = options.variables?.["PATH"] ?? pathWith("helm", "kustomize", "sops");
   const network = { token: undefined, httpsProxy: undefined, noProxy: undefined };
-  const surroundings = {
+  const environment = {
     ...network,
     workDir,
     configFolder: workDir,
@@ -79,7 +79,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     clock: SYSTEM_CLOCK,
   };
   const variables = { PATH: searchPath, HOME: workDir, ...options.variables };
-  const renderers = openRenderers(stack, surroundings, variables, options.timeoutMs);
+  const renderers = openRenderers(stack, environment, variables, options.timeoutMs);
   let nowMs = 0;
   const shared = {
     source: new FakeSource(),

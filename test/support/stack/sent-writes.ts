@@ -53,8 +53,8 @@ export function sentWrites(
 
 function idOf({ group, resource, namespace, name }: AuditEntry): string {
   const kind = KINDS[resource] ?? resource;
-  const place = resource === "namespaces" ? "" : namespace;
-  return [group === "" ? kind : `${kind}.${group}`, place, name]
+  const scope = resource === "namespaces" ? "" : namespace;
+  return [group === "" ? kind : `${kind}.${group}`, scope, name]
     .filter((part) => part !== "")
     .join("/");
 }

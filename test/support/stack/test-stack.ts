@@ -18,21 +18,21 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import { setLeader } from "../agent/leadership.ts";
-import { freshNamespace, type TestUser, takeUser } from "../cluster/real-cluster.ts";
+import { freshNamespace, type TestUser, reserveUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { eventually } from "../runner/eventually.ts";
 import { realClock } from "../time/real-clock.ts";
-import { connectStack, type WrittenSource } from "./connect-stack.ts";
+import { connectStack, type SourceSettings } from "./connect-stack.ts";
 import { createAgentAccount, installationOf } from "./installation.ts";
 
 /**
  * Registers a cleanup for the end of the test. A concurrent test must pass its own context's
  * `onTestFinished`.
  */
-export type WhenDone = (end: () => Promise<void>) => void;
+export type RegisterCleanup = (end: () => Promise<void>) => void;
 
 export interface TestStackOptions {
-  readonly whenDone?: WhenDone;
+  readonly registerCleanup?: RegisterCleanup;
   /** Reuses the objects and repository of an earlier stack, as after a restart of the agent. */
   readonly like?: TestStack;
   /** A user with roles that the test wrote, in place of the generated ServiceAccount. */
@@ -43,7 +43,7 @@ export interface TestStackOptions {
   /** The folder of the bare repository that `commit` writes to; by default it is the stack's source, too. */
   readonly repository?: string;
   /** Keys of the stack's `source` in place of the repository's folder: `{ url, caFile, tokenFile, username }`. */
-  readonly source?: WrittenSource;
+  readonly source?: SourceSettings;
   readonly clock?: ClockPort;
   /** Unindented lines of the stack's configuration, such as `mode: observe`. */
   readonly config?: readonly string[];
@@ -61,7 +61,7 @@ export interface TestStackOptions {
   readonly family?: {
     readonly names: readonly string[];
     readonly repositories?: ReadonlyMap<string, string>;
-    readonly open: StackRegistry;
+    readonly registry: StackRegistry;
   };
   /** Wraps the cluster port, so that a test can act at an exact moment. */
   readonly wrapCluster?: (cluster: ClusterPort) => ClusterPort;
@@ -76,12 +76,12 @@ export interface TestStack {
   readonly namespace: string;
   readonly agentNamespace: string;
   readonly repository: string;
-  readonly source: WrittenSource;
+  readonly source: SourceSettings;
   readonly user: TestUser;
   readonly stack: Reconciler;
   readonly lease: LeasePort;
   /** Every line that was logged, as JSON. */
-  readonly logged: readonly string[];
+  readonly logLines: readonly string[];
   commit(files: Files, message?: string): Promise<string>;
   /** Fetches the repository, then runs exactly one pass. */
   pass(): Promise<StackStatus>;
@@ -101,7 +101,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   const folder = await mkdtemp(join(tmpdir(), "lockstep-stack-"));
   const location = await chooseLocation(options, folder);
   const { repository, user } = location;
-  const logged: string[] = [];
+  const logLines: string[] = [];
   const installation = installationOf(user);
   const { stack, lease, config } = connectStack({
     ...location,
@@ -113,12 +113,12 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     config: options.config ?? [],
     renamedFrom: options.renamedFrom ?? [],
     siblings: siblingsOf(options.family, location),
-    family: options.family?.open ?? new StackRegistry(),
+    registry: options.family?.registry ?? new StackRegistry(),
     wrapCluster(cluster) {
       if (options.name === undefined && options.like === undefined) skipFirstMemberSearch(cluster);
       return options.wrapCluster?.(cluster) ?? cluster;
     },
-    log: recordingLog(logged),
+    log: recordingLog(logLines),
   });
   let running: { readonly end: AbortController; readonly loop: Promise<void> } | undefined;
   async function stop(): Promise<void> {
@@ -126,8 +126,8 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     await running?.loop;
     running = undefined;
   }
-  const { whenDone = onTestFinished } = options;
-  whenDone(async () => {
+  const { registerCleanup = onTestFinished } = options;
+  registerCleanup(async () => {
     await stop();
     await stack.close();
     await stack.setup.ports.cluster.close();
@@ -143,7 +143,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     ...location,
     stack,
     lease,
-    logged,
+    logLines,
     commit: async (files, message = "change") => commitFiles(repository, { files, message }),
     async pass() {
       await stack.source.fetch();
@@ -158,7 +158,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
         schedule: cronSchedule,
         lease,
         isOnePass: false,
-        hasConfirmed: false,
+        hasConfirmedPrune: false,
         timeoutMs,
         onStatus: () => undefined,
       });
@@ -194,7 +194,7 @@ function skipFirstMemberSearch(cluster: ClusterPort): void {
     cluster.findKindsOf = search;
     const hasEarlierNames = labelSelector.includes(" in ");
     if (hasEarlierNames) return search(labelSelector, ...scope);
-    return { kinds: [], unknown: [], unanswered: [] };
+    return { kinds: [], forbiddenKinds: [], unavailableKinds: [] };
   };
 }
 
@@ -209,26 +209,30 @@ type Location = Pick<
  */
 async function chooseLocation(options: TestStackOptions, folder: string): Promise<Location> {
   const { like, asAdminBecause } = options;
-  const user = asAdminBecause === undefined ? options.user : await takeUser();
-  const given: Partial<Location> = { ...options, ...like, ...(user === undefined ? {} : { user }) };
+  const user = asAdminBecause === undefined ? options.user : await reserveUser();
+  const provided: Partial<Location> = {
+    ...options,
+    ...like,
+    ...(user === undefined ? {} : { user }),
+  };
   const suffix = randomBytes(4).toString("hex");
-  const repository = given.repository ?? (await makeRepository(join(folder, "repository.git")));
-  const agentNamespace = given.agentNamespace ?? `agent-${suffix}`;
+  const repository = provided.repository ?? (await makeRepository(join(folder, "repository.git")));
+  const agentNamespace = provided.agentNamespace ?? `agent-${suffix}`;
   return {
-    name: given.name ?? `s-${suffix}`,
-    namespace: given.namespace ?? (await freshNamespace()),
+    name: provided.name ?? `s-${suffix}`,
+    namespace: provided.namespace ?? (await freshNamespace()),
     agentNamespace,
     repository,
-    source: given.source ?? { url: repository },
-    user: given.user ?? (await createAgentAccount(agentNamespace)),
+    source: provided.source ?? { url: repository },
+    user: provided.user ?? (await createAgentAccount(agentNamespace)),
   };
 }
 
 function siblingsOf(
   family: TestStackOptions["family"],
-  { name: own, source }: Location,
-): ReadonlyMap<string, WrittenSource> {
-  const names = (family?.names ?? []).filter((name) => name !== own);
+  { name: stackName, source }: Location,
+): ReadonlyMap<string, SourceSettings> {
+  const names = (family?.names ?? []).filter((name) => name !== stackName);
   return new Map(
     names.map((name) => {
       const url = family?.repositories?.get(name);

@@ -13,9 +13,10 @@ export async function untilSeen(stack: TestStack, ...targets: readonly Target[])
     const stored = await admin().get(target);
     const wanted = BigInt(resourceVersionOf(stored));
     await eventually(`the watch brings ${target.kind} ${target.name}`, () =>
-      stack.stack.cache.watches.all.some((following) =>
-        [...following.state().objects.values()].some(
-          (seen) => uidOf(seen) === uidOf(stored) && BigInt(resourceVersionOf(seen)) >= wanted,
+      stack.stack.cache.watches.all.some((watch) =>
+        [...watch.state().objects.values()].some(
+          (cached) =>
+            uidOf(cached) === uidOf(stored) && BigInt(resourceVersionOf(cached)) >= wanted,
         ),
       ),
     );

@@ -35,7 +35,11 @@ export class FakeClock implements ClockPort {
   async pass(byMs: number): Promise<void> {
     const endMs = this.#nowMs + byMs;
     await settle();
-    for (let next = this.#next(endMs); next !== undefined; next = this.#next(endMs)) {
+    for (
+      let next = this.#nextDueTimer(endMs);
+      next !== undefined;
+      next = this.#nextDueTimer(endMs)
+    ) {
       this.#timers.delete(next);
       this.#nowMs = Math.max(this.#nowMs, next.dueMs);
       next.callback();
@@ -44,7 +48,7 @@ export class FakeClock implements ClockPort {
     this.#nowMs = endMs;
   }
 
-  #next(endMs: number): Timer | undefined {
+  #nextDueTimer(endMs: number): Timer | undefined {
     return [...this.#timers]
       .filter(({ dueMs }) => dueMs <= endMs)
       .toSorted((a, b) => a.dueMs - b.dueMs)[0];
@@ -52,11 +56,11 @@ export class FakeClock implements ClockPort {
 }
 
 /** Event loop turns that are enough for all work that does not wait for a timer. */
-const ROUNDS = 10;
+const EVENT_LOOP_TURNS = 10;
 
 /** Runs all pending work that does not wait for a timer. */
 export async function settle(): Promise<void> {
-  for (let round = 0; round < ROUNDS; round += 1) {
+  for (let turn = 0; turn < EVENT_LOOP_TURNS; turn += 1) {
     await new Promise<void>((resolve) => {
       setImmediate(resolve);
     });

@@ -6,9 +6,9 @@ export interface FakeTimers extends Timers {
   pass(ms: number): void;
 }
 
-interface Waiting {
+interface PendingTimer {
   readonly id: number;
-  readonly at: number;
+  readonly dueMs: number;
   readonly run: () => void;
 }
 
@@ -17,35 +17,35 @@ const RUNS_MAX = 100_000;
 /** Creates timers whose clock starts at 2026-01-01T00:00:00Z. */
 export function fakeTimers(): FakeTimers {
   let now = Date.UTC(2026, 0, 1);
-  let count = 0;
-  let waiting: readonly Waiting[] = [];
+  let lastId = 0;
+  let pendingTimers: readonly PendingTimer[] = [];
 
-  function takeDue(end: number): Waiting | undefined {
-    const [next] = waiting.toSorted((a, b) => a.at - b.at || a.id - b.id);
-    if (next === undefined || next.at > end) return undefined;
-    waiting = waiting.filter((each) => each !== next);
+  function takeDue(endMs: number): PendingTimer | undefined {
+    const [next] = pendingTimers.toSorted((a, b) => a.dueMs - b.dueMs || a.id - b.id);
+    if (next === undefined || next.dueMs > endMs) return undefined;
+    pendingTimers = pendingTimers.filter((each) => each !== next);
     return next;
   }
 
   return {
     now: () => now,
     after: (ms, run) => {
-      count += 1;
-      const entry = { id: count, at: now + ms, run };
-      waiting = [...waiting, entry];
+      lastId += 1;
+      const entry = { id: lastId, dueMs: now + ms, run };
+      pendingTimers = [...pendingTimers, entry];
       return () => {
-        waiting = waiting.filter((each) => each !== entry);
+        pendingTimers = pendingTimers.filter((each) => each !== entry);
       };
     },
     pass: (ms) => {
-      const end = now + ms;
+      const endMs = now + ms;
       for (let runs = 0; runs < RUNS_MAX; runs += 1) {
-        const next = takeDue(end);
+        const next = takeDue(endMs);
         if (next === undefined) {
-          now = end;
+          now = endMs;
           return;
         }
-        now = Math.max(now, next.at);
+        now = Math.max(now, next.dueMs);
         next.run();
       }
       throw new Error(

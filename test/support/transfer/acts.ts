@@ -5,16 +5,16 @@ import {
   listAt,
 } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
-import { KubeRefusal, type Target, targetOf } from "../cluster/kube-client.ts";
+import { KubeError, type Target, targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { marked } from "../manifests/kube-manifests.ts";
+import { withMetadata } from "../manifests/kube-manifests.ts";
 import { entryOf } from "../ownership/managed-fields.ts";
-import type { DrawnAct, FuzzCase, Start } from "./draw-case.ts";
+import type { ForeignWrite, FuzzCase, Start } from "./draw-case.ts";
 import type { FuzzKind } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 
 /** The manager that the stacks' configuration allows. */
-export const ALLOWED = "tuner";
+export const ALLOWED_MANAGER = "tuner";
 export const EARLIER_NAME = "oldstep";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
@@ -24,8 +24,8 @@ export function targetIn(namespace: string, { kind, name }: FuzzCase): Target {
 
 /** Creates the object as it was before the first sync. */
 export async function createInitialObject(fuzzCase: FuzzCase, namespace: string): Promise<void> {
-  const { theirs } = fuzzCase;
-  const body = mergeParts(theirs, { metadata: { namespace } });
+  const { preexisting } = fuzzCase;
+  const body = mergeParts(preexisting, { metadata: { namespace } });
   await STARTS[fuzzCase.start](body, fuzzCase);
 }
 
@@ -33,9 +33,12 @@ const STARTS: Readonly<Record<Start, (body: JsonObject, fuzzCase: FuzzCase) => P
   {
     none: async () => undefined,
     "kubectl apply": async (body) =>
-      admin().create(marked(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }), {
-        as: "kubectl-client-side-apply",
-      }),
+      admin().create(
+        withMetadata(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }),
+        {
+          as: "kubectl-client-side-apply",
+        },
+      ),
     "kubectl create": async (body) => admin().create(body, { as: "kubectl-create" }),
     "our name, Update": async (body) => admin().create(body, { as: "lockstep" }),
     "an earlier name": async (body) => admin().apply(body, { as: EARLIER_NAME }),
@@ -53,27 +56,27 @@ const STARTS: Readonly<Record<Start, (body: JsonObject, fuzzCase: FuzzCase) => P
   };
 
 /** Performs a foreign write on a live object. A rejected write is skipped. */
-export async function runAct(
-  drawn: DrawnAct,
+export async function tryForeignWrite(
+  write: ForeignWrite,
   fuzzCase: FuzzCase,
   namespace: string,
 ): Promise<void> {
   try {
-    await doAct(drawn, fuzzCase, targetIn(namespace, fuzzCase));
+    await sendForeignWrite(write, fuzzCase, targetIn(namespace, fuzzCase));
   } catch (error) {
-    if (!(error instanceof KubeRefusal) || error.status >= 500) throw error;
+    if (!(error instanceof KubeError) || error.status >= 500) throw error;
   }
 }
 
 // oxlint-disable-next-line complexity -- one line for each act
-async function doAct(
-  { act, by, part, addition }: DrawnAct,
+async function sendForeignWrite(
+  { act, by, part, addition }: ForeignWrite,
   { kind, first }: FuzzCase,
   target: Target,
 ): Promise<void> {
   const identity = identityOf(target);
   const other = { ...target, apiVersion: kind.otherVersion ?? kind.apiVersion };
-  const elsewhere = identityOf(other);
+  const otherVersionIdentity = identityOf(other);
   switch (act) {
     case "co-own a part":
       await applyAs(by, mergeParts(identity, part.fields));
@@ -82,16 +85,16 @@ async function doAct(
       await applyAs(by, mergeParts(first, identity));
       return;
     case "copy our entry":
-      await copyOurs(target, { manager: by });
+      await copyLockstepEntry(target, { manager: by });
       return;
     case "copy our entry as legacy":
-      await copyOurs(target, { manager: "kubectl-client-side-apply" });
+      await copyLockstepEntry(target, { manager: "kubectl-client-side-apply" });
       return;
     case "copy our entry as ancient-changes":
-      await copyOurs(target, { manager: "ancient-changes" });
+      await copyLockstepEntry(target, { manager: "ancient-changes" });
       return;
     case "co-own at another version":
-      await applyAs(by, mergeParts(elsewhere, part.fields));
+      await applyAs(by, mergeParts(otherVersionIdentity, part.fields));
       return;
     case "add by apply":
       await applyAs(by, mergeParts(identity, addition));
@@ -103,26 +106,26 @@ async function doAct(
       await updateAs(by, other, addition);
       return;
     case "change a part":
-      await updateAs(by, target, changed(part.fields));
+      await updateAs(by, target, withChangedValues(part.fields));
       return;
     case "change a part and change it back":
-      await updateAs(by, target, changed(part.fields));
+      await updateAs(by, target, withChangedValues(part.fields));
       await updateAs(by, target, part.fields);
       return;
     case "allowed: add by update":
-      await updateAs(ALLOWED, target, kind.tuned);
+      await updateAs(ALLOWED_MANAGER, target, kind.allowedAddition);
       return;
     case "allowed: add by apply":
-      await applyAs(ALLOWED, mergeParts(identity, kind.tuned));
+      await applyAs(ALLOWED_MANAGER, mergeParts(identity, kind.allowedAddition));
       return;
     case "allowed: co-own a part":
-      await applyAs(ALLOWED, mergeParts(identity, part.fields));
+      await applyAs(ALLOWED_MANAGER, mergeParts(identity, part.fields));
       return;
     case "reset":
       await reset(target);
       return;
     case "strip our entry":
-      await stripOurs(target);
+      await removeLockstepEntry(target);
       return;
     case "twelve managers":
       await writeAsMany(target);
@@ -156,7 +159,7 @@ async function updateAs(as: string, target: Target, fields: JsonObject): Promise
 }
 
 /** Changes the values, but keeps the shape and the merge keys. */
-function changed(fields: JsonObject): JsonObject {
+function withChangedValues(fields: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]): [string, Json] => [
       name,
@@ -166,9 +169,9 @@ function changed(fields: JsonObject): JsonObject {
 }
 
 function changedValue(name: string, value: Json): Json {
-  if (isJsonObject(value)) return changed(value);
+  if (isJsonObject(value)) return withChangedValues(value);
   if (Array.isArray(value)) {
-    return value.map((item: Json) => (isJsonObject(item) ? changed(item) : item));
+    return value.map((item: Json) => (isJsonObject(item) ? withChangedValues(item) : item));
   }
   if (["name", "protocol", "operator", "key"].includes(name)) return value;
   if (typeof value === "number" && !/port/i.test(name)) return value + 1;
@@ -176,19 +179,24 @@ function changedValue(name: string, value: Json): Json {
 }
 
 /** Adds a copy of Lockstep's entry, as an Update by another manager. */
-async function copyOurs(target: Target, { manager }: { readonly manager: string }): Promise<void> {
+async function copyLockstepEntry(
+  target: Target,
+  { manager }: { readonly manager: string },
+): Promise<void> {
   const live = await admin().get(target);
-  const own = entryOf(live, "lockstep Apply");
+  const lockstepEntry = entryOf(live, "lockstep Apply");
   // Replacing an existing entry would leave its fields without an owner.
-  if (own === undefined || entryOf(live, `${manager} Update`) !== undefined) return;
-  const copy = { ...own, manager, operation: "Update" };
+  if (lockstepEntry === undefined || entryOf(live, `${manager} Update`) !== undefined) return;
+  const copy = { ...lockstepEntry, manager, operation: "Update" };
   await writeEntries(target, live, [...listAt(live, "metadata", "managedFields"), copy]);
 }
 
-async function stripOurs(target: Target): Promise<void> {
+async function removeLockstepEntry(target: Target): Promise<void> {
   const live = await admin().get(target);
-  const own = entryOf(live, "lockstep Apply");
-  const others = listAt(live, "metadata", "managedFields").filter((entry) => entry !== own);
+  const lockstepEntry = entryOf(live, "lockstep Apply");
+  const others = listAt(live, "metadata", "managedFields").filter(
+    (entry) => entry !== lockstepEntry,
+  );
   if (others.length > 0) await writeEntries(target, live, others);
 }
 

@@ -6,9 +6,9 @@ import {
   listAt,
 } from "../../../src/core/model/object/json.ts";
 import { entriesOf, entryOf, ownedPaths, ownersOf } from "../ownership/managed-fields.ts";
-import { ALLOWED } from "./acts.ts";
+import { ALLOWED_MANAGER } from "./acts.ts";
 import type { FuzzCase } from "./draw-case.ts";
-import type { Part } from "./kinds.ts";
+import type { DroppableFields } from "./kinds.ts";
 import { findMissingFields, valueIn } from "./merge-parts.ts";
 
 /** The versions of one object that the checks compare. */
@@ -17,7 +17,7 @@ export interface CheckedObjects {
   readonly before: JsonObject;
   readonly after: JsonObject;
   /** The result of creating the last commit's manifest from scratch. */
-  readonly clean: JsonObject;
+  readonly fresh: JsonObject;
 }
 
 /**
@@ -28,61 +28,63 @@ export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly
   const { before, after } = objects;
   return [
     ...findMissing(fuzzCase, after),
-    ...findRemains(fuzzCase, objects),
+    ...findLeftovers(fuzzCase, objects),
     ...findAdditions(before, after),
-    ...findLost(before, after),
+    ...findUnwantedChanges(before, after),
   ];
 }
 
 /** Finds fields in Git that are missing from the object. */
 function findMissing({ last }: FuzzCase, after: JsonObject): readonly string[] {
   return findMissingFields(last, after).map(
-    ({ location: place, value }) =>
-      `Git's ${place.join(" ")} = ${JSON.stringify(value)} is not there`,
+    ({ location: path, value }) =>
+      `Git's ${path.join(" ")} = ${JSON.stringify(value)} is not there`,
   );
 }
 
 /** Finds fields that Git dropped but that remain, unless an allowed manager owns them. */
-export function findRemains(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
-  const { before, after, clean } = objects;
+export function findLeftovers(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
+  const { before, after, fresh } = objects;
   const { kind, last } = fuzzCase;
   const kept = allowedOwned(before);
   const dropped = kind.parts.filter((part) => findMissingFields(part.fields, last).length > 0);
   return dropped
-    .filter((part) => !kept.some((path) => path === part.owned))
+    .filter((part) => !kept.some((path) => path === part.ownedPath))
     .flatMap((part) =>
-      findMissingFields(part.fields, last).flatMap((lack) => remains(part, lack, { after, clean })),
+      findMissingFields(part.fields, last).flatMap((droppedField) =>
+        describeLeftover(part, droppedField, { after, fresh }),
+      ),
     );
 }
 
-function remains(
-  part: Part,
-  { location: place, value }: { readonly location: readonly string[]; readonly value: Json },
-  { after, clean }: Pick<CheckedObjects, "after" | "clean">,
+function describeLeftover(
+  part: DroppableFields,
+  { location: path, value }: { readonly location: readonly string[]; readonly value: Json },
+  { after, fresh }: Pick<CheckedObjects, "after" | "fresh">,
 ): readonly string[] {
-  const there = valueIn(after, place);
-  if (there === undefined || !holdsValue(there, value)) return [];
+  const liveValue = valueIn(after, path);
+  if (liveValue === undefined || !containsValue(liveValue, value)) return [];
   // The server itself adds some empty maps to built-in kinds.
-  if (isJsonEqual(there, valueIn(clean, place))) return [];
-  return [`${part.owned}: ${place.join(" ")} = ${JSON.stringify(there)} remains`];
+  if (isJsonEqual(liveValue, valueIn(fresh, path))) return [];
+  return [`${part.ownedPath}: ${path.join(" ")} = ${JSON.stringify(liveValue)} remains`];
 }
 
 /**
  * Whether any part of a dropped value remains. A map may stay for another manager's keys, but an
  * empty map counts as remaining.
  */
-function holdsValue(there: Json, value: Json): boolean {
-  if (isJsonObject(there) && isJsonObject(value)) {
-    const isBare = Object.keys(there).length === 0;
+function containsValue(liveValue: Json, value: Json): boolean {
+  if (isJsonObject(liveValue) && isJsonObject(value)) {
+    const isEmpty = Object.keys(liveValue).length === 0;
     return (
-      isBare ||
+      isEmpty ||
       Object.keys(value).some((name) => {
-        const [left, right] = [there[name], value[name]];
-        return left !== undefined && right !== undefined && holdsValue(left, right);
+        const [left, right] = [liveValue[name], value[name]];
+        return left !== undefined && right !== undefined && containsValue(left, right);
       })
     );
   }
-  return isJsonEqual(there, value);
+  return isJsonEqual(liveValue, value);
 }
 
 /**
@@ -91,32 +93,37 @@ function holdsValue(there: Json, value: Json): boolean {
  */
 function findAdditions(before: JsonObject, after: JsonObject): readonly string[] {
   const merged = [before, after].flatMap((object) => ownedPaths(object, "ancient-changes Update"));
-  return addedPlaces(withoutBookkeeping(after), [])
+  return foreignAdditionPaths(withoutBookkeeping(after), [])
     .filter(
       (place) =>
         !merged.some(
           (path) => path.endsWith(`.${place.at(-1)}`) || path.endsWith(`["${place.at(-1)}"]`),
         ),
     )
-    .filter((place) => !isForgotten(place.join("."), after))
-    .map((place) => `the foreign addition at ${place.join(" ")} remains`);
+    .filter((path) => !lostOwner(path.join("."), after))
+    .map((path) => `the foreign addition at ${path.join(" ")} remains`);
 }
 
 /** Whether a label lost its owner when the server merged the oldest managers. */
-function isForgotten(path: string, object: JsonObject): boolean {
+function lostOwner(path: string, object: JsonObject): boolean {
   return path.includes("labels.many-") && ownersOf(object, path).length === 0;
 }
 
-function addedPlaces(value: Json, place: readonly string[]): readonly (readonly string[])[] {
+function foreignAdditionPaths(
+  value: Json,
+  path: readonly string[],
+): readonly (readonly string[])[] {
   if (Array.isArray(value)) {
-    return value.flatMap((item: Json, index) => addedPlaces(item, [...place, String(index)]));
+    return value.flatMap((item: Json, index) =>
+      foreignAdditionPaths(item, [...path, String(index)]),
+    );
   }
   if (isJsonObject(value)) {
     return Object.entries(value).flatMap(([name, child]) =>
-      /^(?:zz|many-)/.test(name) ? [[...place, name]] : addedPlaces(child, [...place, name]),
+      /^(?:zz|many-)/.test(name) ? [[...path, name]] : foreignAdditionPaths(child, [...path, name]),
     );
   }
-  return typeof value === "string" && /^zz/i.test(value) ? [[...place, value]] : [];
+  return typeof value === "string" && /^zz/i.test(value) ? [[...path, value]] : [];
 }
 
 /** Keeps only the labels and annotations of the metadata. */
@@ -127,9 +134,9 @@ function withoutBookkeeping(object: JsonObject): JsonObject {
 }
 
 /** Finds changes to allowed managers' entries and to protected fields. */
-function findLost(before: JsonObject, after: JsonObject): readonly string[] {
+function findUnwantedChanges(before: JsonObject, after: JsonObject): readonly string[] {
   const kept = entriesOf(before).filter(
-    (name) => name.startsWith(`${ALLOWED} `) || name === "operator Update status",
+    (name) => name.startsWith(`${ALLOWED_MANAGER} `) || name === "operator Update status",
   );
   const entries = kept.flatMap((name) =>
     isJsonEqual(entryOf(before, name) ?? null, entryOf(after, name) ?? null)
@@ -140,9 +147,9 @@ function findLost(before: JsonObject, after: JsonObject): readonly string[] {
     ["status", "phase"],
     ["metadata", "finalizers"],
     ["spec", "clusterIP"],
-  ].flatMap((place) => {
-    const [was, is] = [valueIn(before, place), valueIn(after, place)];
-    return isJsonEqual(was ?? null, is ?? null) ? [] : [`${place.join(" ")} has changed`];
+  ].flatMap((path) => {
+    const [was, is] = [valueIn(before, path), valueIn(after, path)];
+    return isJsonEqual(was ?? null, is ?? null) ? [] : [`${path.join(" ")} has changed`];
   });
   const bad =
     listAt(after, "metadata", "managedFields").length === 0 ? ["no ownership is left"] : [];
@@ -151,6 +158,6 @@ function findLost(before: JsonObject, after: JsonObject): readonly string[] {
 
 function allowedOwned(object: JsonObject): readonly string[] {
   return entriesOf(object)
-    .filter((name) => name.startsWith(`${ALLOWED} `))
+    .filter((name) => name.startsWith(`${ALLOWED_MANAGER} `))
     .flatMap((name) => ownedPaths(object, name));
 }

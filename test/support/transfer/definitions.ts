@@ -1,13 +1,13 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
-const TEXTS: JsonObject = { type: "object", additionalProperties: { type: "string" } };
-const LIST_OF_TEXT = { type: "array", items: { type: "string" } } as const;
+const STRING_MAP: JsonObject = { type: "object", additionalProperties: { type: "string" } };
+const STRING_LIST = { type: "array", items: { type: "string" } } as const;
 
 const GADGET_SPEC: JsonObject = {
   type: "object",
   properties: {
     size: { type: "integer" },
-    settings: TEXTS,
+    settings: STRING_MAP,
     rules: {
       type: "array",
       "x-kubernetes-list-type": "map",
@@ -18,9 +18,9 @@ const GADGET_SPEC: JsonObject = {
         properties: { name: { type: "string" }, level: { type: "integer" } },
       },
     },
-    tags: { ...LIST_OF_TEXT, "x-kubernetes-list-type": "set" },
-    steps: { ...LIST_OF_TEXT, "x-kubernetes-list-type": "atomic" },
-    nested: { type: "object", properties: { deep: TEXTS } },
+    tags: { ...STRING_LIST, "x-kubernetes-list-type": "set" },
+    steps: { ...STRING_LIST, "x-kubernetes-list-type": "atomic" },
+    nested: { type: "object", properties: { deep: STRING_MAP } },
   },
 };
 

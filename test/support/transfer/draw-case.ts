@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
-import { FUZZ_KINDS, type FuzzKind, type Part } from "./kinds.ts";
+import { FUZZ_KINDS, type FuzzKind, type DroppableFields } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 
 /** How an object is created before the first sync. */
@@ -20,7 +20,7 @@ const STARTS = [
 export type Start = (typeof STARTS)[number];
 
 /** What other managers do to a managed object. */
-const ACTS = [
+const WRITE_KINDS = [
   "co-own a part",
   "co-own a part",
   "co-own all",
@@ -44,16 +44,16 @@ const ACTS = [
   "add a finalizer",
   "forge our name",
 ] as const;
-type Act = (typeof ACTS)[number];
+type WriteKind = (typeof WRITE_KINDS)[number];
 
 /** Field manager names of interactive clients. */
-const PEOPLE = ["kubectl-edit", "k9s", "Mozilla", "aaa", "zzz", "kubectl-patch"] as const;
+const CLIENT_MANAGERS = ["kubectl-edit", "k9s", "Mozilla", "aaa", "zzz", "kubectl-patch"] as const;
 
 /** A foreign write with its random parameters. */
-export interface DrawnAct {
-  readonly act: Act;
+export interface ForeignWrite {
+  readonly act: WriteKind;
   readonly by: string;
-  readonly part: Part;
+  readonly part: DroppableFields;
   readonly addition: JsonObject;
 }
 
@@ -64,53 +64,59 @@ export interface FuzzCase {
   readonly name: string;
   readonly start: Start;
   /** The object as it was created by hand, in the first commit, and in the last commit. */
-  readonly theirs: JsonObject;
+  readonly preexisting: JsonObject;
   readonly first: JsonObject;
   readonly last: JsonObject;
-  readonly acts: readonly DrawnAct[];
+  readonly writes: readonly ForeignWrite[];
 }
 
-export function drawCase(seed: number): FuzzCase {
-  const dice = seededRandom(seed);
+export function generateCase(seed: number): FuzzCase {
+  const random = seededRandom(seed);
   const kind = FUZZ_KINDS[seed % FUZZ_KINDS.length] ?? FUZZ_KINDS[0];
   const name = `o-${seed}`;
-  const before = kind.parts.filter(() => dice.chance(0.8));
-  const first = before.filter(() => dice.chance(0.9));
-  const last = first.filter(() => dice.chance(0.4));
-  const start = dice.pick(STARTS);
-  const extra = drawOne(dice, kind.additions) ?? {};
+  const before = kind.parts.filter(() => random.chance(0.8));
+  const first = before.filter(() => random.chance(0.9));
+  const last = first.filter(() => random.chance(0.4));
+  const start = random.pick(STARTS);
+  const extra = pickOne(random, kind.additions) ?? {};
   return {
     seed,
     kind,
     name,
     start,
-    theirs: mergeParts(bodyOf(kind, name, before), extra),
+    preexisting: mergeParts(bodyOf(kind, name, before), extra),
     first: bodyOf(kind, name, first),
     last: bodyOf(kind, name, last),
-    acts: Array.from({ length: dice.int(5) }, () => drawAct(dice, kind, first)),
+    writes: Array.from({ length: random.int(5) }, () => generateWrite(random, kind, first)),
   };
 }
 
 /** Describes a case on one line. */
-export function briefCase({ seed, kind, start, acts }: FuzzCase): string {
-  const told = acts.map(({ act, by, part }) => `${act} (${by}, ${part.owned})`).join("; ");
-  return `seed ${seed}: ${kind.kind}, start: ${start}; then: ${told}`;
+export function describeCase({ seed, kind, start, writes }: FuzzCase): string {
+  const writeSummary = writes
+    .map(({ act, by, part }) => `${act} (${by}, ${part.ownedPath})`)
+    .join("; ");
+  return `seed ${seed}: ${kind.kind}, start: ${start}; then: ${writeSummary}`;
 }
 
-function drawAct(dice: Random, kind: FuzzKind, parts: readonly Part[]): DrawnAct {
+function generateWrite(
+  random: Random,
+  kind: FuzzKind,
+  parts: readonly DroppableFields[],
+): ForeignWrite {
   return {
-    act: dice.pick(ACTS),
-    by: dice.pick(PEOPLE),
-    part: drawOne(dice, parts) ?? { fields: {}, owned: "" },
-    addition: drawOne(dice, kind.additions) ?? {},
+    act: random.pick(WRITE_KINDS),
+    by: random.pick(CLIENT_MANAGERS),
+    part: pickOne(random, parts) ?? { fields: {}, ownedPath: "" },
+    addition: pickOne(random, kind.additions) ?? {},
   };
 }
 
-function drawOne<Item>(dice: Random, items: readonly Item[]): Item | undefined {
-  return items[dice.int(items.length)];
+function pickOne<Item>(random: Random, items: readonly Item[]): Item | undefined {
+  return items[random.int(items.length)];
 }
 
-function bodyOf(kind: FuzzKind, name: string, parts: readonly Part[]): JsonObject {
+function bodyOf(kind: FuzzKind, name: string, parts: readonly DroppableFields[]): JsonObject {
   const start = { apiVersion: kind.apiVersion, kind: kind.kind, metadata: { name }, ...kind.base };
   return parts.map(({ fields }) => fields).reduce(mergeParts, start);
 }

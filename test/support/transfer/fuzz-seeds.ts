@@ -3,8 +3,8 @@ import { suiteSize } from "../runner/soak.ts";
 /**
  * The number of seeds to run. Each group of seeds shares a stack, and the groups run concurrently.
  */
-const SEEDS = suiteSize({ sample: 10, soak: 320 });
-export const GROUP = 40;
+const SEED_COUNT = suiteSize({ sample: 10, soak: 320 });
+export const GROUP_SIZE = 40;
 
 /**
  * The seeds to run, in groups. `TRANSFER_SEED=17` or `TRANSFER_SEEDS=400-799` overrides the
@@ -13,15 +13,15 @@ export const GROUP = 40;
 export function groupSeeds(): readonly (readonly number[])[] {
   const { from, to } = seedRange();
   const seeds = Array.from({ length: to - from + 1 }, (_, index) => from + index);
-  const count = Math.ceil(seeds.length / GROUP);
+  const count = Math.ceil(seeds.length / GROUP_SIZE);
   return Array.from({ length: count }, (_, index) =>
-    seeds.slice(index * GROUP, (index + 1) * GROUP),
+    seeds.slice(index * GROUP_SIZE, (index + 1) * GROUP_SIZE),
   );
 }
 
 function seedRange(): { readonly from: number; readonly to: number } {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
   const { TRANSFER_SEED: one, TRANSFER_SEEDS: range } = process.env;
-  const [from = "0", to = from] = (one ?? range ?? `0-${SEEDS - 1}`).split("-");
+  const [from = "0", to = from] = (one ?? range ?? `0-${SEED_COUNT - 1}`).split("-");
   return { from: Number(from), to: Number(to) };
 }

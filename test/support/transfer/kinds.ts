@@ -1,10 +1,10 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 /** Fields that Git may set and later drop. Their values differ from the server's defaults. */
-export interface Part {
+export interface DroppableFields {
   readonly fields: JsonObject;
   /** A path, as `ownedPaths` formats it, whose owner counts as the owner of these fields. */
-  readonly owned: string;
+  readonly ownedPath: string;
 }
 
 /** One kind of object of the fuzzer. */
@@ -15,27 +15,27 @@ export interface FuzzKind {
   readonly otherVersion?: string;
   /** The fields that every object of the kind keeps. */
   readonly base: JsonObject;
-  readonly parts: readonly Part[];
+  readonly parts: readonly DroppableFields[];
   /** Foreign additions. Each has `zz` in a name or value. */
   readonly additions: readonly JsonObject[];
   /** An allowed manager's addition, which contains `tuned`. */
-  readonly tuned: JsonObject;
+  readonly allowedAddition: JsonObject;
   /** The value written to the status subresource. */
   readonly status?: JsonObject;
 }
 
-const META_PARTS: readonly Part[] = [
-  { fields: { metadata: { labels: { part: "one" } } }, owned: "metadata.labels.part" },
+const META_PARTS: readonly DroppableFields[] = [
+  { fields: { metadata: { labels: { part: "one" } } }, ownedPath: "metadata.labels.part" },
   {
     fields: { metadata: { annotations: { "parts.example/a": "äöü" } } },
-    owned: "metadata.annotations.parts.example/a",
+    ownedPath: "metadata.annotations.parts.example/a",
   },
 ];
 const META_ADDITIONS: readonly JsonObject[] = [
   { metadata: { labels: { zz: "1" } } },
   { metadata: { annotations: { "zz.example/note": "by hand" } } },
 ];
-const TUNED: JsonObject = { metadata: { annotations: { tuned: "yes" } } };
+const ALLOWED_ADDITION: JsonObject = { metadata: { annotations: { tuned: "yes" } } };
 
 function inContainer(fields: JsonObject): JsonObject {
   return { spec: { template: { spec: { containers: [{ name: "web", ...fields }] } } } };
@@ -64,41 +64,41 @@ const DEPLOYMENT: FuzzKind = {
   },
   parts: [
     ...META_PARTS,
-    { fields: { spec: { replicas: 2 } }, owned: "spec.replicas" },
-    { fields: { spec: { minReadySeconds: 5 } }, owned: "spec.minReadySeconds" },
+    { fields: { spec: { replicas: 2 } }, ownedPath: "spec.replicas" },
+    { fields: { spec: { minReadySeconds: 5 } }, ownedPath: "spec.minReadySeconds" },
     {
       fields: inPod({ containers: [{ name: "side", image: "side:1" }] }),
-      owned: `${POD}.containers[{"name":"side"}].image`,
+      ownedPath: `${POD}.containers[{"name":"side"}].image`,
     },
     {
       fields: inContainer({ env: [{ name: "A", value: "1" }] }),
-      owned: `${WEB}.env[{"name":"A"}].value`,
+      ownedPath: `${WEB}.env[{"name":"A"}].value`,
     },
     {
       fields: inContainer({ env: [{ name: "B", value: "2" }] }),
-      owned: `${WEB}.env[{"name":"B"}].value`,
+      ownedPath: `${WEB}.env[{"name":"B"}].value`,
     },
-    { fields: inContainer({ args: ["--a", "--b"] }), owned: `${WEB}.args` },
+    { fields: inContainer({ args: ["--a", "--b"] }), ownedPath: `${WEB}.args` },
     {
       fields: inContainer({ resources: { requests: { cpu: "100m" } } }),
-      owned: `${WEB}.resources.requests.cpu`,
+      ownedPath: `${WEB}.resources.requests.cpu`,
     },
     {
       fields: inContainer({ ports: [{ containerPort: 81, protocol: "TCP" }] }),
-      owned: `${WEB}.ports[{"containerPort":81,"protocol":"TCP"}].containerPort`,
+      ownedPath: `${WEB}.ports[{"containerPort":81,"protocol":"TCP"}].containerPort`,
     },
     {
       fields: inContainer({ securityContext: { runAsUser: 7 } }),
-      owned: `${WEB}.securityContext.runAsUser`,
+      ownedPath: `${WEB}.securityContext.runAsUser`,
     },
-    { fields: inPod({ nodeSelector: { disk: "ssd" } }), owned: `${POD}.nodeSelector` },
+    { fields: inPod({ nodeSelector: { disk: "ssd" } }), ownedPath: `${POD}.nodeSelector` },
     {
       fields: inPod({ tolerations: [{ key: "a", operator: "Exists" }] }),
-      owned: `${POD}.tolerations`,
+      ownedPath: `${POD}.tolerations`,
     },
     {
       fields: { spec: { template: { metadata: { annotations: { mark: "1" } } } } },
-      owned: "spec.template.metadata.annotations.mark",
+      ownedPath: "spec.template.metadata.annotations.mark",
     },
   ],
   additions: [
@@ -109,7 +109,7 @@ const DEPLOYMENT: FuzzKind = {
     inContainer({ resources: { limits: { "zz.example/gpu": "1" } } }),
     { spec: { template: { metadata: { annotations: { zz: "1" } } } } },
   ],
-  tuned: inContainer({ env: [{ name: "TUNED", value: "tuned" }] }),
+  allowedAddition: inContainer({ env: [{ name: "TUNED", value: "tuned" }] }),
   status: { observedGeneration: 1 },
 };
 
@@ -121,17 +121,20 @@ const SERVICE: FuzzKind = {
     ...META_PARTS,
     {
       fields: { spec: { ports: [{ name: "admin", port: 81, protocol: "TCP" }] } },
-      owned: 'spec.ports[{"port":81,"protocol":"TCP"}].name',
+      ownedPath: 'spec.ports[{"port":81,"protocol":"TCP"}].name',
     },
     {
       fields: { spec: { publishNotReadyAddresses: true } },
-      owned: "spec.publishNotReadyAddresses",
+      ownedPath: "spec.publishNotReadyAddresses",
     },
-    { fields: { spec: { externalIPs: ["192.0.2.1"] } }, owned: "spec.externalIPs" },
-    { fields: { spec: { internalTrafficPolicy: "Local" } }, owned: "spec.internalTrafficPolicy" },
+    { fields: { spec: { externalIPs: ["192.0.2.1"] } }, ownedPath: "spec.externalIPs" },
+    {
+      fields: { spec: { internalTrafficPolicy: "Local" } },
+      ownedPath: "spec.internalTrafficPolicy",
+    },
   ],
   additions: [...META_ADDITIONS, { spec: { ports: [{ name: "zz", port: 99, protocol: "TCP" }] } }],
-  tuned: TUNED,
+  allowedAddition: ALLOWED_ADDITION,
 };
 
 const CONFIG_MAP: FuzzKind = {
@@ -140,12 +143,12 @@ const CONFIG_MAP: FuzzKind = {
   base: { data: { keep: "1" } },
   parts: [
     ...META_PARTS,
-    { fields: { data: { a: "1" } }, owned: "data.a" },
-    { fields: { data: { "b.c": "x\ny" } }, owned: "data.b.c" },
-    { fields: { binaryData: { blob: "AAEC" } }, owned: "binaryData.blob" },
+    { fields: { data: { a: "1" } }, ownedPath: "data.a" },
+    { fields: { data: { "b.c": "x\ny" } }, ownedPath: "data.b.c" },
+    { fields: { binaryData: { blob: "AAEC" } }, ownedPath: "binaryData.blob" },
   ],
   additions: [...META_ADDITIONS, { data: { zz: "1" } }, { binaryData: { zz: "AAEC" } }],
-  tuned: { data: { tuned: "yes" } },
+  allowedAddition: { data: { tuned: "yes" } },
 };
 
 /**
@@ -159,15 +162,15 @@ const GADGET: FuzzKind = {
   base: { spec: { size: 1 } },
   parts: [
     ...META_PARTS,
-    { fields: { spec: { settings: { a: "1" } } }, owned: "spec.settings.a" },
-    { fields: { spec: { settings: { "": "empty" } } }, owned: "spec.settings." },
+    { fields: { spec: { settings: { a: "1" } } }, ownedPath: "spec.settings.a" },
+    { fields: { spec: { settings: { "": "empty" } } }, ownedPath: "spec.settings." },
     {
       fields: { spec: { rules: [{ name: "r", level: 2 }] } },
-      owned: 'spec.rules[{"name":"r"}].level',
+      ownedPath: 'spec.rules[{"name":"r"}].level',
     },
-    { fields: { spec: { tags: ["x"] } }, owned: 'spec.tags["x"]' },
-    { fields: { spec: { steps: ["one", "two"] } }, owned: "spec.steps" },
-    { fields: { spec: { nested: { deep: { value: "v" } } } }, owned: "spec.nested.deep.value" },
+    { fields: { spec: { tags: ["x"] } }, ownedPath: 'spec.tags["x"]' },
+    { fields: { spec: { steps: ["one", "two"] } }, ownedPath: "spec.steps" },
+    { fields: { spec: { nested: { deep: { value: "v" } } } }, ownedPath: "spec.nested.deep.value" },
   ],
   additions: [
     ...META_ADDITIONS,
@@ -176,7 +179,7 @@ const GADGET: FuzzKind = {
     { spec: { tags: ["zz"] } },
     { spec: { nested: { deep: { zz: "1" } } } },
   ],
-  tuned: { spec: { settings: { tuned: "yes" } } },
+  allowedAddition: { spec: { settings: { tuned: "yes" } } },
   status: { phase: "Going" },
 };
 
@@ -187,16 +190,16 @@ const LOOSE: FuzzKind = {
   base: { spec: { size: 1 } },
   parts: [
     ...META_PARTS,
-    { fields: { spec: { free: { a: "1" } } }, owned: "spec.free.a" },
+    { fields: { spec: { free: { a: "1" } } }, ownedPath: "spec.free.a" },
     {
       fields: { spec: { free: { "schlüssel 🔑/~": { deep: 1 } } } },
-      owned: "spec.free.schlüssel 🔑/~.deep",
+      ownedPath: "spec.free.schlüssel 🔑/~.deep",
     },
-    { fields: { spec: { list: [{ name: "first", value: 1 }] } }, owned: "spec.list" },
-    { fields: { spec: { "": { "": "empty" } } }, owned: "spec.." },
+    { fields: { spec: { list: [{ name: "first", value: 1 }] } }, ownedPath: "spec.list" },
+    { fields: { spec: { "": { "": "empty" } } }, ownedPath: "spec.." },
   ],
   additions: [...META_ADDITIONS, { spec: { free: { zz: "1" } } }, { spec: { zz: { a: [1, 2] } } }],
-  tuned: { spec: { free: { tuned: "yes" } } },
+  allowedAddition: { spec: { free: { tuned: "yes" } } },
   status: { phase: "Going" },
 };
 
@@ -210,9 +213,9 @@ const AUTOSCALER: FuzzKind = {
       scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "none" },
     },
   },
-  parts: [...META_PARTS, { fields: { spec: { minReplicas: 3 } }, owned: "spec.minReplicas" }],
+  parts: [...META_PARTS, { fields: { spec: { minReplicas: 3 } }, ownedPath: "spec.minReplicas" }],
   additions: META_ADDITIONS,
-  tuned: TUNED,
+  allowedAddition: ALLOWED_ADDITION,
 };
 
 /** Seeds cycle through the kinds in this order. */

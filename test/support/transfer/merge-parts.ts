@@ -7,7 +7,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 
 /** The merge keys of the lists in the fuzzer's kinds. */
-const ITEM_NAMES = ["name", "mountPath", "containerPort", "port"];
+const MERGE_KEYS = ["name", "mountPath", "containerPort", "port"];
 
 /** Merges maps by key and lists by item. For other values, the second body wins. */
 export function mergeParts(first: JsonObject, second: JsonObject): JsonObject {
@@ -19,9 +19,9 @@ export function mergeParts(first: JsonObject, second: JsonObject): JsonObject {
 }
 
 /** The merge key and value that identify a list item. */
-function itemName(item: Json): string {
+function itemKey(item: Json): string {
   if (!isJsonObject(item)) return JSON.stringify(item);
-  const name = ITEM_NAMES.find((each) => Object.hasOwn(item, each));
+  const name = MERGE_KEYS.find((each) => Object.hasOwn(item, each));
   return name === undefined ? JSON.stringify(item) : `${name}=${JSON.stringify(item[name])}`;
 }
 
@@ -29,11 +29,11 @@ function mergeValues(first: Json | undefined, second: Json): Json {
   if (isJsonObject(first) && isJsonObject(second)) return mergeParts(first, second);
   if (!isJsonList(first) || !isJsonList(second)) return second;
   const kept = first.map((item) => {
-    const other = second.find((each) => itemName(each) === itemName(item));
+    const other = second.find((each) => itemKey(each) === itemKey(item));
     return other === undefined ? item : mergeValues(item, other);
   });
-  const fresh = second.filter((item) => !first.some((each) => itemName(each) === itemName(item)));
-  return [...kept, ...fresh];
+  const newItems = second.filter((item) => !first.some((each) => itemKey(each) === itemKey(item)));
+  return [...kept, ...newItems];
 }
 
 /** Something that is in the first body and not in the second. */
@@ -47,30 +47,31 @@ export interface MissingField {
 export function findMissingFields(
   first: Json,
   second: Json | undefined,
-  place: readonly string[] = [],
+  path: readonly string[] = [],
 ): readonly MissingField[] {
-  if (second === undefined) return [{ location: place, value: first }];
+  if (second === undefined) return [{ location: path, value: first }];
   if (isJsonObject(first) && isJsonObject(second)) {
     return Object.entries(first).flatMap(([name, value]) =>
-      findMissingFields(value, second[name], [...place, name]),
+      findMissingFields(value, second[name], [...path, name]),
     );
   }
   if (isJsonList(first) && isJsonList(second)) {
     return first.flatMap((item) => {
-      const name = itemName(item);
-      const other = second.find((each) => itemName(each) === name);
-      return findMissingFields(item, other, [...place, name]);
+      const name = itemKey(item);
+      const other = second.find((each) => itemKey(each) === name);
+      return findMissingFields(item, other, [...path, name]);
     });
   }
-  return isJsonEqual(first, second) ? [] : [{ location: place, value: first }];
+  return isJsonEqual(first, second) ? [] : [{ location: path, value: first }];
 }
 
 /** The value at a path. */
-export function valueIn(body: Json, place: readonly string[]): Json | undefined {
-  let here: Json | undefined = body;
-  for (const name of place) {
-    if (isJsonList(here)) here = here.find((item) => itemName(item) === name);
-    else here = isJsonObject(here) && Object.hasOwn(here, name) ? here[name] : undefined;
+export function valueIn(body: Json, path: readonly string[]): Json | undefined {
+  let current: Json | undefined = body;
+  for (const name of path) {
+    if (isJsonList(current)) current = current.find((item) => itemKey(item) === name);
+    else
+      current = isJsonObject(current) && Object.hasOwn(current, name) ? current[name] : undefined;
   }
-  return here;
+  return current;
 }

@@ -7,7 +7,7 @@ import { ago, objectStatus, stackStatus } from "../documents/status-builder.ts";
 import { pageEdge, passRecord } from "./page-builder.ts";
 
 const NAMESPACE = "Namespace/elastic";
-export const SEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co/elastic/main";
+export const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co/elastic/main";
 export const KIBANA = "Kibana.kibana.k8s.elastic.co/elastic/kb";
 export const FLEET = "Agent.agent.k8s.elastic.co/elastic/fleet";
 export const BEATS = "Beat.beat.k8s.elastic.co/elastic/logs";
@@ -18,13 +18,13 @@ export const WEB = "Deployment.apps/elastic/web";
 const TIERS: readonly (readonly [tier: number, ids: readonly string[]])[] = [
   [0, [NAMESPACE]],
   [1, [SETTINGS, PASSWORD]],
-  [2, [SEARCH]],
+  [2, [ELASTICSEARCH]],
   [3, [KIBANA, FLEET]],
   [4, [BEATS, WEB]],
 ];
 
 export const EDGES: PageStack["edges"] = [
-  ...[SETTINGS, PASSWORD, SEARCH, KIBANA, FLEET, BEATS, WEB].map((from) => ({
+  ...[SETTINGS, PASSWORD, ELASTICSEARCH, KIBANA, FLEET, BEATS, WEB].map((from) => ({
     from,
     to: NAMESPACE,
     gate: "exists",
@@ -32,9 +32,9 @@ export const EDGES: PageStack["edges"] = [
     informational: false,
     unversioned: false,
   })),
-  pageEdge(SEARCH, PASSWORD, "exists", "association:spec.auth.fileRealm"),
-  pageEdge(KIBANA, SEARCH, "lockstep", "association:spec.elasticsearchRef"),
-  pageEdge(FLEET, SEARCH, "lockstep", "association:spec.elasticsearchRefs"),
+  pageEdge(ELASTICSEARCH, PASSWORD, "exists", "association:spec.auth.fileRealm"),
+  pageEdge(KIBANA, ELASTICSEARCH, "lockstep", "association:spec.elasticsearchRef"),
+  pageEdge(FLEET, ELASTICSEARCH, "lockstep", "association:spec.elasticsearchRefs"),
   pageEdge(BEATS, KIBANA, "lockstep", "association:spec.kibanaRef"),
   pageEdge(WEB, KIBANA, "rolled-out", "annotation:lockstep.dev/after"),
   pageEdge(WEB, SETTINGS, "exists", "association:spec.template"),
@@ -46,23 +46,23 @@ export const EDGES: PageStack["edges"] = [
  */
 export function elasticStatus(
   changes: Readonly<Record<string, Partial<ObjectStatus>>>,
-  written: Partial<StackStatus> = {},
+  overrides: Partial<StackStatus> = {},
 ): StackStatus {
   const objects = TIERS.flatMap(([tier, ids]) =>
     ids.map((id) =>
       objectStatus(id, {
         tier,
-        version: [SEARCH, KIBANA, FLEET, BEATS].includes(id)
+        version: [ELASTICSEARCH, KIBANA, FLEET, BEATS].includes(id)
           ? { declared: "9.1.0", running: ["9.1.0"] }
           : { declared: null, running: [] },
         ...changes[id],
       }),
     ),
   );
-  return stackStatus({ name: "elastic", writes: 14, objects, ...written });
+  return stackStatus({ name: "elastic", writes: 14, objects, ...overrides });
 }
 
-export const OLD = { declared: "9.1.0", running: ["8.19.2"] };
+export const OUTDATED_VERSION = { declared: "9.1.0", running: ["8.19.2"] };
 
 export const HISTORY = [
   passRecord({ at: ago(31), quietPasses: 3 }),
@@ -70,7 +70,7 @@ export const HISTORY = [
     at: ago(205),
     durationMs: 412,
     inSync: false,
-    steps: [{ id: SEARCH, done: "changed" }],
+    steps: [{ id: ELASTICSEARCH, done: "changed" }],
     counts: { applied: 1, reverted: 0, refused: 0, held: 4 },
   }),
   passRecord({

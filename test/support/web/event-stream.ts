@@ -28,7 +28,7 @@ export async function openEventStream(
     const events: ReceivedEvent[] = [];
     let text = "";
     let isEnded = false;
-    const asked: ClientRequest = request(
+    const clientRequest: ClientRequest = request(
       { host: "127.0.0.1", port, path, agent: false, headers },
       (response) => {
         response.setEncoding("utf8");
@@ -49,13 +49,13 @@ export async function openEventStream(
           isEnded: () => isEnded,
           isComplete: () => response.complete,
           close() {
-            asked.destroy();
+            clientRequest.destroy();
           },
         });
       },
     );
-    asked.on("error", reject);
-    asked.end();
+    clientRequest.on("error", reject);
+    clientRequest.end();
   });
 }
 

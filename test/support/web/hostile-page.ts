@@ -20,68 +20,74 @@ const HOSTILE_TEXTS = [
 ] as const;
 
 export function hostilePage(): PageDocument {
-  const stacks = HOSTILE_TEXTS.map((bad) => {
+  const stacks = HOSTILE_TEXTS.map((hostileText) => {
     const objects = [
-      objectStatus(bad, {
+      objectStatus(hostileText, {
         phase: "Stalled",
-        version: { declared: bad, running: [bad] },
-        conditions: [{ type: "Drifted", since: bad, message: bad }],
+        version: { declared: hostileText, running: [hostileText] },
+        conditions: [{ type: "Drifted", since: hostileText, message: hostileText }],
         blockers: [
-          blockerStatus(bad, {
-            want: bad,
-            have: bad,
-            reason: bad,
-            gate: bad,
-            origin: bad,
-            since: bad,
+          blockerStatus(hostileText, {
+            want: hostileText,
+            have: hostileText,
+            reason: hostileText,
+            gate: hostileText,
+            origin: hostileText,
+            since: hostileText,
           }),
         ],
-        cause: { pod: bad, reason: bad, message: bad },
-        takesOver: [bad],
-        appliedRevision: bad,
+        cause: { pod: hostileText, reason: hostileText, message: hostileText },
+        takesOver: [hostileText],
+        appliedRevision: hostileText,
       }),
-      objectStatus(`ConfigMap/${bad}/${bad}`),
+      objectStatus(`ConfigMap/${hostileText}/${hostileText}`),
     ];
     const status = stackStatus({
-      name: bad,
-      revision: bad,
-      tip: bad,
+      name: hostileText,
+      revision: hostileText,
+      tip: hostileText,
       objects,
       drift: [
-        driftStatus(bad, {
-          path: bad,
-          manager: bad,
-          operation: bad,
-          at: bad,
-          action: bad,
-          attribution: bad,
-          live: bad,
-          desired: bad,
+        driftStatus(hostileText, {
+          path: hostileText,
+          manager: hostileText,
+          operation: hostileText,
+          at: hostileText,
+          action: hostileText,
+          attribution: hostileText,
+          live: hostileText,
+          desired: hostileText,
         }),
       ],
       fights: [
         {
-          id: bad,
-          path: bad,
-          managers: [bad],
+          id: hostileText,
+          path: hostileText,
+          managers: [hostileText],
           count: 1,
-          first: bad,
-          last: bad,
+          first: hostileText,
+          last: hostileText,
           contested: true,
-          nextRevertAt: bad,
+          nextRevertAt: hostileText,
         },
       ],
-      problems: [{ where: bad, what: bad, expected: bad }],
-      refusals: [{ id: bad, code: bad, message: bad }],
-      cycles: [[bad]],
-      orphans: [{ id: bad, action: bad, reason: bad }],
-      lints: [{ where: bad, what: bad }],
+      problems: [{ where: hostileText, what: hostileText, expected: hostileText }],
+      refusals: [{ id: hostileText, code: hostileText, message: hostileText }],
+      cycles: [[hostileText]],
+      orphans: [{ id: hostileText, action: hostileText, reason: hostileText }],
+      lints: [{ where: hostileText, what: hostileText }],
     });
     return pageStack(status, {
-      source: { url: bad, branch: bad, path: bad },
-      lastPassAt: bad,
-      edges: [pageEdge(bad, bad, bad, bad)],
-      passes: [passRecord({ at: bad, revision: bad, steps: [{ id: bad, done: "created" }] })],
+      source: { url: hostileText, branch: hostileText, path: hostileText },
+      lastPassAt: hostileText,
+      edges: [pageEdge(hostileText, hostileText, hostileText, hostileText)],
+      passes: [
+        passRecord({
+          at: hostileText,
+          revision: hostileText,
+          steps: [{ id: hostileText, done: "created" }],
+        }),
+      ],
     });
   });
   return { cluster: HOSTILE_TEXTS[0], stacks };

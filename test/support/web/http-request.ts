@@ -13,7 +13,7 @@ export async function httpRequest(
   options: { readonly method?: string; readonly host?: string; readonly body?: string } = {},
 ): Promise<HttpResult> {
   return new Promise((resolve, reject) => {
-    const asked = request(
+    const clientRequest = request(
       {
         host: "127.0.0.1",
         port,
@@ -34,7 +34,7 @@ export async function httpRequest(
         );
       },
     );
-    asked.on("error", reject);
-    asked.end(options.body);
+    clientRequest.on("error", reject);
+    clientRequest.end(options.body);
   });
 }

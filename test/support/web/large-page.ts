@@ -26,7 +26,7 @@ export function largePage(): PageDocument {
         index % 6 === 3
           ? { declared: "2.4.1", running: ["2.4.1"] }
           : { declared: null, running: [] },
-      ...largeChange(ids, index),
+      ...statusOverridesAt(ids, index),
     }),
   );
   const edges = ids.flatMap((from, index) => {
@@ -41,7 +41,7 @@ export function largePage(): PageDocument {
   );
 }
 
-function largeChange(ids: readonly string[], index: number): Partial<ObjectStatus> {
+function statusOverridesAt(ids: readonly string[], index: number): Partial<ObjectStatus> {
   if (index === 130) {
     return {
       phase: "Stalled",

@@ -12,7 +12,7 @@ export interface OpenPage {
   readonly page: Page;
   readonly address: string;
   /** The browser's errors and warnings, in order. */
-  readonly complaints: readonly string[];
+  readonly consoleErrors: readonly string[];
   /** Replaces the document that the server shows. */
   show(next: PageDocument): void;
   /** Advances the server's clock, which is otherwise fixed at `NOW_MS`. */
@@ -64,11 +64,11 @@ export async function openPage(
   const page =
     (isReusable ? await takeIdleTab(browser) : undefined) ??
     (await browser.newPage({ viewport: DESKTOP, ...contextOptions }));
-  const complaints: string[] = [];
+  const consoleErrors: string[] = [];
   page.on("console", (message) => {
-    if (["error", "warning"].includes(message.type())) complaints.push(message.text());
+    if (["error", "warning"].includes(message.type())) consoleErrors.push(message.text());
   });
-  page.on("pageerror", (error) => complaints.push(error.message));
+  page.on("pageerror", (error) => consoleErrors.push(error.message));
   const address = `http://127.0.0.1:${served.port()}/`;
   await page.goto(address);
   if (contextOptions.javaScriptEnabled !== false) {
@@ -77,7 +77,7 @@ export async function openPage(
   return {
     page,
     address,
-    complaints,
+    consoleErrors,
     ...served,
     async close() {
       if (isReusable) {

@@ -12,7 +12,7 @@ export function pageOf(...stacks: readonly PageStack[]): PageDocument {
 }
 
 /** A stack whose last pass was four seconds ago. */
-export function pageStack(status: StackStatus, written: Partial<PageStack> = {}): PageStack {
+export function pageStack(status: StackStatus, overrides: Partial<PageStack> = {}): PageStack {
   return {
     status,
     mode: "enforce",
@@ -20,11 +20,11 @@ export function pageStack(status: StackStatus, written: Partial<PageStack> = {})
     lastPassAt: ago(4),
     edges: [],
     passes: [],
-    ...written,
+    ...overrides,
   };
 }
 
-export function passRecord(written: Partial<PassRecord> = {}): PassRecord {
+export function passRecord(overrides: Partial<PassRecord> = {}): PassRecord {
   return {
     at: ago(30),
     durationMs: 84,
@@ -33,7 +33,7 @@ export function passRecord(written: Partial<PassRecord> = {}): PassRecord {
     steps: [],
     counts: { applied: 0, reverted: 0, refused: 0, held: 0 },
     quietPasses: 0,
-    ...written,
+    ...overrides,
   };
 }
 

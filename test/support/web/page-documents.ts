@@ -8,9 +8,9 @@ import {
   FLEET,
   HISTORY,
   KIBANA,
-  OLD,
+  OUTDATED_VERSION,
   PASSWORD,
-  SEARCH,
+  ELASTICSEARCH,
   SETTINGS,
   WEB,
 } from "./elastic-page.ts";
@@ -25,12 +25,12 @@ export function heldPage(): PageDocument {
   return pageOf(
     pageStack(
       elasticStatus({
-        [SEARCH]: {
+        [ELASTICSEARCH]: {
           phase: "ApplyingChanges",
           version: { declared: "9.1.0", running: ["8.19.2", "9.1.0"] },
         },
-        [KIBANA]: waitsFor(SEARCH),
-        [FLEET]: waitsFor(SEARCH),
+        [KIBANA]: waitsFor(ELASTICSEARCH),
+        [FLEET]: waitsFor(ELASTICSEARCH),
         [BEATS]: waitsFor(KIBANA),
         [WEB]: {
           phase: "Pending",
@@ -54,7 +54,7 @@ function waitsFor(to: string): Partial<ObjectStatus> {
   return {
     phase: "DelayingChanges",
     action: "hold",
-    version: OLD,
+    version: OUTDATED_VERSION,
     blockers: [blockerStatus(to, { origin: "association:spec.elasticsearchRef" })],
   };
 }

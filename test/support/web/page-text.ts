@@ -3,7 +3,7 @@ import { renderHtml } from "../../../src/web/html/serializer.ts";
 import { NOW_MS } from "../documents/status-builder.ts";
 
 /** Elements that are rendered on their own line. */
-const BLOCKS: ReadonlySet<string> = new Set([
+const BLOCK_TAGS: ReadonlySet<string> = new Set([
   "p",
   "li",
   "dt",
@@ -31,14 +31,14 @@ function textOf(child: PageChild): string {
   if ("kept" in child) return `(kept ${child.kept})`;
   if (child.tag === "time") return renderHtml(child, NOW_MS).replaceAll(/<[^>]*>/g, "");
   const inner = child.children.map(textOf).join("");
-  return BLOCKS.has(child.tag) ? `\n${inner}\n` : inner;
+  return BLOCK_TAGS.has(child.tag) ? `\n${inner}\n` : inner;
 }
 
 /** The elements with the CSS class `name`, in document order. */
 export function withClass(node: PageNode, name: string): readonly PageNode[] {
-  const own = (node.attributes["class"] ?? "").split(" ").includes(name) ? [node] : [];
+  const selfMatch = (node.attributes["class"] ?? "").split(" ").includes(name) ? [node] : [];
   const inner = node.children.flatMap((child) =>
     typeof child === "string" || "kept" in child ? [] : withClass(child, name),
   );
-  return [...own, ...inner];
+  return [...selfMatch, ...inner];
 }

@@ -4,7 +4,7 @@ import type { HttpResult } from "./http-request.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
-export interface HookToSend {
+export interface WebhookRequest {
   readonly path?: string;
   readonly method?: string;
   readonly headers?: Headers;
@@ -12,10 +12,10 @@ export interface HookToSend {
 }
 
 /** Sends one request to the local webhook listener, on a new connection. */
-export async function sendHook(port: number, hook: HookToSend): Promise<HttpResult> {
+export async function sendWebhook(port: number, hook: WebhookRequest): Promise<HttpResult> {
   const { path = "/hooks/git", method = "POST", headers = {}, body = "" } = hook;
   return new Promise((resolve, reject) => {
-    const sent = request(
+    const clientRequest = request(
       {
         host: "127.0.0.1",
         port,
@@ -40,8 +40,8 @@ export async function sendHook(port: number, hook: HookToSend): Promise<HttpResu
         );
       },
     );
-    sent.on("error", reject);
-    sent.end(body);
+    clientRequest.on("error", reject);
+    clientRequest.end(body);
   });
 }
 

@@ -7,8 +7,8 @@ import {
   FLEET,
   HISTORY,
   KIBANA,
-  OLD,
-  SEARCH,
+  OUTDATED_VERSION,
+  ELASTICSEARCH,
   WEB,
 } from "./elastic-page.ts";
 import { pageOf, pageStack, passRecord } from "./page-builder.ts";
@@ -19,9 +19,9 @@ export function stalledPage(): PageDocument {
     pageStack(
       elasticStatus(
         {
-          [SEARCH]: {
+          [ELASTICSEARCH]: {
             phase: "Stalled",
-            version: OLD,
+            version: OUTDATED_VERSION,
             cause: {
               pod: "main-es-default-2",
               reason: "ImagePullBackOff",
@@ -31,9 +31,9 @@ export function stalledPage(): PageDocument {
           },
           [KIBANA]: {
             phase: "DelayingChanges",
-            version: OLD,
+            version: OUTDATED_VERSION,
             blockers: [
-              blockerStatus(SEARCH, {
+              blockerStatus(ELASTICSEARCH, {
                 reason: "Stalled",
                 want: "",
                 have: "0 of 3 pods updated",
@@ -43,9 +43,9 @@ export function stalledPage(): PageDocument {
           },
           [FLEET]: {
             phase: "DelayingChanges",
-            version: OLD,
+            version: OUTDATED_VERSION,
             blockers: [
-              blockerStatus(SEARCH, {
+              blockerStatus(ELASTICSEARCH, {
                 reason: "Stalled",
                 want: "",
                 have: "0 of 3 pods updated",

@@ -6,7 +6,7 @@ import { openWebhookSecret } from "../../../src/adapters/files/secrets.ts";
 import { startWebhookServer } from "../../../src/web/webhooks/server.ts";
 
 /** The content of the fixture's `secret` file. */
-export const HOOK_SECRET = "a secret of hooks";
+export const WEBHOOK_SECRET = "a secret of hooks";
 
 /** A webhook listener, with a record of what it did. */
 export interface WebhookFixture {
@@ -14,14 +14,14 @@ export interface WebhookFixture {
   /** The folder of the `secret` file. */
   readonly folder: string;
   /** The repository URLs of each accepted webhook. */
-  readonly rung: (readonly string[])[];
+  readonly triggered: (readonly string[])[];
   readonly outcomes: string[];
   /** The log lines, each with its fields as JSON. */
   readonly logged: string[];
   /** The secrets that were registered for masking. */
   readonly masked: string[];
   /** How many stacks a webhook triggers. */
-  called: number;
+  matchingStackCount: number;
   /** Epoch milliseconds. */
   nowMs: number;
 }
@@ -31,13 +31,21 @@ export interface WebhookFixture {
  * @param secret The content of the secret file, or `"no file"`.
  */
 export async function openWebhookFixture(
-  secret: { readonly text: string } | "no file" = { text: `${HOOK_SECRET}\n` },
+  secret: { readonly text: string } | "no file" = { text: `${WEBHOOK_SECRET}\n` },
 ): Promise<WebhookFixture> {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-hooks-"));
   if (secret !== "no file") await writeFile(join(folder, "secret"), secret.text);
   const listen = { host: "127.0.0.1", port: 0 };
-  const bench = { folder, rung: [], outcomes: [], logged: [], masked: [], called: 1, nowMs: 0 };
-  const records: Omit<WebhookFixture, "port"> = bench;
+  const initialRecords = {
+    folder,
+    triggered: [],
+    outcomes: [],
+    logged: [],
+    masked: [],
+    matchingStackCount: 1,
+    nowMs: 0,
+  };
+  const records: Omit<WebhookFixture, "port"> = initialRecords;
   function record(message: string, fields: object = {}): void {
     records.logged.push(`${message} ${JSON.stringify(fields)}`);
   }
@@ -53,8 +61,8 @@ export async function openWebhookFixture(
   const server = await startWebhookServer(listen, {
     readSecret,
     triggerFetch(repositories) {
-      records.rung.push(repositories);
-      return records.called;
+      records.triggered.push(repositories);
+      return records.matchingStackCount;
     },
     metrics: { webhookHandled: (outcome) => records.outcomes.push(outcome) },
     log: { debug: record, info: record, warn: record, error: record },

@@ -14,62 +14,62 @@ beforeAll(async () => {
 });
 afterAll(async () => rm(folder, { recursive: true }));
 
-interface Watched {
+interface ReloadCounts {
   readonly calls: () => number;
   /** The highest number of concurrent calls. */
-  readonly most: () => number;
+  readonly maxConcurrentCalls: () => number;
 }
 
 /** Watches a file. `reloadResults` are the results of the first reloads; later reloads succeed. */
-function watch(name: string, answers: readonly boolean[] = []): Watched {
-  let [calls, running, most] = [0, 0, 0];
+function watch(name: string, reloadResults: readonly boolean[] = []): ReloadCounts {
+  let [calls, runningCalls, maxConcurrentCalls] = [0, 0, 0];
   const stop = watchConfigFile(
     join(folder, name),
     async () => {
-      running += 1;
-      most = Math.max(most, running);
+      runningCalls += 1;
+      maxConcurrentCalls = Math.max(maxConcurrentCalls, runningCalls);
       await delay(2 * POLL_MS);
-      running -= 1;
+      runningCalls -= 1;
       calls += 1;
-      return answers[calls - 1] ?? true;
+      return reloadResults[calls - 1] ?? true;
     },
     POLL_MS,
   );
   onTestFinished(stop);
-  return { calls: () => calls, most: () => most };
+  return { calls: () => calls, maxConcurrentCalls: () => maxConcurrentCalls };
 }
 
 test("loads a file on the first poll, and not again while it is unchanged", async () => {
   await writeFile(join(folder, "a"), "1");
-  const watched = watch("a");
-  await eventually("the file is reloaded", () => watched.calls() === 1);
+  const reloads = watch("a");
+  await eventually("the file is reloaded", () => reloads.calls() === 1);
   await delay(10 * POLL_MS);
-  expect(watched.calls()).toBe(1);
+  expect(reloads.calls()).toBe(1);
 });
 
 test("reloads after each change, one reload at a time", async () => {
   await writeFile(join(folder, "b"), "1");
-  const watched = watch("b");
+  const reloads = watch("b");
   for (const text of ["12", "123", "1234"]) {
-    const before = watched.calls();
+    const before = reloads.calls();
     await writeFile(join(folder, "b"), text);
-    await eventually("the file is reloaded", () => watched.calls() > before);
+    await eventually("the file is reloaded", () => reloads.calls() > before);
   }
-  expect(watched.most()).toBe(1);
+  expect(reloads.maxConcurrentCalls()).toBe(1);
 });
 
 test("retries a failed reload on each poll", async () => {
   await writeFile(join(folder, "c"), "1");
-  const watched = watch("c", [false, false]);
-  await eventually("the file is reloaded", () => watched.calls() === 3);
+  const reloads = watch("c", [false, false]);
+  await eventually("the file is reloaded", () => reloads.calls() === 3);
   await delay(10 * POLL_MS);
-  expect(watched.calls()).toBe(3);
+  expect(reloads.calls()).toBe(3);
 });
 
 test("retries a missing file, and loads it once it exists", async () => {
-  const watched = watch("d", [false, false]);
-  await eventually("the missing file is retried", () => watched.calls() >= 2);
+  const reloads = watch("d", [false, false]);
+  await eventually("the missing file is retried", () => reloads.calls() >= 2);
   await writeFile(join(folder, "d"), "1");
-  await eventually("the file is reloaded", () => watched.calls() >= 3);
-  expect(watched.most()).toBe(1);
+  await eventually("the file is reloaded", () => reloads.calls() >= 3);
+  expect(reloads.maxConcurrentCalls()).toBe(1);
 });

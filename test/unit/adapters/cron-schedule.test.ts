@@ -14,7 +14,7 @@ afterEach(() => {
 });
 
 /** Starts the schedule, and records the time of each callback in minutes from the start. */
-function follow(expression: string): {
+function startSchedule(expression: string): {
   readonly minutes: readonly number[];
   readonly stop: () => void;
 } {
@@ -26,7 +26,7 @@ function follow(expression: string): {
 }
 
 test("calls back at the times of the expression until it is stopped", () => {
-  const { minutes, stop } = follow("*/5 * * * *");
+  const { minutes, stop } = startSchedule("*/5 * * * *");
   vi.advanceTimersByTime(13 * MINUTE_MS);
   expect(minutes).toEqual([3, 8, 13]);
   stop();
@@ -35,14 +35,14 @@ test("calls back at the times of the expression until it is stopped", () => {
 });
 
 test("accepts a leading seconds field", () => {
-  const { minutes, stop } = follow("*/30 * * * * *");
+  const { minutes, stop } = startSchedule("*/30 * * * * *");
   vi.advanceTimersByTime(2 * MINUTE_MS);
   stop();
   expect(minutes).toHaveLength(4);
 });
 
 test("keeps running when the clock is set back", () => {
-  const { minutes, stop } = follow("*/5 * * * *");
+  const { minutes, stop } = startSchedule("*/5 * * * *");
   vi.setSystemTime(START - 365 * DAY_MS);
   vi.advanceTimersByTime(11 * MINUTE_MS);
   stop();
@@ -50,7 +50,7 @@ test("keeps running when the clock is set back", () => {
 });
 
 test("runs once, not for every missed time, when the clock jumps two years ahead", () => {
-  const { minutes, stop } = follow("* * * * *");
+  const { minutes, stop } = startSchedule("* * * * *");
   vi.setSystemTime(START + 730 * DAY_MS);
   vi.advanceTimersByTime(3 * MINUTE_MS);
   stop();

@@ -17,7 +17,7 @@ function open(options: Partial<LogOptions> = {}): {
 }
 
 /** The line without its time. */
-function brief(line: string | undefined): string {
+function withoutTime(line: string | undefined): string {
   return (line ?? "").replace(/^\d\d:\d\d:\d\d /, "").trimEnd();
 }
 
@@ -40,7 +40,7 @@ test("JSON lines have the level, the time, the fields and the message", () => {
 test("text lines have the time, level, message and key=value fields", () => {
   const { log, lines } = open();
   log.info("Pass ended.", { stack: "shop", writes: 2, reason: "a b", ids: ["a", "b"], ok: true });
-  expect(lines.map(brief)).toEqual([
+  expect(lines.map(withoutTime)).toEqual([
     'info  Pass ended. stack=shop writes=2 reason="a b" ids=a,b ok=true',
   ]);
   expect(lines[0]).toMatch(/^\d\d:\d\d:\d\d info/);
@@ -51,7 +51,7 @@ test.each([
   ["info", "info warn error"],
   ["warn", "warn error"],
   ["error", "error"],
-] as const)("level %s shows %s", (level, shown) => {
+] as const)("level %s shows %s", (level, loggedLevels) => {
   for (const format of ["json", "text"] as const) {
     const { log, lines } = open({ level, format });
     log.debug("debug");
@@ -59,7 +59,7 @@ test.each([
     log.warn("warn");
     log.error("error");
     expect(lines.map((line) => /(debug|info|warn|error)"?\}?\n$/.exec(line)?.[1]).join(" ")).toBe(
-      shown,
+      loggedLevels,
     );
   }
 });
@@ -67,7 +67,7 @@ test.each([
 test("logged text cannot start a new line or move the cursor", () => {
   const { log, lines } = open();
   log.info("a\nb\u001B[2J", { x: "\u202E\r" });
-  expect(lines.map(brief)).toEqual(['info  a\\nb\\u001b[2J x="\\u202e\\r"']);
+  expect(lines.map(withoutTime)).toEqual(['info  a\\nb\\u001b[2J x="\\u202e\\r"']);
 });
 
 describe("masking", () => {
@@ -77,7 +77,7 @@ describe("masking", () => {
       header: "Bearer hunter2",
       urls: ["https://hunter2@host"],
     });
-    expect(lines.map(brief)).toEqual([
+    expect(lines.map(withoutTime)).toEqual([
       'error Cannot fetch https://(credentials)@host/a header="Bearer (credentials)" urls=https://(credentials)@host',
     ]);
   });
@@ -86,7 +86,7 @@ describe("masking", () => {
     const { log, lines } = open();
     log.maskSecrets(["  hunter/2\n", "hunter/2longer"]);
     log.info('hunter/2 hunter%2F2 aHVudGVyLzI= hunter/2longer {"a":"hunter/2"}');
-    expect(lines.map(brief)).toEqual([
+    expect(lines.map(withoutTime)).toEqual([
       'info  (secret) (secret) (secret) (secret) {"a":"(secret)"}',
     ]);
   });
@@ -95,7 +95,7 @@ describe("masking", () => {
     const { log, lines } = open();
     log.maskSecrets(["", "abc"]);
     log.info("abc");
-    expect(lines.map(brief)).toEqual(["info  abc"]);
+    expect(lines.map(withoutTime)).toEqual(["info  abc"]);
   });
 
   test("masks any secret in messages and fields, in both formats", () => {

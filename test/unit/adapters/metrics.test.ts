@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { createMetrics } from "../../../src/adapters/metrics/metrics.ts";
 
 /** The `lockstep_*` samples in the text format, without histogram buckets. */
-async function ourLines(metrics: ReturnType<typeof createMetrics>): Promise<readonly string[]> {
+async function lockstepSamples(
+  metrics: ReturnType<typeof createMetrics>,
+): Promise<readonly string[]> {
   const text = await metrics.text();
   return text
     .split("\n")
@@ -15,7 +17,7 @@ test("records each metric with its labels", async () => {
   metrics.written({ stack: "shop", verb: "apply", count: 3 });
   metrics.driftFound({ stack: "shop", class: "added", action: "reverted" });
   metrics.phases("shop", new Map([["Ready", 2]]));
-  expect(await ourLines(metrics)).toEqual([
+  expect(await lockstepSamples(metrics)).toEqual([
     'lockstep_passes_total{stack="shop",outcome="in-sync"} 1',
     'lockstep_pass_duration_seconds_sum{stack="shop"} 1.5',
     'lockstep_pass_duration_seconds_count{stack="shop"} 1',
@@ -31,7 +33,9 @@ test("resets the gauge of a phase that has become empty", async () => {
   metrics.phases("shop", new Map([["Pending", 2]]));
   metrics.phases("shop", new Map([["Ready", 2]]));
   metrics.phases("shop", new Map([["Ready", 1]]));
-  expect((await ourLines(metrics)).filter((line) => line.startsWith("lockstep_objects"))).toEqual([
+  expect(
+    (await lockstepSamples(metrics)).filter((line) => line.startsWith("lockstep_objects")),
+  ).toEqual([
     'lockstep_objects{stack="shop",phase="Pending"} 0',
     'lockstep_objects{stack="shop",phase="Ready"} 1',
   ]);
@@ -39,17 +43,17 @@ test("resets the gauge of a phase that has become empty", async () => {
 
 test("a fight has a gauge until it ends", async () => {
   const metrics = createMetrics();
-  const place = { object: "ConfigMap/shop/a", path: "/data/x", manager: "k9s" };
-  metrics.contested("shop", [{ ...place, count: 5 }]);
-  metrics.contested("other", [{ ...place, count: 9 }]);
-  metrics.contested("shop", [{ ...place, count: 6 }]);
+  const field = { object: "ConfigMap/shop/a", path: "/data/x", manager: "k9s" };
+  metrics.contested("shop", [{ ...field, count: 5 }]);
+  metrics.contested("other", [{ ...field, count: 9 }]);
+  metrics.contested("shop", [{ ...field, count: 6 }]);
   const labels = 'object="ConfigMap/shop/a",path="/data/x",manager="k9s"';
-  expect((await ourLines(metrics)).toSorted()).toEqual([
+  expect((await lockstepSamples(metrics)).toSorted()).toEqual([
     `lockstep_contested_reverts{stack="other",${labels}} 9`,
     `lockstep_contested_reverts{stack="shop",${labels}} 6`,
   ]);
   metrics.contested("shop", []);
-  expect(await ourLines(metrics)).toEqual([
+  expect(await lockstepSamples(metrics)).toEqual([
     `lockstep_contested_reverts{stack="other",${labels}} 9`,
   ]);
 });
@@ -58,6 +62,6 @@ test("includes process metrics, and keeps two registries separate", async () => 
   const [one, other] = [createMetrics(), createMetrics()];
   one.written({ stack: "shop", verb: "apply", count: 1 });
   expect(await one.text()).toContain("process_resident_memory_bytes");
-  expect((await ourLines(other)).filter((line) => line.includes("writes"))).toEqual([]);
+  expect((await lockstepSamples(other)).filter((line) => line.includes("writes"))).toEqual([]);
   expect(one.contentType).toMatch(/^text\/plain/);
 });

@@ -3,24 +3,26 @@ import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
-import { writtenConfig } from "../../../src/core/config/schema/schema.ts";
+import { configFileSchema } from "../../../src/core/config/schema/schema.ts";
 import { formatJson } from "../../support/documents/format-json.ts";
 import { codeBlocks, PAGES, ROOT, read, tableRows } from "./manual.ts";
 
 type JsonSchema = z.core.JSONSchema.JSONSchema;
 
 const ROWS = new Map(
-  tableRows(read("docs/reference/configuration.md")).map(([key = "", fallback = "", text = ""]) => [
-    key.replaceAll("`", ""),
-    { fallback, description: text.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1") },
-  ]),
+  tableRows(read("docs/reference/configuration.md")).map(
+    ([key = "", defaultValue = "", text = ""]) => [
+      key.replaceAll("`", ""),
+      { defaultCell: defaultValue, description: text.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1") },
+    ],
+  ),
 );
-const FIELDS = new Map(listFields(writtenConfig, ""));
+const FIELDS = new Map(listFields(configFileSchema, ""));
 const SCHEMA = withDescriptions(
-  z.toJSONSchema(writtenConfig, { io: "input", target: "draft-7" }),
+  z.toJSONSchema(configFileSchema, { io: "input", target: "draft-7" }),
   "",
 );
-const editor = z.fromJSONSchema(SCHEMA);
+const editorSchema = z.fromJSONSchema(SCHEMA);
 
 /** A manifest, or a block whose first line is a comment that names another file. */
 const NOT_CONFIGURATION = /^# (?!\S*config\.yaml)\S+\.\w+\s|(^|\n)(apiVersion|kind|metadata):/;
@@ -35,10 +37,10 @@ test("the reference lists exactly the keys of the configuration", () => {
 });
 
 test.each([...FIELDS])("the reference gives the default of %s", (key, field) => {
-  const cell = ROWS.get(key)?.fallback ?? "";
-  const omitted = z.safeParse(field, undefined);
-  expect(omitted.success).toBe(cell !== "required");
-  expect(omitted.data).toEqual(
+  const cell = ROWS.get(key)?.defaultCell ?? "";
+  const parsedDefault = z.safeParse(field, undefined);
+  expect(parsedDefault.success).toBe(cell !== "required");
+  expect(parsedDefault.data).toEqual(
     cell.startsWith("`") ? z.parse(field, parseDefault(cell)) : undefined,
   );
 });
@@ -55,7 +57,7 @@ test.each([["agent.config.yaml", read("agent.config.yaml")] as const, ...EXAMPLE
     const config = completeExample(code);
     const parsed = parseConfig(stringify(config), name);
     expect(parsed.ok ? [] : parsed.problems).toEqual([]);
-    expect(editor.safeParse(config).error).toBeUndefined();
+    expect(editorSchema.safeParse(config).error).toBeUndefined();
   },
 );
 
@@ -66,24 +68,24 @@ test.each([
   "fights: { budget: 1.5 }",
   "modes: [{ kind: Job.batch }]",
 ])("the JSON Schema rejects %s", (code) => {
-  expect(editor.safeParse(completeExample(code)).success).toBe(false);
+  expect(editorSchema.safeParse(completeExample(code)).success).toBe(false);
 });
 
 /** Adds the required keys that an example omits. Keys of a stack may stand alone. */
 function completeExample(code: string): object {
   const mapping = z.record(z.string(), z.unknown());
   const example = mapping.parse(parse(code));
-  const isTopLevel = Object.keys(example).some((key) => key in writtenConfig.shape);
-  const top = isTopLevel ? example : { stacks: [example] };
+  const isTopLevel = Object.keys(example).some((key) => key in configFileSchema.shape);
+  const config = isTopLevel ? example : { stacks: [example] };
   const stacks = z
     .array(mapping)
-    .parse(top["stacks"] ?? [{}])
+    .parse(config["stacks"] ?? [{}])
     .map((stack) => ({
       name: "shop",
       ...stack,
       source: { url: "https://git.example/team/shop.git", ...mapping.parse(stack["source"] ?? {}) },
     }));
-  return { cluster: { name: "demo", connect: "embedded" }, ...top, stacks };
+  return { cluster: { name: "demo", connect: "embedded" }, ...config, stacks };
 }
 
 /** The keys that hold values rather than sections, as in `stacks[].source.url`. */
@@ -113,8 +115,10 @@ function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
 function withDescriptions(schema: JsonSchema, key: string): JsonSchema {
   const row = ROWS.get(key);
   if (row !== undefined) {
-    const fallback = row.fallback.startsWith("`") ? { default: parseDefault(row.fallback) } : {};
-    return { description: row.description, ...schema, ...fallback };
+    const defaultValue = row.defaultCell.startsWith("`")
+      ? { default: parseDefault(row.defaultCell) }
+      : {};
+    return { description: row.description, ...schema, ...defaultValue };
   }
   if (typeof schema.items === "object" && !Array.isArray(schema.items)) {
     return { ...schema, items: withDescriptions(schema.items, `${key}[]`) };

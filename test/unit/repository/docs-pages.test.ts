@@ -21,9 +21,9 @@ describe.each(PAGES)("%s", (page) => {
 
   test("the source paths and npm scripts that it names exist", () => {
     const paths = captures(prose(page), /`((?:src|simulator|test|docs)\/[\w./-]+)`/g);
-    const named = captures(read(page), /npm run (\w[\w:-]*\w)/g);
+    const scriptNames = captures(read(page), /npm run (\w[\w:-]*\w)/g);
     expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
-    expect(named.filter((name) => !(name in scripts))).toEqual([]);
+    expect(scriptNames.filter((name) => !(name in scripts))).toEqual([]);
   });
 
   test("the command line accepts its lockstep commands", () => {

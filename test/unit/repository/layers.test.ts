@@ -50,7 +50,7 @@ const MODULE_MEMOS = [
 const ROOT = join(import.meta.dirname, "../../..");
 const SRC = join(ROOT, "src");
 const SIMULATOR = join(ROOT, "simulator/src");
-const IMPORTED = /^(?:import|export)\s(?:[^;"']*?\sfrom\s)?"([^"]+)"|\bimport\("([^"]+)"\)/gm;
+const IMPORT_PATTERN = /^(?:import|export)\s(?:[^;"']*?\sfrom\s)?"([^"]+)"|\bimport\("([^"]+)"\)/gm;
 
 function layerOf(file: string): string {
   if (file.startsWith(join(SIMULATOR, "demo/"))) return "demo";
@@ -60,12 +60,12 @@ function layerOf(file: string): string {
 
 /** The top-level folder of a simulator file, or `root`. */
 function partOf(file: string): string {
-  const [folder = "", ...below] = relative(SIMULATOR, file).split("/");
-  return below.length > 0 ? folder : "root";
+  const [folder = "", ...subpath] = relative(SIMULATOR, file).split("/");
+  return subpath.length > 0 ? folder : "root";
 }
 
 function importsOf(file: string): string[] {
-  return [...readFileSync(file, "utf8").matchAll(IMPORTED)].map(
+  return [...readFileSync(file, "utf8").matchAll(IMPORT_PATTERN)].map(
     ([, path, lazy = ""]) => path ?? lazy,
   );
 }
@@ -83,17 +83,17 @@ function filesBelow(folder: string): string[] {
 }
 
 const files = [SRC, SIMULATOR].flatMap(filesBelow).filter((path) => path.endsWith(".ts"));
-const layered = files.filter((path) => !["bin.ts", "main.ts"].includes(relative(SRC, path)));
+const layeredFiles = files.filter((path) => !["bin.ts", "main.ts"].includes(relative(SRC, path)));
 
-test.each(layered.map((file) => relative(SRC, file)))(
+test.each(layeredFiles.map((file) => relative(SRC, file)))(
   "%s imports only from its allowed layers",
   (path) => {
     const layer = layerOf(join(SRC, path));
     const allowed = [layer, ...(MAY_IMPORT[layer] ?? [])];
-    const foreign = relativeImportsOf(join(SRC, path)).filter(
+    const forbiddenImports = relativeImportsOf(join(SRC, path)).filter(
       (target) => !allowed.includes(layerOf(target)),
     );
-    expect(foreign.map((target) => relative(SRC, target))).toEqual([]);
+    expect(forbiddenImports.map((target) => relative(SRC, target))).toEqual([]);
   },
 );
 
@@ -136,7 +136,7 @@ test("help and the version load no library but the argument parser", () => {
   const loaded = new Set([join(SRC, "bin.ts")]);
   const libraries = new Set<string>();
   for (const file of loaded) {
-    for (const [statement, path] of readFileSync(file, "utf8").matchAll(IMPORTED)) {
+    for (const [statement, path] of readFileSync(file, "utf8").matchAll(IMPORT_PATTERN)) {
       if (path === undefined || statement.startsWith("import type ")) continue;
       if (path.startsWith(".")) loaded.add(join(dirname(file), path));
       else if (!path.startsWith("node:")) libraries.add(path);
@@ -146,10 +146,10 @@ test("help and the version load no library but the argument parser", () => {
 });
 
 test("the core never reads the clock", () => {
-  const reading = files.filter(
+  const clockReaders = files.filter(
     (file) => layerOf(file) === "core" && /\bDate(\(\)|\.now)/.test(readFileSync(file, "utf8")),
   );
-  expect(reading.map((file) => relative(SRC, file))).toEqual([]);
+  expect(clockReaders.map((file) => relative(SRC, file))).toEqual([]);
 });
 
 test("no module outside the simulator keeps a memo at module level", () => {
@@ -167,13 +167,13 @@ test("no module outside the simulator keeps a memo at module level", () => {
 });
 
 test("the simulator imports no decision logic from core", () => {
-  const taken = files
+  const importedFolders = files
     .filter((file) => layerOf(file) === "simulator")
     .flatMap(relativeImportsOf)
     .filter((target) => layerOf(target) === "core")
     .map((target) => relative(SRC, dirname(target)));
   expect(
-    [...new Set(taken)].filter(
+    [...new Set(importedFolders)].filter(
       (folder) => !SIMULATOR_CORE.some((each) => `${folder}/`.startsWith(`${each}/`)),
     ),
   ).toEqual([]);
@@ -186,29 +186,33 @@ test.each(simulator.map((file) => relative(SRC, file)))(
   (path) => {
     const part = partOf(join(SRC, path));
     const allowed = [part, ...(SIMULATOR_PARTS[part] ?? [])];
-    const foreign = relativeImportsOf(join(SRC, path)).filter(
+    const forbiddenImports = relativeImportsOf(join(SRC, path)).filter(
       (target) => layerOf(target) === "simulator" && !allowed.includes(partOf(target)),
     );
-    expect(foreign.map((target) => relative(SRC, target))).toEqual([]);
+    expect(forbiddenImports.map((target) => relative(SRC, target))).toEqual([]);
   },
 );
 
 test("each part of the simulator may import only parts that are listed before it", () => {
   const parts = Object.keys(SIMULATOR_PARTS);
-  const upward = Object.entries(SIMULATOR_PARTS).flatMap(([part, allowed]) =>
+  const upwardImports = Object.entries(SIMULATOR_PARTS).flatMap(([part, allowed]) =>
     allowed.filter((each) => !parts.slice(0, parts.indexOf(part)).includes(each)),
   );
-  expect(upward).toEqual([]);
+  expect(upwardImports).toEqual([]);
 });
 
 test("the observer of the real-server tests shares no code with Lockstep", () => {
   const observer = filesBelow(join(ROOT, "test/support/sample/observer"));
-  const outside = observer.flatMap(importsOf).filter((path) => !path.startsWith("./"));
-  expect([...new Set(outside)].filter((name) => !/^(node:|undici$|zod$)/.test(name))).toEqual([]);
+  const externalImports = observer.flatMap(importsOf).filter((path) => !path.startsWith("./"));
+  expect(
+    [...new Set(externalImports)].filter((name) => !/^(node:|undici$|zod$)/.test(name)),
+  ).toEqual([]);
 });
 
 test("every folder of src is in MAY_IMPORT", () => {
-  expect([...new Set(layered.map(layerOf))].filter((layer) => !(layer in MAY_IMPORT))).toEqual([]);
+  expect([...new Set(layeredFiles.map(layerOf))].filter((layer) => !(layer in MAY_IMPORT))).toEqual(
+    [],
+  );
 });
 
 test("the core imports pure libraries only", () => {
@@ -220,17 +224,17 @@ test("the core imports pure libraries only", () => {
 });
 
 test("no folder or file has a generic name such as utils", () => {
-  const shapeless = /(^|\/)(utils?|helpers?|common|shared|lib|services?)(\/|\.ts$)/;
-  expect(files.map((file) => relative(SRC, file)).filter((path) => shapeless.test(path))).toEqual(
+  const genericName = /(^|\/)(utils?|helpers?|common|shared|lib|services?)(\/|\.ts$)/;
+  expect(files.map((file) => relative(SRC, file)).filter((path) => genericName.test(path))).toEqual(
     [],
   );
 });
 
 test("only bin.ts and main.ts use the process global", () => {
-  const touching = layered.filter((file) =>
+  const processUsers = layeredFiles.filter((file) =>
     /\bprocess\.(env|exit|argv|on|std)/.test(readFileSync(file, "utf8")),
   );
-  expect(touching.map((file) => relative(SRC, file))).toEqual([]);
+  expect(processUsers.map((file) => relative(SRC, file))).toEqual([]);
 });
 
 test("ARCHITECTURE.md names every folder of core and agent", () => {

@@ -4,15 +4,15 @@ import { expect, test } from "vitest";
 import { isAllowedHost, PAGE_SCRIPTS } from "../../../src/web/page-server.ts";
 
 const SRC = join(import.meta.dirname, "../../../src");
-const IMPORTED = /^import (?!type )[^;]*?"([^"]+)";/gm;
+const IMPORT_PATTERN = /^import (?!type )[^;]*?"([^"]+)";/gm;
 
 /** The module and its transitive run-time imports, relative to `src`. */
-function modulesFrom(path: string, known: string[] = []): string[] {
-  if (known.includes(path)) return known;
-  const imports = [...readFileSync(join(SRC, path), "utf8").matchAll(IMPORTED)].map(
+function modulesFrom(path: string, visited: string[] = []): string[] {
+  if (visited.includes(path)) return visited;
+  const imports = [...readFileSync(join(SRC, path), "utf8").matchAll(IMPORT_PATTERN)].map(
     ([, to = ""]) => to,
   );
-  let all = [...known, path];
+  let all = [...visited, path];
   for (const to of imports) all = modulesFrom(relative(SRC, join(SRC, dirname(path), to)), all);
   return all;
 }

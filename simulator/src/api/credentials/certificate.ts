@@ -19,7 +19,7 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
  *
  * @see https://www.rfc-editor.org/rfc/rfc5280
  */
-export async function makeCertificate(now: number): Promise<Certificate> {
+export async function createCertificate(now: number): Promise<Certificate> {
   // These libraries are slow to load, and rarely needed after the first start. `@peculiar/x509`
   // requires the polyfill.
   await import("reflect-metadata");

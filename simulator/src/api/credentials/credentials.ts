@@ -1,6 +1,6 @@
 import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { type Certificate, makeCertificate } from "./certificate.ts";
+import { type Certificate, createCertificate } from "./certificate.ts";
 import { readPrivateFile, removeTemporaryFiles, writePrivateFile } from "./private-file.ts";
 
 interface Credentials {
@@ -10,9 +10,9 @@ interface Credentials {
 }
 
 const TOKEN_BYTES = 32;
-const TOKEN = /^[0-9a-f]{64}$/;
+const TOKEN_PATTERN = /^[0-9a-f]{64}$/;
 /** A certificate that expires within this time is replaced. */
-const RENEW_MS = 30 * 24 * 60 * 60 * 1000;
+const RENEW_BEFORE_MS = 30 * 24 * 60 * 60 * 1000;
 
 /**
  * Loads the certificate and token from `folder`, which must exist, or creates them there with mode
@@ -22,7 +22,7 @@ export async function loadOrCreateCredentials(
   folder: string | undefined,
   now: number,
 ): Promise<Credentials> {
-  if (folder === undefined) return { certificate: await makeCertificate(now), token: newToken() };
+  if (folder === undefined) return { certificate: await createCertificate(now), token: newToken() };
   for (const name of ["tls.key", "tls.crt", "token"]) removeTemporaryFiles(join(folder, name));
   return {
     certificate: await loadOrCreateCertificate(folder, now),
@@ -35,7 +35,7 @@ async function loadOrCreateCertificate(folder: string, now: number): Promise<Cer
   const certFile = join(folder, "tls.crt");
   const stored = { key: readPrivateFile(keyFile) ?? "", cert: readPrivateFile(certFile) ?? "" };
   if (isUsable(stored, now)) return stored;
-  const created = await makeCertificate(now);
+  const created = await createCertificate(now);
   writePrivateFile(keyFile, created.key);
   writePrivateFile(certFile, created.cert);
   return created;
@@ -51,7 +51,7 @@ function isUsable({ key, cert }: Certificate, now: number): boolean {
     return (
       certificate.checkPrivateKey(createPrivateKey(key)) &&
       Date.parse(certificate.validFrom) <= now &&
-      Date.parse(certificate.validTo) > now + RENEW_MS
+      Date.parse(certificate.validTo) > now + RENEW_BEFORE_MS
     );
   } catch {
     return false;
@@ -61,7 +61,7 @@ function isUsable({ key, cert }: Certificate, now: number): boolean {
 function loadOrCreateToken(folder: string): string {
   const path = join(folder, "token");
   const stored = readPrivateFile(path)?.trim();
-  if (stored !== undefined && TOKEN.test(stored)) return stored;
+  if (stored !== undefined && TOKEN_PATTERN.test(stored)) return stored;
   const created = newToken();
   writePrivateFile(path, `${created}\n`);
   return created;

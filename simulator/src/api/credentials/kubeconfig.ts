@@ -3,7 +3,7 @@ import { isJsonObject, textAt } from "../../../../src/core/model/object/json.ts"
 import { readPrivateFile, writePrivateFile } from "./private-file.ts";
 
 /** Name of the context, the cluster and the user. */
-const NAME = "lockstep";
+const ENTRY_NAME = "lockstep";
 
 /** How a client reaches the embedded cluster. */
 export interface ClusterAddress {
@@ -18,20 +18,27 @@ export interface ClusterAddress {
  * YAML.
  */
 export function writeKubeconfig(path: string, { url, token, ca }: ClusterAddress): void {
-  const authority = Buffer.from(ca).toString("base64");
+  const caData = Buffer.from(ca).toString("base64");
   const config = {
     apiVersion: "v1",
     kind: "Config",
-    "current-context": NAME,
-    clusters: [{ name: NAME, cluster: { server: url, "certificate-authority-data": authority } }],
-    users: [{ name: NAME, user: { token } }],
-    contexts: [{ name: NAME, context: { cluster: NAME, user: NAME, namespace: "default" } }],
+    "current-context": ENTRY_NAME,
+    clusters: [
+      { name: ENTRY_NAME, cluster: { server: url, "certificate-authority-data": caData } },
+    ],
+    users: [{ name: ENTRY_NAME, user: { token } }],
+    contexts: [
+      {
+        name: ENTRY_NAME,
+        context: { cluster: ENTRY_NAME, user: ENTRY_NAME, namespace: "default" },
+      },
+    ],
   };
   writePrivateFile(path, `${JSON.stringify(config, undefined, 2)}\n`);
 }
 
 /** The server URL in a kubeconfig, or `undefined` if the file or the URL is missing. */
-export function readServer(path: string): URL | undefined {
+export function readServerUrl(path: string): URL | undefined {
   const text = readPrivateFile(path);
   if (text === undefined) return undefined;
   const file: unknown = parseDocument(text).toJS();

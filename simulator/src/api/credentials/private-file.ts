@@ -1,13 +1,13 @@
 import { readdirSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import {
-  type FoundFile,
-  notRegularFile,
-  notWritable,
+  type ReadFileResult,
+  notRegularFileError,
+  toNotWritableError,
   readRegularFile,
 } from "../../store/file-access.ts";
 
-const MODE = 0o600;
+const FILE_MODE = 0o600;
 
 const BYTES_MAX = 1024 * 1024;
 /** The suffix of a temporary file. Earlier versions included the process id. */
@@ -19,16 +19,16 @@ const TEMPORARY_SUFFIX = /^(?:\.\d+)?\.new$/;
  * @throws {EmbeddedError} if it is unreadable or not a regular file.
  */
 export function readPrivateFile(path: string): string | undefined {
-  const found = readFound(path);
-  if (found.kind === "odd") throw notRegularFile(path);
-  return found.kind === "file" ? found.bytes.toString("utf8") : undefined;
+  const result = readFileOrThrow(path);
+  if (result.kind === "odd") throw notRegularFileError(path);
+  return result.kind === "file" ? result.bytes.toString("utf8") : undefined;
 }
 
-function readFound(path: string): FoundFile {
+function readFileOrThrow(path: string): ReadFileResult {
   try {
     return readRegularFile(path, BYTES_MAX);
   } catch (error) {
-    throw notWritable(error, `its file ${path}`);
+    throw toNotWritableError(error, `its file ${path}`);
   }
 }
 
@@ -41,7 +41,7 @@ export function removeTemporaryFiles(path: string): void {
   try {
     for (const temporary of findTemporaryFiles(path)) unlinkSync(temporary);
   } catch (error) {
-    throw notWritable(error, `its file ${path}`);
+    throw toNotWritableError(error, `its file ${path}`);
   }
 }
 
@@ -65,10 +65,10 @@ export function writePrivateFile(path: string, text: string): void {
   // Writing into a leftover file would keep its permissions, which may be too wide.
   removeTemporaryFiles(path);
   try {
-    writeFileSync(temporary, text, { mode: MODE, flag: "wx", flush: true });
+    writeFileSync(temporary, text, { mode: FILE_MODE, flag: "wx", flush: true });
     renameSync(temporary, path);
   } catch (error) {
     removeTemporaryFiles(path);
-    throw notWritable(error, `its file ${path}`);
+    throw toNotWritableError(error, `its file ${path}`);
   }
 }

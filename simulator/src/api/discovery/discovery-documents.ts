@@ -5,8 +5,8 @@ import { methodNotAllowed } from "../../base/status-error.ts";
 import type { Resource, Subresource } from "../../kinds/model/resource.ts";
 import type { ApiRequest } from "../http/api-request.ts";
 import { JSON_MEDIA_RANGES, negotiateFormat, parseAccept } from "../http/negotiation.ts";
-import { jsonText, objectReply, type Reply } from "../http/reply.ts";
-import type { Discovery } from "../http/target.ts";
+import { serializeJson, objectReply, type Reply } from "../http/reply.ts";
+import type { DiscoveryDocument } from "../http/target.ts";
 
 interface DiscoveryInput {
   readonly resources: readonly Resource[];
@@ -14,10 +14,11 @@ interface DiscoveryInput {
   readonly address: string;
 }
 
-const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+const AGGREGATED_MEDIA_TYPE =
+  "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 /** Serves a discovery document. @throws {StatusError} 405 or 406. */
 export function handleDiscovery(
-  document: Discovery,
+  document: DiscoveryDocument,
   request: ApiRequest,
   { resources, address }: DiscoveryInput,
 ): Reply {
@@ -26,20 +27,20 @@ export function handleDiscovery(
       if (request.method !== "GET") throw methodNotAllowed();
       return wantsAggregated(request.accept)
         ? aggregatedReply(request, renderAggregated("core", resources))
-        : plainReply(request, renderCoreVersions(address));
+        : legacyReply(request, renderCoreVersions(address));
     case "groups":
       return wantsAggregated(request.accept)
         ? aggregatedReply(request, renderAggregated("groups", resources))
-        : plainReply(request, renderGroups(resources));
+        : legacyReply(request, renderGroups(resources));
     case "group":
-      return plainReply(request, renderGroup(document.group, resources));
+      return legacyReply(request, renderGroup(document.group, resources));
     case "resources":
       if (!document.isCustom && request.method !== "GET") throw methodNotAllowed();
-      return plainReply(request, renderResources(document, resources), document);
+      return legacyReply(request, renderResources(document, resources), document);
   }
 }
 
-function plainReply(
+function legacyReply(
   request: ApiRequest,
   object: JsonObject,
   { isCustom }: { readonly isCustom: boolean } = { isCustom: true },
@@ -49,10 +50,10 @@ function plainReply(
 }
 
 function aggregatedReply(request: ApiRequest, object: JsonObject): Reply {
-  const body = jsonText(object, request);
+  const body = serializeJson(object, request);
   const etag = `"${createHash("sha512").update(body).digest("hex").toUpperCase()}"`;
   const headers = { "cache-control": "public", etag, vary: "Accept" };
-  const contentType = AGGREGATED;
+  const contentType = AGGREGATED_MEDIA_TYPE;
   return request.ifNoneMatch === etag
     ? { status: 304, contentType, headers, body: "" }
     : { status: 200, contentType, headers, body };
@@ -62,11 +63,12 @@ function aggregatedReply(request: ApiRequest, object: JsonObject): Reply {
 function wantsAggregated(accept: string): boolean {
   for (const { type, params } of parseAccept(accept)) {
     const isJson = JSON_MEDIA_RANGES.includes(type);
-    const as = params.get("as");
-    const isPlain = type === "application/yaml" || (isJson && as === undefined);
-    if (isPlain) return false;
+    const requestedKind = params.get("as");
+    const isLegacy = type === "application/yaml" || (isJson && requestedKind === undefined);
+    if (isLegacy) return false;
     const version = `${params.get("g") ?? ""}/${params.get("v") ?? ""}`;
-    const isAggregated = as === "APIGroupDiscoveryList" && version === "apidiscovery.k8s.io/v2";
+    const isAggregated =
+      requestedKind === "APIGroupDiscoveryList" && version === "apidiscovery.k8s.io/v2";
     if (isJson && isAggregated) return true;
   }
   return false;
@@ -100,12 +102,14 @@ export function renderResources(
   { group, version }: { readonly group: string; readonly version: string },
   resources: readonly Resource[],
 ): JsonObject {
-  const members = resources.filter((each) => each.group === group && each.version === version);
+  const groupResources = resources.filter(
+    (each) => each.group === group && each.version === version,
+  );
   return {
     kind: "APIResourceList",
     apiVersion: "v1",
     groupVersion: apiVersionOf({ group, version }),
-    resources: members.flatMap((resource) => [
+    resources: groupResources.flatMap((resource) => [
       describeResource(resource),
       ...resource.subresources.map((each) => describeSubresource(resource, each)),
     ]),
@@ -132,7 +136,7 @@ export function renderAggregated(
         version,
         resources: resources
           .filter((each) => each.group === group && each.version === version)
-          .map(discoverResource),
+          .map(describeAggregatedResource),
         freshness: "Current",
       })),
     })),
@@ -144,8 +148,8 @@ function groupsOf(resources: readonly Resource[]): readonly string[] {
 }
 
 function versionsOf(group: string, resources: readonly Resource[]): readonly string[] {
-  const members = resources.filter((each) => each.group === group);
-  return [...new Set(members.map(({ version }) => version))];
+  const groupResources = resources.filter((each) => each.group === group);
+  return [...new Set(groupResources.map(({ version }) => version))];
 }
 
 function describeGroup(name: string, resources: readonly Resource[]): JsonObject {
@@ -163,25 +167,26 @@ function describeResource(resource: Resource): JsonObject {
     namespaced: resource.isNamespaced,
     kind: resource.kind,
     verbs: resource.verbs,
-    ...listField("shortNames", resource.shortNames),
-    ...listField("categories", resource.categories),
-    ...(resource.verbs.includes("get") ? { storageVersionHash: storageHash(resource) } : {}),
+    ...nonEmptyListField("shortNames", resource.shortNames),
+    ...nonEmptyListField("categories", resource.categories),
+    ...(resource.verbs.includes("get") ? { storageVersionHash: storageVersionHash(resource) } : {}),
   };
 }
 
 function describeSubresource(resource: Resource, subresource: Subresource): JsonObject {
-  const isOther = subresource.group !== resource.group || subresource.version !== resource.version;
+  const hasOtherGroupVersion =
+    subresource.group !== resource.group || subresource.version !== resource.version;
   return {
     name: `${resource.plural}/${subresource.name}`,
     singularName: "",
     namespaced: resource.isNamespaced,
-    ...(isOther ? { group: subresource.group, version: subresource.version } : {}),
+    ...(hasOtherGroupVersion ? { group: subresource.group, version: subresource.version } : {}),
     kind: subresource.kind,
     verbs: subresource.verbs,
   };
 }
 
-function discoverResource(resource: Resource): JsonObject {
+function describeAggregatedResource(resource: Resource): JsonObject {
   const subresources = resource.subresources.map((subresource) => ({
     subresource: subresource.name,
     responseKind: responseKind(subresource, resource),
@@ -193,9 +198,9 @@ function discoverResource(resource: Resource): JsonObject {
     scope: resource.isNamespaced ? "Namespaced" : "Cluster",
     singularResource: resource.singular,
     verbs: resource.verbs,
-    ...listField("shortNames", resource.shortNames),
-    ...listField("categories", resource.categories),
-    ...listField("subresources", subresources),
+    ...nonEmptyListField("shortNames", resource.shortNames),
+    ...nonEmptyListField("categories", resource.categories),
+    ...nonEmptyListField("subresources", subresources),
   };
 }
 
@@ -210,12 +215,12 @@ function responseKind(
   return isImplied ? { group: "", version: "", kind } : { group, version, kind };
 }
 
-function listField(key: string, values: readonly (string | JsonObject)[]): JsonObject {
+function nonEmptyListField(key: string, values: readonly (string | JsonObject)[]): JsonObject {
   return values.length === 0 ? {} : { [key]: values };
 }
 
 /** The `storageVersionHash`, by which clients detect a change of the storage version. */
-function storageHash({ group, version, kind }: Resource): string {
+function storageVersionHash({ group, version, kind }: Resource): string {
   const digest = createHash("sha256").update(`${group}/${version}/${kind}`).digest();
   return digest.subarray(0, 8).toString("base64");
 }

@@ -41,96 +41,96 @@ export function encodeOpenApi(document: JsonObject): Buffer {
   const paths = Object.entries(objectAt(document, "paths") ?? {});
   const definitions = Object.entries(objectAt(document, "definitions") ?? {});
   return Buffer.concat([
-    proto.text(DOCUMENT.swagger, textAt(document, "swagger") ?? ""),
+    proto.string(DOCUMENT.swagger, textAt(document, "swagger") ?? ""),
     proto.message(
       DOCUMENT.info,
-      proto.text(INFO.title, textAt(document, "info", "title") ?? ""),
-      proto.text(INFO.version, textAt(document, "info", "version") ?? ""),
+      proto.string(INFO.title, textAt(document, "info", "title") ?? ""),
+      proto.string(INFO.version, textAt(document, "info", "version") ?? ""),
     ),
     proto.message(
       DOCUMENT.paths,
-      ...paths.map(([name, item]) => named(PATHS_PATH, name, pathItem(item))),
+      ...paths.map(([name, item]) => encodeNamedValue(PATHS_PATH, name, encodePathItem(item))),
     ),
     proto.message(
       DOCUMENT.definitions,
-      ...definitions.map(([name, schema]) => named(1, name, schemaOf(schema))),
+      ...definitions.map(([name, schema]) => encodeNamedValue(1, name, encodeSchema(schema))),
     ),
   ]);
 }
 
-function named(field: number, name: string, value: Buffer): Buffer {
-  return proto.message(field, proto.text(NAMED.name, name), proto.message(NAMED.value, value));
+function encodeNamedValue(field: number, name: string, value: Buffer): Buffer {
+  return proto.message(field, proto.string(NAMED.name, name), proto.message(NAMED.value, value));
 }
 
-function pathItem(item: Json): Buffer {
+function encodePathItem(item: Json): Buffer {
   return Buffer.concat(
     Object.entries(PATH_ITEM).flatMap(([method, field]) => {
       const operation = objectAt(item, method);
-      return operation === undefined ? [] : [proto.message(field, operationOf(operation))];
+      return operation === undefined ? [] : [proto.message(field, encodeOperation(operation))];
     }),
   );
 }
 
-function operationOf(operation: JsonObject): Buffer {
+function encodeOperation(operation: JsonObject): Buffer {
   return Buffer.concat([
     ...listAt(operation, "parameters").map((each) =>
-      proto.message(OPERATION.parameters, parameterOf(each)),
+      proto.message(OPERATION.parameters, encodeParameter(each)),
     ),
-    proto.message(OPERATION.responses, okResponse()),
-    ...extensions(operation, OPERATION.extension),
+    proto.message(OPERATION.responses, encodeOkResponse()),
+    ...encodeExtensions(operation, OPERATION.extension),
   ]);
 }
 
 /** Encodes a query parameter, nested as ParametersItem > Parameter > NonBodyParameter. */
-function parameterOf(parameter: Json): Buffer {
+function encodeParameter(parameter: Json): Buffer {
   const query = Buffer.concat([
-    proto.text(QUERY_PARAMETER.in, "query"),
-    proto.text(QUERY_PARAMETER.name, textAt(parameter, "name") ?? ""),
-    proto.text(QUERY_PARAMETER.type, textAt(parameter, "type") ?? ""),
+    proto.string(QUERY_PARAMETER.in, "query"),
+    proto.string(QUERY_PARAMETER.name, textAt(parameter, "name") ?? ""),
+    proto.string(QUERY_PARAMETER.type, textAt(parameter, "type") ?? ""),
   ]);
   const nonBody = proto.message(3, query);
   return proto.message(1, proto.message(2, nonBody));
 }
 
-function okResponse(): Buffer {
-  const response = proto.message(RESPONSE.response, proto.text(RESPONSE.description, "OK"));
+function encodeOkResponse(): Buffer {
+  const response = proto.message(RESPONSE.response, proto.string(RESPONSE.description, "OK"));
   return proto.message(
     1,
-    proto.text(RESPONSE.code, "200"),
+    proto.string(RESPONSE.code, "200"),
     proto.message(RESPONSE.value, response),
   );
 }
 
-function schemaOf(schema: Json): Buffer {
+function encodeSchema(schema: Json): Buffer {
   const values = valueAt(schema, "additionalProperties");
   const items = objectAt(schema, "items");
   const properties = Object.entries(objectAt(schema, "properties") ?? {});
-  const written = objectAt(schema, "default");
+  const defaultValue = objectAt(schema, "default");
   return Buffer.concat([
-    ...texts(schema),
-    ...(written === undefined ? [] : [proto.message(SCHEMA.default, anyOf(written))]),
-    ...textsAt(schema, "required").map((each) => proto.text(SCHEMA.required, each)),
+    ...encodeStringFields(schema),
+    ...(defaultValue === undefined ? [] : [proto.message(SCHEMA.default, encodeAny(defaultValue))]),
+    ...textsAt(schema, "required").map((each) => proto.string(SCHEMA.required, each)),
     ...(isJsonObject(values)
-      ? [proto.message(SCHEMA.values, proto.message(1, schemaOf(values)))]
+      ? [proto.message(SCHEMA.values, proto.message(1, encodeSchema(values)))]
       : []),
-    ...(values === true ? [proto.message(SCHEMA.values, proto.isTrue(2))] : []),
-    ...typeOf(schema),
+    ...(values === true ? [proto.message(SCHEMA.values, proto.trueValue(2))] : []),
+    ...encodeType(schema),
     ...(items === undefined
       ? []
-      : [proto.message(SCHEMA.items, proto.message(1, schemaOf(items)))]),
+      : [proto.message(SCHEMA.items, proto.message(1, encodeSchema(items)))]),
     ...(properties.length === 0
       ? []
       : [
           proto.message(
             SCHEMA.properties,
-            ...properties.map(([name, each]) => named(1, name, schemaOf(each))),
+            ...properties.map(([name, each]) => encodeNamedValue(1, name, encodeSchema(each))),
           ),
         ]),
-    ...extensions(schema, SCHEMA.extension),
+    ...encodeExtensions(schema, SCHEMA.extension),
   ]);
 }
 
-function texts(schema: Json): readonly Buffer[] {
+function encodeStringFields(schema: Json): readonly Buffer[] {
   const fields = [
     ["$ref", SCHEMA.ref],
     ["format", SCHEMA.format],
@@ -138,33 +138,33 @@ function texts(schema: Json): readonly Buffer[] {
   ] as const;
   return fields.flatMap(([name, field]) => {
     const text = textAt(schema, name);
-    return text === undefined ? [] : [proto.text(field, text)];
+    return text === undefined ? [] : [proto.string(field, text)];
   });
 }
 
-function typeOf(schema: Json): readonly Buffer[] {
+function encodeType(schema: Json): readonly Buffer[] {
   const type = textAt(schema, "type");
-  return type === undefined ? [] : [proto.message(SCHEMA.type, proto.text(1, type))];
+  return type === undefined ? [] : [proto.message(SCHEMA.type, proto.string(1, type))];
 }
 
 /** Encodes an `Any` message. It holds its value as YAML, and JSON is valid YAML. */
-function anyOf(value: Json): Buffer {
-  return proto.text(ANY_YAML, `${JSON.stringify(value)}\n`);
+function encodeAny(value: Json): Buffer {
+  return proto.string(ANY_YAML, `${JSON.stringify(value)}\n`);
 }
 
-function extensions(owner: Json, field: number): readonly Buffer[] {
-  return Object.entries(isJsonObject(owner) ? owner : {})
+function encodeExtensions(parent: Json, field: number): readonly Buffer[] {
+  return Object.entries(isJsonObject(parent) ? parent : {})
     .filter(([name]) => name.startsWith("x-"))
-    .map(([name, value]) => named(field, name, anyOf(value)));
+    .map(([name, value]) => encodeNamedValue(field, name, encodeAny(value)));
 }
 
 /** Writes fields of a Protocol Buffers message. */
 export const proto = {
-  text: (field: number, value: string): Buffer => proto.message(field, Buffer.from(value)),
+  string: (field: number, value: string): Buffer => proto.message(field, Buffer.from(value)),
   message: (field: number, ...parts: readonly Buffer[]): Buffer =>
     Buffer.from(
       new BinaryWriter().tag(field, WireType.LengthDelimited).bytes(Buffer.concat(parts)).finish(),
     ),
-  isTrue: (field: number): Buffer =>
+  trueValue: (field: number): Buffer =>
     Buffer.from(new BinaryWriter().tag(field, WireType.Varint).bool(true).finish()),
 } as const;

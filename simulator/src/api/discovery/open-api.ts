@@ -20,47 +20,52 @@ import { encodeOpenApi } from "./open-api-protobuf.ts";
 import { type OpenApiVersion, SchemaDocument } from "./schema-document.ts";
 
 /** A serialized document. */
-interface OpenApiText {
+interface SerializedDocument {
   readonly text: string;
   /** The SHA-512 of the text, in upper-case hexadecimal. */
   readonly hash: string;
 }
 
 const INFO = { title: "Kubernetes", version: "1.34" };
-const META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
+const OBJECT_META_TYPE = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
 /**
  * The OpenAPI documents of the served kinds. Each is built on demand, and cached until a CRD
  * changes.
  */
-export class OpenApi {
-  readonly #world: ClusterContext;
-  readonly #groups = new Map<string, { members: readonly Resource[]; document: OpenApiText }>();
-  #whole: { resources: readonly Resource[]; document: OpenApiText; bytes: Buffer } | undefined;
+export class OpenApiCache {
+  readonly #context: ClusterContext;
+  readonly #groupCache = new Map<
+    string,
+    { versionResources: readonly Resource[]; document: SerializedDocument }
+  >();
+  #v2Cache:
+    | { resources: readonly Resource[]; document: SerializedDocument; bytes: Buffer }
+    | undefined;
 
   constructor(context: ClusterContext) {
-    this.#world = context;
+    this.#context = context;
   }
 
   /** `/openapi/v2`, as JSON and as Protocol Buffers. */
-  whole(): { readonly document: OpenApiText; readonly bytes: Buffer } {
-    const resources = this.#world.catalogue.resources();
-    if (this.#whole?.resources !== resources) {
-      const document = wholeDocument(resources, this.#world);
+  v2Document(): { readonly document: SerializedDocument; readonly bytes: Buffer } {
+    const resources = this.#context.catalogue.resources();
+    if (this.#v2Cache?.resources !== resources) {
+      const document = buildV2Document(resources, this.#context);
       const bytes = encodeOpenApi(document);
-      this.#whole = { resources, document: hashed(document), bytes };
+      this.#v2Cache = { resources, document: serializeWithHash(document), bytes };
     }
-    return this.#whole;
+    return this.#v2Cache;
   }
 
   /** `/openapi/v3`. */
-  index(): string {
-    const served = groupPaths(this.#world.catalogue.resources());
-    for (const path of this.#groups.keys()) {
-      if (!served.includes(path)) this.#groups.delete(path);
+  v3Index(): string {
+    const served = groupPaths(this.#context.catalogue.resources());
+    for (const path of this.#groupCache.keys()) {
+      if (!served.includes(path)) this.#groupCache.delete(path);
     }
     const paths = served.map((path): [string, JsonObject] => {
-      const hash = this.ofGroup(path)?.hash ?? "";
+      const hash = this.v3Document(path)?.hash ?? "";
       return [path, { serverRelativeURL: `/openapi/v3/${path}?hash=${hash}` }];
     });
     const index: JsonObject = { paths: Object.fromEntries(paths) };
@@ -68,41 +73,47 @@ export class OpenApi {
   }
 
   /** The document of `api/v1` or `apis/GROUP/VERSION`; `undefined` when nothing is served there. */
-  ofGroup(path: string): OpenApiText | undefined {
-    const members = this.#world.catalogue.resources().filter((each) => pathOf(each) === path);
-    if (members.length === 0) return undefined;
-    const known = this.#groups.get(path);
-    if (known !== undefined && haveSameItems(known.members, members)) return known.document;
-    const document = hashed(groupDocument(members, this.#world));
-    this.#groups.set(path, { members, document });
+  v3Document(path: string): SerializedDocument | undefined {
+    const versionResources = this.#context.catalogue
+      .resources()
+      .filter((each) => groupVersionPath(each) === path);
+    if (versionResources.length === 0) return undefined;
+    const candidates = this.#groupCache.get(path);
+    if (candidates !== undefined && haveSameItems(candidates.versionResources, versionResources))
+      return candidates.document;
+    const document = serializeWithHash(buildV3Document(versionResources, this.#context));
+    this.#groupCache.set(path, { versionResources, document });
     return document;
   }
 }
 
 function groupPaths(resources: readonly Resource[]): readonly string[] {
-  return [...new Set(resources.map(pathOf))];
+  return [...new Set(resources.map(groupVersionPath))];
 }
 
-function pathOf({ group, version }: Resource): string {
+function groupVersionPath({ group, version }: Resource): string {
   return group === "" ? `api/${version}` : `apis/${group}/${version}`;
 }
 
-function hashed(document: JsonObject): OpenApiText {
+function serializeWithHash(document: JsonObject): SerializedDocument {
   const text = JSON.stringify(document);
   return { text, hash: createHash("sha512").update(text).digest("hex").toUpperCase() };
 }
 
-function groupDocument(members: readonly Resource[], context: ClusterContext): JsonObject {
-  const { paths, types } = describeAll(members, context, "v3");
+function buildV3Document(
+  versionResources: readonly Resource[],
+  context: ClusterContext,
+): JsonObject {
+  const { paths, types } = describeResources(versionResources, context, "v3");
   return { openapi: "3.0.0", info: INFO, paths, components: { schemas: types } };
 }
 
-function wholeDocument(resources: readonly Resource[], context: ClusterContext): JsonObject {
-  const { paths, types } = describeAll(resources, context, "v2");
+function buildV2Document(resources: readonly Resource[], context: ClusterContext): JsonObject {
+  const { paths, types } = describeResources(resources, context, "v2");
   return { swagger: "2.0", info: INFO, paths, definitions: types };
 }
 
-function describeAll(
+function describeResources(
   resources: readonly Resource[],
   context: ClusterContext,
   version: OpenApiVersion,
@@ -126,10 +137,15 @@ function describeKind(
 ): JsonObject {
   const { group, version, kind, schema } = resource;
   const metadata = schema.properties.get("metadata");
-  const meta = metadata?.typeName === META ? document.reference(metadata) : { type: "object" };
+  const metadataSchema =
+    metadata?.typeName === OBJECT_META_TYPE
+      ? document.addAndReference(metadata)
+      : { type: "object" };
   const name = schema.typeName === "" ? customTypeName(resource) : schema.typeName;
-  if (schema.typeName !== "") document.reference(schema);
-  const body = resource.isCustom ? customBody(resource, context, meta) : document.type(name);
+  if (schema.typeName !== "") document.addAndReference(schema);
+  const body = resource.isCustom
+    ? customResourceSchema(resource, context, metadataSchema)
+    : document.type(name);
   document.define(name, { ...body, "x-kubernetes-group-version-kind": [{ group, kind, version }] });
   return document.referenceTo(name);
 }
@@ -140,7 +156,7 @@ function customTypeName({ group, version, kind }: Resource): string {
 }
 
 /** The schema as it is written in the CRD, with its descriptions. */
-function customBody(
+function customResourceSchema(
   resource: Resource,
   { store }: ClusterContext,
   metadata: JsonObject,
@@ -149,59 +165,59 @@ function customBody(
   const version = listAt(crd, "spec", "versions").find(
     (each) => textAt(each, "name") === resource.version,
   );
-  const written = objectAt(version, "schema", "openAPIV3Schema") ?? {};
+  const crdSchema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
   const text = { type: "string" };
   return {
-    ...written,
+    ...crdSchema,
     type: "object",
-    properties: { ...objectAt(written, "properties"), apiVersion: text, kind: text, metadata },
+    properties: { ...objectAt(crdSchema, "properties"), apiVersion: text, kind: text, metadata },
   };
 }
 
 /** The content type of the response. Clients may also request it under a second spelling. */
-const PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
+const PROTOBUF_CONTENT_TYPE = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 const PROTOBUF_MEDIA_TYPES = [
-  PROTOBUF,
+  PROTOBUF_CONTENT_TYPE,
   "application/com.github.proto-openapi.spec.v2@v1.0+protobuf",
 ];
 
 export function handleOpenApi(
   document: OpenApiDocument,
   request: ApiRequest,
-  openApi: OpenApi,
+  openApi: OpenApiCache,
 ): Reply {
   switch (document.kind) {
     case "whole":
-      return wholeReply(request, openApi);
+      return v2Reply(request, openApi);
     case "index":
-      return textReply(200, openApi.index());
+      return textReply(200, openApi.v3Index());
     case "group":
-      return groupReply(document.path, request, openApi);
+      return v3GroupReply(document.path, request, openApi);
   }
 }
 
 /** Responds with Protocol Buffers if the client prefers them to JSON. */
-function wholeReply(request: ApiRequest, openApi: OpenApi): Reply {
-  const wanted = parseAccept(request.accept).find(({ type }) =>
+function v2Reply(request: ApiRequest, openApi: OpenApiCache): Reply {
+  const preferred = parseAccept(request.accept).find(({ type }) =>
     [...JSON_MEDIA_RANGES, ...PROTOBUF_MEDIA_TYPES].includes(type),
   );
-  if (wanted === undefined) return emptyReply(406, { vary: "Accept" });
-  const { document, bytes } = openApi.whole();
+  if (preferred === undefined) return emptyReply(406, { vary: "Accept" });
+  const { document, bytes } = openApi.v2Document();
   const reply = documentReply(document, request);
-  return PROTOBUF_MEDIA_TYPES.includes(wanted.type) && reply.status === 200
-    ? { ...reply, contentType: PROTOBUF, body: bytes }
+  return PROTOBUF_MEDIA_TYPES.includes(preferred.type) && reply.status === 200
+    ? { ...reply, contentType: PROTOBUF_CONTENT_TYPE, body: bytes }
     : reply;
 }
 
 /**
  * Serves one group version's document. A URL with an outdated hash redirects to the current one.
  */
-function groupReply(path: string, request: ApiRequest, openApi: OpenApi): Reply {
+function v3GroupReply(path: string, request: ApiRequest, openApi: OpenApiCache): Reply {
   const isAccepted = parseAccept(request.accept).some(({ type }) =>
     JSON_MEDIA_RANGES.includes(type),
   );
   if (!isAccepted) return emptyReply(406, { vary: "Accept" });
-  const document = openApi.ofGroup(path);
+  const document = openApi.v3Document(path);
   if (document === undefined) return emptyReply(404);
   const requestedHash = request.query.get("hash");
   if (requestedHash === null || requestedHash === document.hash) {
@@ -211,13 +227,16 @@ function groupReply(path: string, request: ApiRequest, openApi: OpenApi): Reply 
   return { ...emptyReply(301, { location }), contentType: "application/json" };
 }
 
-function documentReply({ text, hash }: OpenApiText, { ifNoneMatch }: ApiRequest): Reply {
+function documentReply(
+  { text: body, hash }: SerializedDocument,
+  { ifNoneMatch }: ApiRequest,
+): Reply {
   const etag = `"${hash}"`;
   const headers = { etag, vary: "Accept" };
   const contentType = "application/json";
   return ifNoneMatch === etag
     ? { status: 304, contentType, headers, body: "" }
-    : { status: 200, contentType, headers, body: text };
+    : { status: 200, contentType, headers, body };
 }
 
 interface OperationContext {
@@ -236,13 +255,13 @@ interface Operation {
 
 const WRITE_PARAMS = ["dryRun", "fieldManager", "fieldValidation"];
 
-const ON_COLLECTION: readonly Operation[] = [
+const COLLECTION_OPERATIONS: readonly Operation[] = [
   { method: "get", verb: "list", action: "list", params: ["labelSelector", "fieldSelector"] },
   { method: "post", verb: "create", action: "post", params: WRITE_PARAMS },
   { method: "delete", verb: "deletecollection", action: "deletecollection", params: ["dryRun"] },
 ];
 
-const ON_OBJECT: readonly Operation[] = [
+const OBJECT_OPERATIONS: readonly Operation[] = [
   { method: "get", verb: "get", action: "get", params: [] },
   { method: "put", verb: "update", action: "put", params: WRITE_PARAMS },
   { method: "patch", verb: "patch", action: "patch", params: [...WRITE_PARAMS, "force"] },
@@ -256,31 +275,34 @@ const ON_OBJECT: readonly Operation[] = [
 function operationPaths(resource: Resource, operationContext: OperationContext): JsonObject {
   const { group, version, plural } = resource;
   const root = group === "" ? `/api/${version}` : `/apis/${group}/${version}`;
-  const scoped = resource.isNamespaced ? `${root}/namespaces/{namespace}` : root;
-  const onCollection = operations(ON_COLLECTION, resource, operationContext);
-  const onObject = operations(ON_OBJECT, resource, operationContext);
-  const everywhere = objectAt(onCollection, "get");
+  const scopedRoot = resource.isNamespaced ? `${root}/namespaces/{namespace}` : root;
+  const onCollection = describeOperations(COLLECTION_OPERATIONS, resource, operationContext);
+  const onObject = describeOperations(OBJECT_OPERATIONS, resource, operationContext);
+  const listOperation = objectAt(onCollection, "get");
   return {
-    ...(resource.isNamespaced && everywhere !== undefined
-      ? { [`${root}/${plural}`]: { get: everywhere } }
+    ...(resource.isNamespaced && listOperation !== undefined
+      ? { [`${root}/${plural}`]: { get: listOperation } }
       : {}),
-    [`${scoped}/${plural}`]: onCollection,
-    ...(Object.keys(onObject).length === 0 ? {} : { [`${scoped}/${plural}/{name}`]: onObject }),
+    [`${scopedRoot}/${plural}`]: onCollection,
+    ...(Object.keys(onObject).length === 0 ? {} : { [`${scopedRoot}/${plural}/{name}`]: onObject }),
   };
 }
 
-function operations(
-  known: readonly Operation[],
+function describeOperations(
+  candidates: readonly Operation[],
   resource: Resource,
   operationContext: OperationContext,
 ): JsonObject {
-  const served = known.filter(({ verb }) => resource.verbs.includes(verb));
+  const served = candidates.filter(({ verb }) => resource.verbs.includes(verb));
   return Object.fromEntries(
-    served.map((operation) => [operation.method, describe(operation, resource, operationContext)]),
+    served.map((operation) => [
+      operation.method,
+      describeOperation(operation, resource, operationContext),
+    ]),
   );
 }
 
-function describe(
+function describeOperation(
   operation: Operation,
   resource: Resource,
   operationContext: OperationContext,
@@ -290,7 +312,7 @@ function describe(
   const schema = operationContext.reference;
   return {
     ...(isV2 && operation.method === "patch" ? { consumes: patchTypesOf(resource) } : {}),
-    parameters: operation.params.map((name) => parameter(name, operationContext.version)),
+    parameters: operation.params.map((name) => describeParameter(name, operationContext.version)),
     ...(isV2 || operation.method !== "patch" ? {} : { requestBody: patchBody(resource) }),
     responses: {
       "200": isV2
@@ -307,7 +329,7 @@ function patchBody(resource: Resource): Json {
   return { content: Object.fromEntries(patchTypesOf(resource).map((type) => [type, { schema }])) };
 }
 
-function parameter(name: string, version: OpenApiVersion): JsonObject {
+function describeParameter(name: string, version: OpenApiVersion): JsonObject {
   const type = name === "force" ? "boolean" : "string";
   const location = { name, in: "query" };
   return version === "v2"

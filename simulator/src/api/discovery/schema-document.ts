@@ -4,7 +4,7 @@ import type { Schema } from "../../schema/schema.ts";
 /** The OpenAPI versions differ in where types are stored, and in how int-or-string is described. */
 export type OpenApiVersion = "v2" | "v3";
 
-const PREFIX = { v2: "#/definitions/", v3: "#/components/schemas/" } as const;
+const REF_PREFIXES = { v2: "#/definitions/", v3: "#/components/schemas/" } as const;
 
 /**
  * Converts built-in schemas to OpenAPI, and collects each named type that they reference. The real
@@ -33,18 +33,18 @@ export class SchemaDocument {
   }
 
   /** Returns a reference to a type, after adding it and all types that it references. */
-  reference(schema: Schema): JsonObject {
+  addAndReference(schema: Schema): JsonObject {
     const { typeName } = schema;
     if (!this.#types.has(typeName)) {
       // Register a placeholder first, because a type may reference itself.
       this.#types.set(typeName, {});
-      this.#types.set(typeName, this.#body(schema));
+      this.#types.set(typeName, this.#inlineSchema(schema));
     }
     return { $ref: this.referenceTo(typeName)["$ref"] ?? "" };
   }
 
   referenceTo(typeName: string): JsonObject {
-    return { $ref: `${PREFIX[this.#version]}${typeName}` };
+    return { $ref: `${REF_PREFIXES[this.#version]}${typeName}` };
   }
 
   /**
@@ -52,16 +52,16 @@ export class SchemaDocument {
    * keywords.
    */
   #fieldSchema(schema: Schema): JsonObject {
-    if (schema.typeName === "") return this.#body(schema);
-    const reference = this.reference(schema);
-    const keywords = { ...defaultOf(schema), ...mergeKeywords(schema) };
+    if (schema.typeName === "") return this.#inlineSchema(schema);
+    const reference = this.addAndReference(schema);
+    const keywords = { ...defaultKeyword(schema), ...mergeKeywords(schema) };
     if (Object.keys(keywords).length === 0) return reference;
     return this.#version === "v2"
       ? { ...reference, ...keywords }
       : { ...keywords, allOf: [reference] };
   }
 
-  #body(schema: Schema): JsonObject {
+  #inlineSchema(schema: Schema): JsonObject {
     const properties = [...schema.properties].map(([name, each]): [string, Json] => [
       name,
       this.#fieldSchema(each),
@@ -107,7 +107,7 @@ function typeExtensions({ isAtomic }: Schema): JsonObject {
   return isAtomic ? { "x-kubernetes-map-type": "atomic" } : {};
 }
 
-function defaultOf({ defaultValue }: Schema): JsonObject {
+function defaultKeyword({ defaultValue }: Schema): JsonObject {
   return defaultValue === undefined ? {} : { default: defaultValue };
 }
 

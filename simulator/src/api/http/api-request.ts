@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import { StatusError } from "../../base/status-error.ts";
-import type { Backlog } from "./response-writer.ts";
+import type { MemoryBudget } from "./response-writer.ts";
 
 /** The parts of a request that handlers use. */
 export interface ApiRequest {
@@ -16,7 +16,7 @@ export interface ApiRequest {
 }
 
 /** Parses the URL and headers. Returns `undefined` for an invalid URL. */
-export function readHead(message: IncomingMessage): ApiRequest | undefined {
+export function parseRequestHead(message: IncomingMessage): ApiRequest | undefined {
   const [rawPath = "", ...rawQuery] = (message.url ?? "").split("?");
   const path = decodePath(rawPath);
   if (path === undefined) return undefined;
@@ -54,26 +54,29 @@ const BODY_BYTES_MAX = 3 * 1024 * 1024;
  *
  * @throws {StatusError} 413 if it is too large, 429 if all buffered bodies together are.
  */
-export async function readBody(message: IncomingMessage, backlog: Backlog): Promise<Buffer> {
-  if (isTooLong(message)) throw httpErrors.tooLarge(BODY_BYTES_MAX);
+export async function readBody(
+  message: IncomingMessage,
+  memoryBudget: MemoryBudget,
+): Promise<Buffer> {
+  if (isContentLengthTooLarge(message)) throw httpErrors.tooLarge(BODY_BYTES_MAX);
   const chunks: Buffer[] = [];
   let size = 0;
   try {
-    for await (const chunk of bytesOf(message)) {
+    for await (const chunk of bodyChunks(message)) {
       size += chunk.length;
-      backlog.receive(chunk.length);
+      memoryBudget.countRequestBytes(chunk.length);
       if (size > BODY_BYTES_MAX) throw httpErrors.tooLarge(BODY_BYTES_MAX);
-      if (!backlog.makeRoom()) throw httpErrors.tooManyRequests();
+      if (!memoryBudget.evictToFit()) throw httpErrors.tooManyRequests();
       chunks.push(chunk);
     }
   } finally {
-    backlog.receive(-size);
+    memoryBudget.countRequestBytes(-size);
   }
   return Buffer.concat(chunks);
 }
 
 /** Whether `Content-Length` already exceeds the limit. */
-export function isTooLong(message: IncomingMessage): boolean {
+export function isContentLengthTooLarge(message: IncomingMessage): boolean {
   return Number(message.headers["content-length"] ?? "0") > BODY_BYTES_MAX;
 }
 
@@ -81,7 +84,7 @@ export function isTooLong(message: IncomingMessage): boolean {
  * Iterates over the body. Stopping early keeps the connection open, so that a response can still be
  * sent.
  */
-function bytesOf(message: IncomingMessage): AsyncIterable<Buffer> {
+function bodyChunks(message: IncomingMessage): AsyncIterable<Buffer> {
   return message.iterator({ destroyOnReturn: false });
 }
 

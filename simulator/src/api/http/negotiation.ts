@@ -1,15 +1,15 @@
-import { StatusError, unknownFormat } from "../../base/status-error.ts";
-import { patchTypesOf, wrongPatchType } from "../../requests/call/patch-types.ts";
+import { StatusError, unsupportedMediaType } from "../../base/status-error.ts";
+import { patchTypesOf, unsupportedPatchType } from "../../requests/call/patch-types.ts";
 import type { Verb } from "./verb.ts";
 
 /** The media types in which objects are read and written. */
-const OBJECT_TYPES = ["application/json", "application/yaml"];
+const OBJECT_MEDIA_TYPES = ["application/json", "application/yaml"];
 
 /**
  * The protobuf media type. It is accepted in requests for built-in kinds, and never sent. Error
  * messages list it for all kinds, as the real server's do.
  */
-export const PROTOBUF = "application/vnd.kubernetes.protobuf";
+export const PROTOBUF_MEDIA_TYPE = "application/vnd.kubernetes.protobuf";
 
 /** The `Accept` values that allow JSON. */
 export const JSON_MEDIA_RANGES = ["*/*", "application/*", "application/json"];
@@ -35,14 +35,14 @@ interface AcceptEntry {
 }
 
 /** Further entries of an `Accept` header are ignored. */
-const ENTRIES_MAX = 50;
+const ACCEPT_ENTRIES_MAX = 50;
 
 /**
  * The media types that a 406 lists. They match the real server's, although responses here are never
  * protobuf.
  */
-const MEDIA_TYPES = [...OBJECT_TYPES, PROTOBUF];
-const WATCH_MEDIA_TYPES = ["application/json;stream=watch", `${PROTOBUF};stream=watch`];
+const MEDIA_TYPES = [...OBJECT_MEDIA_TYPES, PROTOBUF_MEDIA_TYPE];
+const WATCH_MEDIA_TYPES = ["application/json;stream=watch", `${PROTOBUF_MEDIA_TYPE};stream=watch`];
 
 const SHAPES: ReadonlyMap<string, ResponseFormat["shape"]> = new Map([
   ["Table", "table"],
@@ -58,12 +58,12 @@ const SHAPES: ReadonlyMap<string, ResponseFormat["shape"]> = new Map([
  */
 export function negotiateFormat(accept: string, input: NegotiationInput): ResponseFormat {
   const entries = parseAccept(accept);
-  if (!input.isCustom) checkTypes(entries, input);
+  if (!input.isCustom) checkBareMediaTypes(entries, input);
   for (const entry of entries) {
     const syntax = syntaxOf(entry, input);
-    const form = syntax === undefined ? undefined : formatOf(entry, syntax);
-    const isFitting = form?.shape === "object" || input.isDocument !== true;
-    if (form !== undefined && isFitting) return form;
+    const format = syntax === undefined ? undefined : formatOf(entry, syntax);
+    const isAllowedShape = format?.shape === "object" || input.isDocument !== true;
+    if (format !== undefined && isAllowedShape) return format;
   }
   const supported = input.verb === "watch" ? WATCH_MEDIA_TYPES : MEDIA_TYPES;
   throw new StatusError(406, {
@@ -82,9 +82,11 @@ export function chooseSyntax(accept: string): ResponseFormat["syntax"] {
  * Checks the media types without their parameters. The real server does this first for built-in
  * kinds, with a different error message.
  */
-function checkTypes(entries: readonly AcceptEntry[], { verb }: NegotiationInput): void {
+function checkBareMediaTypes(entries: readonly AcceptEntry[], { verb }: NegotiationInput): void {
   const isList = verb === "list" || verb === "watch";
-  const isSupported = entries.some(({ type }) => type === "*/*" || OBJECT_TYPES.includes(type));
+  const isSupported = entries.some(
+    ({ type }) => type === "*/*" || OBJECT_MEDIA_TYPES.includes(type),
+  );
   if (isSupported) return;
   const supported = isList ? [...MEDIA_TYPES, ...WATCH_MEDIA_TYPES] : MEDIA_TYPES;
   throw new StatusError(406, {
@@ -107,15 +109,15 @@ function formatOf(
   { params }: AcceptEntry,
   syntax: ResponseFormat["syntax"],
 ): ResponseFormat | undefined {
-  const as = params.get("as");
-  if (as === undefined) {
-    const isPlain = !params.has("g") && !params.has("v");
-    return isPlain ? { syntax, shape: "object", version: "v1" } : undefined;
+  const requestedKind = params.get("as");
+  if (requestedKind === undefined) {
+    const hasNoGroupVersion = !params.has("g") && !params.has("v");
+    return hasNoGroupVersion ? { syntax, shape: "object", version: "v1" } : undefined;
   }
-  const shape = SHAPES.get(as);
+  const shape = SHAPES.get(requestedKind);
   const version = params.get("v");
-  const isOfMeta = params.get("g") === "meta.k8s.io";
-  if (shape === undefined || !isOfMeta) return undefined;
+  const isMetaGroup = params.get("g") === "meta.k8s.io";
+  if (shape === undefined || !isMetaGroup) return undefined;
   return version === "v1" || version === "v1beta1" ? { syntax, shape, version } : undefined;
 }
 
@@ -124,20 +126,23 @@ function formatOf(
  * empty header accepts anything.
  */
 export function parseAccept(accept: string): readonly AcceptEntry[] {
-  const written = accept.trim() === "" ? "*/*" : accept;
-  return written
+  const raw = accept.trim() === "" ? "*/*" : accept;
+  return raw
     .split(",")
-    .slice(0, ENTRIES_MAX)
+    .slice(0, ACCEPT_ENTRIES_MAX)
     .map(parseEntry)
     .toSorted((a, b) => b.weight - a.weight);
 }
 
 function parseEntry(text: string): AcceptEntry {
-  const [type = "", ...written] = text.split(";").map((part) => part.trim());
+  const [type = "", ...raw] = text.split(";").map((part) => part.trim());
   const params = new Map(
-    written.map((param) => {
-      const at = param.indexOf("=");
-      return [param.slice(0, at).toLowerCase(), param.slice(at + 1).replaceAll('"', "")] as const;
+    raw.map((param) => {
+      const index = param.indexOf("=");
+      return [
+        param.slice(0, index).toLowerCase(),
+        param.slice(index + 1).replaceAll('"', ""),
+      ] as const;
     }),
   );
   const weight = Number(params.get("q") ?? "1");
@@ -156,10 +161,11 @@ interface RequestBody {
 export function checkContentType({ verb, isCustom, contentType, hasBody }: RequestBody): void {
   if (verb === "patch") {
     if (patchTypesOf({ isCustom }).includes(contentType)) return;
-    throw wrongPatchType({ isCustom });
+    throw unsupportedPatchType({ isCustom });
   }
-  const isRead = verb === "create" || verb === "update" || hasBody;
-  const isProtobuf = contentType === PROTOBUF && !isCustom;
-  const isAccepted = contentType === "" || OBJECT_TYPES.includes(contentType) || isProtobuf;
-  if (isRead && !isAccepted) throw unknownFormat([...OBJECT_TYPES, PROTOBUF]);
+  const readsBody = verb === "create" || verb === "update" || hasBody;
+  const isProtobuf = contentType === PROTOBUF_MEDIA_TYPE && !isCustom;
+  const isAccepted = contentType === "" || OBJECT_MEDIA_TYPES.includes(contentType) || isProtobuf;
+  if (readsBody && !isAccepted)
+    throw unsupportedMediaType([...OBJECT_MEDIA_TYPES, PROTOBUF_MEDIA_TYPE]);
 }

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { type StatusError, statusOf } from "../../base/status-error.ts";
+import { type StatusError, toStatus } from "../../base/status-error.ts";
 import { escapeHtmlInJson } from "../../schema/scalars/go-text.ts";
 import type { ApiRequest } from "./api-request.ts";
 import { chooseSyntax, type ResponseFormat } from "./negotiation.ts";
@@ -45,14 +45,14 @@ export function objectReply(
     const body = stringify(object, YAML_STYLE);
     return { status, contentType: "application/yaml", body };
   }
-  return { status, contentType: "application/json", body: jsonText(object, request) };
+  return { status, contentType: "application/json", body: serializeJson(object, request) };
 }
 
 /**
  * One line of JSON, or indented JSON without a final newline. HTML characters are escaped, as in
  * Go.
  */
-export function jsonText(value: JsonObject, request: ApiRequest): string {
+export function serializeJson(value: JsonObject, request: ApiRequest): string {
   return isPretty(request)
     ? escapeHtmlInJson(JSON.stringify(value, undefined, 2))
     : `${escapeHtmlInJson(JSON.stringify(value))}\n`;
@@ -76,18 +76,15 @@ export function errorReply(error: StatusError, request: ApiRequest | undefined):
   };
   const status = error.code;
   if (request === undefined) {
-    const body = `${JSON.stringify(statusOf(error))}\n`;
+    const body = `${JSON.stringify(toStatus(error))}\n`;
     return { status, contentType: "application/json", headers, body };
   }
   const syntax = chooseSyntax(request.accept);
-  return { ...objectReply(statusOf(error), { status, syntax, request }), headers };
+  return { ...objectReply(toStatus(error), { status, syntax, request }), headers };
 }
 
 export function sendReply(
-  {
-    response,
-    outlet: writer,
-  }: { readonly response: ServerResponse; readonly outlet: ResponseWriter },
+  { response, writer }: { readonly response: ServerResponse; readonly writer: ResponseWriter },
   reply: Reply,
 ): void {
   if (response.headersSent || response.destroyed) return;
@@ -115,24 +112,27 @@ function isPretty({ query, userAgent }: ApiRequest): boolean {
  * The maximum total length of a response's warnings. Beyond it, each is truncated, as in the real
  * server.
  */
-const TOTAL_MAX = 4096;
-const CUT_MAX = 256;
+const WARNINGS_LENGTH_MAX = 4096;
+const TRUNCATED_WARNING_LENGTH = 256;
 
 /** Values of `Warning` headers. @see https://www.rfc-editor.org/rfc/rfc7234#section-5.5 */
 export function warningHeaders(warnings: readonly string[]): readonly string[] {
-  const texts = [...new Set(warnings.map(headerText))];
-  const total = texts.reduce((sum, text) => sum + text.length, 0);
-  const shown = total > TOTAL_MAX ? texts.map((text) => text.slice(0, CUT_MAX)) : texts;
-  let left = TOTAL_MAX;
-  return shown.flatMap((text) => {
-    left -= text.length;
-    return left < 0 ? [] : [`299 - "${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`];
+  const uniqueWarnings = [...new Set(warnings.map(encodeHeaderValue))];
+  const total = uniqueWarnings.reduce((sum, text) => sum + text.length, 0);
+  const truncated =
+    total > WARNINGS_LENGTH_MAX
+      ? uniqueWarnings.map((text) => text.slice(0, TRUNCATED_WARNING_LENGTH))
+      : uniqueWarnings;
+  let remainingLength = WARNINGS_LENGTH_MAX;
+  return truncated.flatMap((text) => {
+    remainingLength -= text.length;
+    return remainingLength < 0 ? [] : [`299 - "${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`];
   });
 }
 
 /** Encodes a header value as UTF-8, one character per byte, without control characters. */
-function headerText(text: string): string {
+function encodeHeaderValue(text: string): string {
   // oxlint-disable-next-line no-control-regex -- exactly these are not allowed in a header
-  const plain = text.replaceAll(/[\u0000-\u001f\u007f]/g, " ");
-  return Buffer.from(plain, "utf8").toString("latin1");
+  const printable = text.replaceAll(/[\u0000-\u001f\u007f]/g, " ");
+  return Buffer.from(printable, "utf8").toString("latin1");
 }

@@ -23,9 +23,9 @@ interface Connection {
 /** Writes one response in chunks, respecting backpressure. */
 export class ResponseWriter implements SlowResponse {
   readonly #response: Connection;
-  readonly #backlog: Backlog;
-  readonly #waiting: Buffer[] = [];
-  #waitingBytes = 0;
+  readonly #memoryBudget: MemoryBudget;
+  readonly #queue: Buffer[] = [];
+  #queuedBytes = 0;
   /** How much of the first queued buffer has been written. */
   #writtenOffset = 0;
   #isBlocked = false;
@@ -37,13 +37,13 @@ export class ResponseWriter implements SlowResponse {
   #startedAtMs = this.#progressAtMs;
   #writtenBytes = 0;
 
-  constructor(response: Connection, backlog: Backlog) {
+  constructor(response: Connection, memoryBudget: MemoryBudget) {
     this.#response = response;
-    this.#backlog = backlog;
-    backlog.add(this);
+    this.#memoryBudget = memoryBudget;
+    memoryBudget.add(this);
     response.on("drain", () => {
       this.#isBlocked = false;
-      this.#pump();
+      this.#flushQueue();
     });
     response.on("close", () => {
       this.#release();
@@ -55,7 +55,7 @@ export class ResponseWriter implements SlowResponse {
   }
 
   get unreadBytes(): number {
-    return this.#waitingBytes - this.#writtenOffset + this.bufferedBytes;
+    return this.#queuedBytes - this.#writtenOffset + this.bufferedBytes;
   }
 
   /**
@@ -80,40 +80,40 @@ export class ResponseWriter implements SlowResponse {
   /** Queues bytes. The buffer may be shared with other responses, so it must not be modified. */
   send(bytes: Buffer): void {
     if (this.#isClosed || bytes.length === 0) return;
-    if (this.#waiting.length === 0) this.#progressAtMs = performance.now();
-    if (this.unreadBytes === 0) this.#begin();
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
-    const isNew = this.#backlog.hold(bytes);
-    this.#pump();
-    if (isNew && this.#isWatch && this.unreadBytes > 0) this.#backlog.makeRoom();
+    if (this.#queue.length === 0) this.#progressAtMs = performance.now();
+    if (this.unreadBytes === 0) this.#resetReadRate();
+    this.#queue.push(bytes);
+    this.#queuedBytes += bytes.length;
+    const isNew = this.#memoryBudget.retain(bytes);
+    this.#flushQueue();
+    if (isNew && this.#isWatch && this.unreadBytes > 0) this.#memoryBudget.evictToFit();
   }
 
   /** Ends the response once the queue is written. */
   end(): void {
     this.#isEnding = true;
-    this.#pump();
+    this.#flushQueue();
   }
 
-  cut(): void {
+  disconnect(): void {
     this.#release();
     this.#response.destroy();
   }
 
-  #begin(): void {
+  #resetReadRate(): void {
     this.#startedAtMs = performance.now();
     this.#writtenBytes = 0;
   }
 
-  #pump(): void {
-    for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
+  #flushQueue(): void {
+    for (let [first] = this.#queue; first !== undefined; [first] = this.#queue) {
       if (this.#isClosed || this.#isBlocked) return;
       const chunk = first.subarray(this.#writtenOffset, this.#writtenOffset + CHUNK_BYTES);
       this.#writtenOffset += chunk.length;
       this.#writtenBytes += chunk.length;
       this.#progressAtMs = performance.now();
       this.#isBlocked = !this.#response.write(chunk);
-      if (this.#writtenOffset === first.length) this.#forgetFirst(first);
+      if (this.#writtenOffset === first.length) this.#dequeue(first);
     }
     if (this.#isEnding && !this.#isClosed) {
       this.#isClosed = true;
@@ -121,18 +121,18 @@ export class ResponseWriter implements SlowResponse {
     }
   }
 
-  #forgetFirst(first: Buffer): void {
-    this.#waiting.shift();
-    this.#waitingBytes -= first.length;
+  #dequeue(first: Buffer): void {
+    this.#queue.shift();
+    this.#queuedBytes -= first.length;
     this.#writtenOffset = 0;
-    this.#backlog.release(first);
+    this.#memoryBudget.release(first);
   }
 
   #release(): void {
     this.#isClosed = true;
-    this.#backlog.remove(this);
-    for (const bytes of this.#waiting.splice(0)) this.#backlog.release(bytes);
-    this.#waitingBytes = 0;
+    this.#memoryBudget.remove(this);
+    for (const bytes of this.#queue.splice(0)) this.#memoryBudget.release(bytes);
+    this.#queuedBytes = 0;
     this.#writtenOffset = 0;
   }
 }
@@ -146,26 +146,26 @@ export interface SlowResponse {
   /** Whether it may be disconnected to free memory. */
   readonly isEvictable: boolean;
   /** Disconnects the client, and removes the response from the backlog at once. */
-  cut(): void;
+  disconnect(): void;
 }
 
 /** Limits the memory used by unread responses and incomplete request bodies. */
-export interface Backlog {
+export interface MemoryBudget {
   /** Starts counting a response's own buffered bytes. */
   add(response: SlowResponse): void;
   remove(response: SlowResponse): void;
   /** Counts a queued buffer once, however many responses share it. Returns whether it is new. */
-  hold(bytes: Buffer): boolean;
+  retain(bytes: Buffer): boolean;
   /** Undoes one `retain`. */
   release(bytes: Buffer): void;
   /** Counts bytes of an incomplete request body. A negative number releases them. */
-  receive(bytes: number): void;
+  countRequestBytes(bytes: number): void;
   /**
    * Disconnects the largest evictable responses until the backlog is within its limit.
    *
    * @returns whether there is room. If not, new requests should be rejected.
    */
-  makeRoom(): boolean;
+  evictToFit(): boolean;
 }
 
 /**
@@ -174,13 +174,13 @@ export interface Backlog {
  */
 const BYTES_MAX = 128 * 1024 * 1024;
 
-export function openBacklog(): Backlog {
+export function createMemoryBudget(): MemoryBudget {
   const responses = new Set<SlowResponse>();
-  const holders = new Map<Buffer, number>();
-  let counted = 0;
+  const referenceCounts = new Map<Buffer, number>();
+  let countedBytes = 0;
   function isFull(): boolean {
-    let bytes = counted;
-    for (const { bufferedBytes: ownBytes } of responses) bytes += ownBytes;
+    let bytes = countedBytes;
+    for (const { bufferedBytes } of responses) bytes += bufferedBytes;
     return bytes > BYTES_MAX;
   }
   return {
@@ -190,24 +190,24 @@ export function openBacklog(): Backlog {
     remove(response) {
       responses.delete(response);
     },
-    hold(bytes) {
-      const before = holders.get(bytes) ?? 0;
-      holders.set(bytes, before + 1);
-      if (before === 0) counted += bytes.length;
-      return before === 0;
+    retain(bytes) {
+      const previousReferences = referenceCounts.get(bytes) ?? 0;
+      referenceCounts.set(bytes, previousReferences + 1);
+      if (previousReferences === 0) countedBytes += bytes.length;
+      return previousReferences === 0;
     },
     release(bytes) {
-      const left = (holders.get(bytes) ?? 0) - 1;
-      if (left > 0) holders.set(bytes, left);
-      else if (holders.delete(bytes)) counted -= bytes.length;
+      const remainingReferences = (referenceCounts.get(bytes) ?? 0) - 1;
+      if (remainingReferences > 0) referenceCounts.set(bytes, remainingReferences);
+      else if (referenceCounts.delete(bytes)) countedBytes -= bytes.length;
     },
-    receive(bytes) {
-      counted += bytes;
+    countRequestBytes(bytes) {
+      countedBytes += bytes;
     },
-    makeRoom() {
+    evictToFit() {
       if (!isFull()) return true;
-      for (const slowResponse of expendable(responses)) {
-        slowResponse.cut();
+      for (const slowResponse of evictionCandidates(responses)) {
+        slowResponse.disconnect();
         if (!isFull()) return true;
       }
       return false;
@@ -216,8 +216,8 @@ export function openBacklog(): Backlog {
 }
 
 /** The evictable responses, largest first. */
-function expendable(responses: ReadonlySet<SlowResponse>): readonly SlowResponse[] {
+function evictionCandidates(responses: ReadonlySet<SlowResponse>): readonly SlowResponse[] {
   return [...responses]
-    .filter(({ isEvictable: isExpendable }) => isExpendable)
-    .toSorted((one, other) => other.unreadBytes - one.unreadBytes);
+    .filter(({ isEvictable }) => isEvictable)
+    .toSorted((a, b) => b.unreadBytes - a.unreadBytes);
 }

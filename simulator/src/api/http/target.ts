@@ -1,13 +1,13 @@
 import type { Resource } from "../../kinds/model/resource.ts";
 
 /** What a request's path refers to. */
-export type Target =
+export type RequestTarget =
   | ObjectsTarget
-  | { readonly kind: "discovery"; readonly document: Discovery }
+  | { readonly kind: "discovery"; readonly document: DiscoveryDocument }
   | { readonly kind: "openapi"; readonly document: OpenApiDocument }
   | { readonly kind: "about"; readonly document: ServerInfo }
   /** A 404: plain text for an unknown group, or a `Status` from a known one. */
-  | { readonly kind: "nothing"; readonly form: "text" | "status" };
+  | { readonly kind: "nothing"; readonly format: "text" | "status" };
 
 /** A collection, object or subresource. The fields are those of `ObjectCall`. */
 export interface ObjectsTarget {
@@ -20,7 +20,7 @@ export interface ObjectsTarget {
   readonly isWatch: boolean;
 }
 
-export type Discovery =
+export type DiscoveryDocument =
   | { readonly kind: "core-versions" }
   | { readonly kind: "groups" }
   | { readonly kind: "group"; readonly group: string }

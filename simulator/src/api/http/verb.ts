@@ -7,7 +7,7 @@ import {
   StatusError,
 } from "../../base/status-error.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
-import { isTrue } from "../../requests/call/options.ts";
+import { parseBooleanParameter } from "../../requests/call/options.ts";
 import type { ObjectsTarget } from "./target.ts";
 
 /** All verbs except `watch` are handled by `handleCall`. */
@@ -21,21 +21,21 @@ export type Verb =
   | "delete"
   | "deletecollection";
 
-const OF_OBJECT: ReadonlyMap<string, Verb> = new Map([
+const OBJECT_VERBS: ReadonlyMap<string, Verb> = new Map([
   ["GET", "get"],
   ["PUT", "update"],
   ["PATCH", "patch"],
   ["DELETE", "delete"],
 ]);
 
-const OF_COLLECTION: ReadonlyMap<string, Verb> = new Map([
+const COLLECTION_VERBS: ReadonlyMap<string, Verb> = new Map([
   ["GET", "list"],
   ["POST", "create"],
   ["DELETE", "deletecollection"],
 ]);
 
-const OF_CUSTOM_OBJECT = new Map<string, Verb>([...OF_OBJECT, ["POST", "create"]]);
-const OF_CUSTOM_COLLECTION = new Map([...OF_OBJECT, ...OF_COLLECTION]);
+const CUSTOM_OBJECT_VERBS = new Map<string, Verb>([...OBJECT_VERBS, ["POST", "create"]]);
+const CUSTOM_COLLECTION_VERBS = new Map([...OBJECT_VERBS, ...COLLECTION_VERBS]);
 /** On a collection of custom resources, these verbs fail with "name must be provided". */
 const VERBS_NEEDING_NAME: readonly Verb[] = ["update", "patch"];
 
@@ -50,13 +50,13 @@ export function chooseVerb(
 ): Verb | undefined {
   const verb = target.resource.isCustom ? customVerb(method, target) : builtInVerb(method, target);
   if (verb === undefined) return undefined;
-  return isWatching(target, verb, query) ? "watch" : verb;
+  return isWatchRequest(target, verb, query) ? "watch" : verb;
 }
 
 function builtInVerb(method: string, target: ObjectsTarget): Verb {
   const { resource, name, subresource } = target;
   if (subresource !== "") return subresourceVerb(method, target);
-  const verb = (name === "" ? OF_COLLECTION : OF_OBJECT).get(method);
+  const verb = (name === "" ? COLLECTION_VERBS : OBJECT_VERBS).get(method);
   if (verb === undefined || isWrongScope(verb, target)) throw methodNotAllowed();
   if (name !== "" && !isStored(resource)) throw noSuchResource();
   if (!resource.verbs.includes(verb)) throw methodNotAllowed();
@@ -77,10 +77,10 @@ function isStored(resource: Resource): boolean {
 }
 
 function subresourceVerb(method: string, { resource, subresource }: ObjectsTarget): Verb {
-  const known = resource.subresources.find((each) => each.name === subresource);
-  if (known === undefined) throw noSuchResource();
-  const verb = method === "POST" ? "create" : OF_OBJECT.get(method);
-  if (verb === undefined || !known.verbs.includes(verb)) throw methodNotAllowed();
+  const definition = resource.subresources.find((each) => each.name === subresource);
+  if (definition === undefined) throw noSuchResource();
+  const verb = method === "POST" ? "create" : OBJECT_VERBS.get(method);
+  if (verb === undefined || !definition.verbs.includes(verb)) throw methodNotAllowed();
   return verb;
 }
 
@@ -92,23 +92,24 @@ function customVerb(method: string, target: ObjectsTarget): Verb | undefined {
   const { resource, namespace, name, subresource } = target;
   const effectiveMethod = method === "HEAD" ? "GET" : method;
   if (subresource !== "") return customSubresourceVerb(effectiveMethod, target);
-  const verb = (name === "" ? OF_CUSTOM_COLLECTION : OF_CUSTOM_OBJECT).get(effectiveMethod);
+  const verb = (name === "" ? CUSTOM_COLLECTION_VERBS : CUSTOM_OBJECT_VERBS).get(effectiveMethod);
   if (resource.isNamespaced && namespace === "" && verb !== "list") return undefined;
-  if (verb === undefined) throw unsupported("", resource);
+  if (verb === undefined) throw methodNotSupported("", resource);
   if (name === "" && VERBS_NEEDING_NAME.includes(verb)) throw badRequest("name must be provided");
   return verb;
 }
 
 function customSubresourceVerb(method: string, target: ObjectsTarget): Verb {
   const { resource, name, subresource } = target;
-  const known = resource.subresources.find((each) => each.name === subresource);
-  if (known === undefined) throw notFound(resource, name);
-  const verb = method === "POST" ? "create" : OF_OBJECT.get(method);
-  if (verb === undefined || !known.verbs.includes(verb)) throw unsupported(verb ?? "", resource);
+  const definition = resource.subresources.find((each) => each.name === subresource);
+  if (definition === undefined) throw notFound(resource, name);
+  const verb = method === "POST" ? "create" : OBJECT_VERBS.get(method);
+  if (verb === undefined || !definition.verbs.includes(verb))
+    throw methodNotSupported(verb ?? "", resource);
   return verb;
 }
 
-function unsupported(verb: string, resource: Resource): StatusError {
+function methodNotSupported(verb: string, resource: Resource): StatusError {
   return new StatusError(405, {
     reason: "MethodNotAllowed",
     message: `${verb} is not supported on resources of kind "${groupResource(resource)}"`,
@@ -117,22 +118,26 @@ function unsupported(verb: string, resource: Resource): StatusError {
 }
 
 /** A single object can be watched only through `/watch/`. */
-function isWatching(target: ObjectsTarget, verb: Verb, query: URLSearchParams): boolean {
+function isWatchRequest(target: ObjectsTarget, verb: Verb, query: URLSearchParams): boolean {
   if (target.isWatch) return true;
-  return verb === "list" && target.subresource === "" && isTrue(query.get("watch"));
+  return verb === "list" && target.subresource === "" && parseBooleanParameter(query.get("watch"));
 }
 
-const CONNECTIONS = ["attach", "exec", "portforward", "proxy"];
+const CONNECT_SUBRESOURCES = ["attach", "exec", "portforward", "proxy"];
 
 /** Whether the request is for a streaming subresource of a pod, such as `exec`. */
-export function isConnection({ resource, subresource }: ObjectsTarget): boolean {
-  return resource.group === "" && resource.plural === "pods" && CONNECTIONS.includes(subresource);
+export function isConnectRequest({ resource, subresource }: ObjectsTarget): boolean {
+  return (
+    resource.group === "" &&
+    resource.plural === "pods" &&
+    CONNECT_SUBRESOURCES.includes(subresource)
+  );
 }
 
 /**
  * The error for `exec` and similar requests, which always fail because no container really runs.
  */
-export function connectionError(target: ObjectsTarget, { store }: ClusterContext): StatusError {
+export function connectRequestError(target: ObjectsTarget, { store }: ClusterContext): StatusError {
   const { resource, namespace, name, subresource } = target;
   const pod = store.get({ group: "", plural: "pods", namespace, name });
   if (pod === undefined) return notFound(resource, name);

@@ -10,7 +10,7 @@ import { parseJsonBody } from "../../requests/body/parsed-body.ts";
 import type { KubernetesTypes } from "../../schema/kubernetes-types.ts";
 import type { Schema } from "../../schema/schema.ts";
 
-const TABLE = new URL("./wire-fields.json", import.meta.url);
+const WIRE_FIELDS_URL = new URL("./wire-fields.json", import.meta.url);
 
 const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
 const DEPTH_MAX = 100;
@@ -50,68 +50,75 @@ export class ProtobufDecoder {
     const apiVersion = bytesOf(typeMeta.get(1)).toString("utf8");
     const kind = bytesOf(typeMeta.get(2)).toString("utf8");
     const [version = "", group = ""] = apiVersion.split("/").toReversed();
-    const schema = this.#types.ofKind({ group, version, kind }) ?? this.#ofMeta(kind);
+    const schema = this.#types.ofKind({ group, version, kind }) ?? this.#metaSchema(kind);
     if (schema === undefined) {
       throw new WireError(`no kind "${kind}" is registered for version "${apiVersion}"`);
     }
-    const fields = this.#struct(bytesOf(envelope.get(2)), { schema, depth: 0 });
+    const fields = this.#decodeStruct(bytesOf(envelope.get(2)), { schema, depth: 0 });
     return { apiVersion, kind, ...fields };
   }
 
   /** The schema of a `meta.k8s.io` kind such as `DeleteOptions`, which belongs to every group. */
-  #ofMeta(kind: string): Schema | undefined {
-    return this.#types.named(`io.k8s.apimachinery.pkg.apis.meta.v1.${kind}`);
+  #metaSchema(kind: string): Schema | undefined {
+    return this.#types.byName(`io.k8s.apimachinery.pkg.apis.meta.v1.${kind}`);
   }
 
-  #struct(message: Buffer, { schema, depth, row = schema.typeName }: MessageContext): JsonObject {
+  #decodeStruct(
+    message: Buffer,
+    { schema, depth, wireTypeName = schema.typeName }: MessageContext,
+  ): JsonObject {
     if (depth > DEPTH_MAX) throw new WireError("exceeded max depth");
-    const names = this.#table.get(row) ?? new Map<number, string>();
+    const names = this.#table.get(wireTypeName) ?? new Map<number, string>();
     const groups = groupBy(readFields(message), (field) => field.number);
     const entries = [...groups].flatMap(([number, fields]): [string, Json][] => {
       const name = names.get(number);
       const last = fields.at(-1);
       if (name?.startsWith(">") === true) {
-        const inner = { schema, depth: depth + 1, row: name.slice(1) };
-        return Object.entries(this.#struct(bytesOf(last), inner));
+        const inner = { schema, depth: depth + 1, wireTypeName: name.slice(1) };
+        return Object.entries(this.#decodeStruct(bytesOf(last), inner));
       }
       const type = name === undefined ? undefined : schema.properties.get(name);
       // Unknown fields, as from a newer client, are dropped like on the real server.
       if (name === undefined || type === undefined) return [];
-      const value = this.#value(fields, { schema: type, depth: depth + 1 });
+      const value = this.#decodeField(fields, { schema: type, depth: depth + 1 });
       return value === undefined ? [] : [[name, value]];
     });
     return Object.fromEntries(entries);
   }
 
   /** Decodes a field. Lists and maps occur on the wire once per item. */
-  #value(fields: readonly WireField[], { schema, depth }: MessageContext): Json | undefined {
+  #decodeField(fields: readonly WireField[], { schema, depth }: MessageContext): Json | undefined {
     const { items, values } = schema;
     if (schema.type === "array" && items !== undefined) {
       return fields.flatMap((field) => {
-        const item = this.#value([field], { schema: items, depth: depth + 1 });
+        const item = this.#decodeField([field], { schema: items, depth: depth + 1 });
         return item === undefined ? [] : [item];
       });
     }
     if (schema.type === "object" && values !== undefined) {
       return Object.fromEntries(
-        fields.flatMap((field) => this.#entry(bytesOf(field), { schema: values, depth })),
+        fields.flatMap((field) => this.#decodeMapEntry(bytesOf(field), { schema: values, depth })),
       );
     }
     const last = fields.at(-1);
     if (last === undefined) return undefined;
     return schema.type === "object"
-      ? this.#struct(bytesOf(last), { schema, depth: depth + 1 })
-      : scalarOf(last, schema);
+      ? this.#decodeStruct(bytesOf(last), { schema, depth: depth + 1 })
+      : decodeScalar(last, schema);
   }
 
   /** One entry of a map: its key is field 1, its value field 2. */
-  #entry(message: Buffer, { schema, depth }: MessageContext): [string, Json][] {
+  #decodeMapEntry(message: Buffer, { schema, depth }: MessageContext): [string, Json][] {
     const fields = fieldsByNumber(message);
     const key = bytesOf(fields.get(1)).toString("utf8");
-    const sent: WireField = fields.get(2) ?? { number: 2, kind: "bytes", value: Buffer.alloc(0) };
+    const valueField: WireField = fields.get(2) ?? {
+      number: 2,
+      kind: "bytes",
+      value: Buffer.alloc(0),
+    };
     // A list cannot be the value of a map: it is wrapped in a message.
-    const held = schema.type === "array" ? readFields(bytesOf(sent)) : [sent];
-    const value = this.#value(held, { schema, depth: depth + 1 });
+    const valueFields = schema.type === "array" ? readFields(bytesOf(valueField)) : [valueField];
+    const value = this.#decodeField(valueFields, { schema, depth: depth + 1 });
     return value === undefined ? [] : [[key, value]];
   }
 }
@@ -121,10 +128,10 @@ interface MessageContext {
   /** The nesting depth. */
   readonly depth: number;
   /** The type whose field numbers apply, for a struct that is inlined in `schema`. */
-  readonly row?: string;
+  readonly wireTypeName?: string;
 }
 
-function scalarOf(field: WireField, schema: Schema): Json | undefined {
+function decodeScalar(field: WireField, schema: Schema): Json | undefined {
   switch (schema.type) {
     case "boolean":
       return numberOf(field) !== 0;
@@ -132,11 +139,11 @@ function scalarOf(field: WireField, schema: Schema): Json | undefined {
     case "number":
       return numberOf(field);
     case "string":
-      return textOf(bytesOf(field), schema.format);
+      return decodeString(bytesOf(field), schema.format);
     case "int-or-string":
-      return intOrString(bytesOf(field));
+      return decodeIntOrString(bytesOf(field));
     case "any":
-      return rawOf(bytesOf(field));
+      return decodeRawJson(bytesOf(field));
     case "array":
     case "object":
       throw new WireError(`a ${schema.type} without a type`);
@@ -147,22 +154,22 @@ function scalarOf(field: WireField, schema: Schema): Json | undefined {
  * Decodes a JSON string. Quantities and times are messages on the wire, and an unset time is an
  * empty message.
  */
-function textOf(bytes: Buffer, format: string): string | undefined {
+function decodeString(bytes: Buffer, format: string): string | undefined {
   switch (format) {
     case "byte":
       return bytes.toString("base64");
     case "quantity":
       return bytesOf(fieldsByNumber(bytes).get(1)).toString("utf8");
     case "date-time":
-      return bytes.length === 0 ? undefined : `${timeOf(bytes).slice(0, 19)}Z`;
+      return bytes.length === 0 ? undefined : `${decodeTime(bytes).slice(0, 19)}Z`;
     case "date-time-micro":
-      return bytes.length === 0 ? undefined : `${timeOf(bytes).slice(0, 23)}000Z`;
+      return bytes.length === 0 ? undefined : `${decodeTime(bytes).slice(0, 23)}000Z`;
     default:
       return bytes.toString("utf8");
   }
 }
 
-function timeOf(bytes: Buffer): string {
+function decodeTime(bytes: Buffer): string {
   const fields = fieldsByNumber(bytes);
   const seconds = numberOf(fields.get(1));
   const time = new Date(seconds * 1000 + Math.floor(numberOf(fields.get(2)) / 1_000_000));
@@ -170,18 +177,18 @@ function timeOf(bytes: Buffer): string {
   return time.toISOString();
 }
 
-function intOrString(bytes: Buffer): Json {
+function decodeIntOrString(bytes: Buffer): Json {
   const fields = fieldsByNumber(bytes);
-  const isText = numberOf(fields.get(1)) === 1;
-  return isText ? bytesOf(fields.get(3)).toString("utf8") : numberOf(fields.get(2));
+  const isString = numberOf(fields.get(1)) === 1;
+  return isString ? bytesOf(fields.get(3)).toString("utf8") : numberOf(fields.get(2));
 }
 
 /** Parses JSON that is embedded in a message. */
-function rawOf(bytes: Buffer): Json | undefined {
+function decodeRawJson(bytes: Buffer): Json | undefined {
   const raw = bytesOf(fieldsByNumber(bytes).get(1)).toString("utf8");
   if (raw === "") return undefined;
   const parsed = parseJsonBody(raw);
-  if (!parsed.ok) throw new WireError(parsed.wrong);
+  if (!parsed.ok) throw new WireError(parsed.error);
   return parsed.value;
 }
 
@@ -198,7 +205,7 @@ function numberOf(field: WireField | undefined): number {
 }
 
 function readTable(): WireTable {
-  const rows: unknown = JSON.parse(readFileSync(TABLE, "utf8"));
+  const rows: unknown = JSON.parse(readFileSync(WIRE_FIELDS_URL, "utf8"));
   const entries = isJsonObject(rows) ? Object.entries(rows) : [];
   return new Map(
     entries.map(([type, row]) => [type, parseRow(typeof row === "string" ? row : "")]),
@@ -208,8 +215,8 @@ function readTable(): WireTable {
 function parseRow(row: string): ReadonlyMap<number, string> {
   return new Map(
     row.split(" ").map((field) => {
-      const at = field.indexOf(":");
-      return [Number(field.slice(0, at)), field.slice(at + 1)] as const;
+      const index = field.indexOf(":");
+      return [Number(field.slice(0, index)), field.slice(index + 1)] as const;
     }),
   );
 }

@@ -8,30 +8,33 @@ export interface WatchEvent {
 }
 
 /** The objects that a watch selects. */
-export interface Watched {
+export interface WatchFilter {
   /** Empty for all namespaces. */
   readonly namespace: string;
-  readonly selects: (object: JsonObject) => boolean;
+  readonly matches: (object: JsonObject) => boolean;
 }
 
 /**
  * The event that a change causes in one watch, if any. An object that leaves the selection is
  * reported as DELETED, with its previous content and the new resource version.
  */
-export function eventOf(change: Change, { namespace, selects }: Watched): WatchEvent | undefined {
-  if (namespace !== "" && change.place.namespace !== namespace) return undefined;
-  const was = change.before !== undefined && selects(change.before);
-  const is = change.kind !== "deleted" && selects(change.object);
-  if (is) return { type: was ? "MODIFIED" : "ADDED", object: change.object };
-  if (!was || change.before === undefined) return undefined;
+export function toWatchEvent(
+  change: Change,
+  { namespace, matches }: WatchFilter,
+): WatchEvent | undefined {
+  if (namespace !== "" && change.location.namespace !== namespace) return undefined;
+  const matchedBefore = change.before !== undefined && matches(change.before);
+  const matchesNow = change.kind !== "deleted" && matches(change.object);
+  if (matchesNow) return { type: matchedBefore ? "MODIFIED" : "ADDED", object: change.object };
+  if (!matchedBefore || change.before === undefined) return undefined;
   return { type: "DELETED", object: withRevision(change.before, change.revision) };
 }
 
 /** The cache key of a watch line, apart from the change. */
-interface LineForm {
+interface LineKey {
   /** Compared by identity, which implies the same version and schema. */
   readonly resource: object;
-  readonly text: string;
+  readonly formatKey: string;
 }
 
 /** Serializes the current change once for all watches that use the same format. */
@@ -39,17 +42,17 @@ export class WatchLineCache {
   #change: Change | undefined;
   readonly #lines = new Map<object, Map<string, Buffer>>();
 
-  lineOf(
+  getOrSerialize(
     change: Change,
-    { resource, text }: LineForm,
-    make: () => Buffer | undefined,
+    { resource, formatKey }: LineKey,
+    serialize: () => Buffer | undefined,
   ): Buffer | undefined {
     if (this.#change !== change) this.#lines.clear();
     this.#change = change;
     const lines = this.#lines.get(resource) ?? new Map<string, Buffer>();
     this.#lines.set(resource, lines);
-    const line = lines.get(text) ?? make();
-    if (line !== undefined) lines.set(text, line);
+    const line = lines.get(formatKey) ?? serialize();
+    if (line !== undefined) lines.set(formatKey, line);
     return line;
   }
 }

@@ -1,12 +1,12 @@
 import { type FieldError, forbidden, invalidObject, notSupported } from "../../base/field-error.ts";
-import { isTrue, parseInteger } from "../../requests/call/options.ts";
-import { readVersion } from "../../requests/call/resource-version.ts";
+import { parseBooleanParameter, parseInteger } from "../../requests/call/options.ts";
+import { parseResourceVersion } from "../../requests/call/resource-version.ts";
 
 export interface WatchOptions {
   /** Send changes after this resource version. 0 means from now on. */
-  readonly after: number;
+  readonly afterRevision: number;
   /** Start with an ADDED event for each existing object. */
-  readonly sendsInitial: boolean;
+  readonly sendsInitialEvents: boolean;
   /** Send a bookmark after the initial events. */
   readonly marksInitialEnd: boolean;
   readonly sendsBookmarks: boolean;
@@ -14,8 +14,8 @@ export interface WatchOptions {
   readonly timeoutSeconds: number | undefined;
 }
 
-const MATCH = "resourceVersionMatch";
-const NOT_OLDER = "NotOlderThan";
+const MATCH_PARAMETER = "resourceVersionMatch";
+const NOT_OLDER_THAN = "NotOlderThan";
 
 /**
  * Parses the query of a watch.
@@ -26,53 +26,61 @@ const NOT_OLDER = "NotOlderThan";
 export function readWatchOptions(query: URLSearchParams): WatchOptions {
   const timeout = readInteger(query.get("timeoutSeconds"));
   readInteger(query.get("limit"));
-  const written = query.get("resourceVersion") ?? "";
-  const initialEvents = sendsInitialEvents(query);
-  checkMatch(query, { match: matchOf(query), sends: initialEvents });
-  const after = readVersion(written);
-  const sendsBookmarks = isTrue(query.get("allowWatchBookmarks"));
+  const raw = query.get("resourceVersion") ?? "";
+  const initialEvents = initialEventsMode(query);
+  checkResourceVersionMatch(query, { match: resourceVersionMatchOf(query), initialEvents });
+  const afterRevision = parseResourceVersion(raw);
+  const sendsBookmarks = parseBooleanParameter(query.get("allowWatchBookmarks"));
   return {
-    after,
-    sendsInitial: initialEvents === "asked" || (initialEvents !== "declined" && after === 0),
+    afterRevision,
+    sendsInitialEvents:
+      initialEvents === "asked" || (initialEvents !== "declined" && afterRevision === 0),
     marksInitialEnd: initialEvents === "asked" && sendsBookmarks,
     sendsBookmarks,
     timeoutSeconds: timeout === 0 ? undefined : timeout,
   };
 }
 
-type InitialEvents = "asked" | "declined" | "unsaid";
+type InitialEventsMode = "asked" | "declined" | "unsaid";
 
 /** A legacy watch without a resource version, or from 0, implies initial events. */
-function sendsInitialEvents(query: URLSearchParams): InitialEvents {
-  const written = query.get("sendInitialEvents");
-  if (written !== null) return isTrue(written) ? "asked" : "declined";
+function initialEventsMode(query: URLSearchParams): InitialEventsMode {
+  const raw = query.get("sendInitialEvents");
+  if (raw !== null) return parseBooleanParameter(raw) ? "asked" : "declined";
   return hasNoStartVersion(query) ? "asked" : "unsaid";
 }
 
 function hasNoStartVersion(query: URLSearchParams): boolean {
   const version = query.get("resourceVersion") ?? "";
-  return (query.get(MATCH) ?? "") === "" && (version === "" || version === "0");
+  return (query.get(MATCH_PARAMETER) ?? "") === "" && (version === "" || version === "0");
 }
 
-function matchOf(query: URLSearchParams): string {
-  const written = query.get(MATCH) ?? "";
-  return query.has("sendInitialEvents") || !hasNoStartVersion(query) ? written : NOT_OLDER;
+function resourceVersionMatchOf(query: URLSearchParams): string {
+  const raw = query.get(MATCH_PARAMETER) ?? "";
+  return query.has("sendInitialEvents") || !hasNoStartVersion(query) ? raw : NOT_OLDER_THAN;
 }
 
-function checkMatch(
+function checkResourceVersionMatch(
   query: URLSearchParams,
-  { match, sends: initialEvents }: { readonly match: string; readonly sends: InitialEvents },
+  { match, initialEvents }: { readonly match: string; readonly initialEvents: InitialEventsMode },
 ): void {
-  const isContinued = (query.get("continue") ?? "") !== "";
-  const isOther = match !== NOT_OLDER;
+  const hasContinueToken = (query.get("continue") ?? "") !== "";
+  const isUnsupportedMatch = match !== NOT_OLDER_THAN;
   const errors = [
     ...(initialEvents === "unsaid" ? errorsWithoutInitialEvents(match) : []),
-    ...(initialEvents !== "unsaid" && isOther
-      ? [forbidden(MATCH, `sendInitialEvents requires setting ${MATCH} to ${NOT_OLDER}`)]
+    ...(initialEvents !== "unsaid" && isUnsupportedMatch
+      ? [
+          forbidden(
+            MATCH_PARAMETER,
+            `sendInitialEvents requires setting ${MATCH_PARAMETER} to ${NOT_OLDER_THAN}`,
+          ),
+        ]
       : []),
-    ...(match !== "" && isOther ? [notSupported(MATCH, match, [NOT_OLDER])] : []),
-    ...(match !== "" && isContinued
-      ? [forbidden(MATCH, `${MATCH} is forbidden when continue is provided`)]
+    ...(match !== "" && isUnsupportedMatch
+      ? [notSupported(MATCH_PARAMETER, match, [NOT_OLDER_THAN])]
+      : []),
+    ...(match !== "" && hasContinueToken
+      ? [forbidden(MATCH_PARAMETER, `${MATCH_PARAMETER} is forbidden when continue is provided`)]
       : []),
   ];
   if (errors.length === 0) return;
@@ -81,9 +89,14 @@ function checkMatch(
 
 function errorsWithoutInitialEvents(match: string): readonly FieldError[] {
   if (match === "") return [];
-  return [forbidden(MATCH, `${MATCH} is forbidden for watch unless sendInitialEvents is provided`)];
+  return [
+    forbidden(
+      MATCH_PARAMETER,
+      `${MATCH_PARAMETER} is forbidden for watch unless sendInitialEvents is provided`,
+    ),
+  ];
 }
 
-function readInteger(written: string | null): number | undefined {
-  return written === null || written === "" ? undefined : parseInteger(written);
+function readInteger(raw: string | null): number | undefined {
+  return raw === null || raw === "" ? undefined : parseInteger(raw);
 }

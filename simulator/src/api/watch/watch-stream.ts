@@ -1,28 +1,33 @@
 import type { ServerResponse } from "node:http";
 import { isJsonEqual, type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
-import { StatusError, statusOf } from "../../base/status-error.ts";
+import { StatusError, toStatus } from "../../base/status-error.ts";
 import { CRDS } from "../../kinds/model/collections.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
-import { futureVersion } from "../../requests/call/resource-version.ts";
+import { tooLargeVersionError } from "../../requests/call/resource-version.ts";
 import type { Change } from "../../store/object-store.ts";
 import type { ResponseWriter } from "../http/response-writer.ts";
-import { eventOf, type WatchEvent, type Watched, type WatchLineCache } from "./watch-events.ts";
+import {
+  toWatchEvent,
+  type WatchEvent,
+  type WatchFilter,
+  type WatchLineCache,
+} from "./watch-events.ts";
 import type { WatchOptions } from "./watch-options.ts";
 
-interface WatchRequest extends Watched {
+interface WatchRequest extends WatchFilter {
   readonly resource: Resource;
   readonly options: WatchOptions;
   /**
    * Converts an object to the requested format. Returning `undefined` ends the watch. `isFirst`
    * marks the stream's first event.
    */
-  readonly shape: (object: JsonObject, isFirst: boolean) => JsonObject | undefined;
+  readonly formatObject: (object: JsonObject, isFirst: boolean) => JsonObject | undefined;
   /**
    * Identifies the output format. Watches with the same key share serialized lines, and `undefined`
    * turns sharing off.
    */
-  readonly form: string | undefined;
+  readonly format: string | undefined;
   readonly lineCache: WatchLineCache;
   /** Receives internal errors. */
   readonly onInternalError: (error: unknown) => void;
@@ -30,7 +35,7 @@ interface WatchRequest extends Watched {
 
 export interface WatchClient {
   readonly response: ServerResponse;
-  readonly outlet: ResponseWriter;
+  readonly writer: ResponseWriter;
 }
 
 const LIMITS = {
@@ -43,7 +48,7 @@ const LIMITS = {
   timeoutMs: 30 * 60_000,
 } as const;
 
-const INITIAL_END = { "k8s.io/initial-events-end": "true" };
+const INITIAL_EVENTS_END = { "k8s.io/initial-events-end": "true" };
 
 /**
  * Streams changes until the client disconnects, the watch times out or the server closes. Returns a
@@ -64,7 +69,7 @@ export function startWatch(
 class Watch {
   readonly #request: WatchRequest;
   readonly #client: WatchClient;
-  readonly #world: ClusterContext;
+  readonly #context: ClusterContext;
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #unsubscribes: (() => void)[] = [];
   #isFirst = true;
@@ -73,11 +78,11 @@ class Watch {
   constructor(request: WatchRequest, client: WatchClient, context: ClusterContext) {
     this.#request = request;
     this.#client = client;
-    this.#world = context;
+    this.#context = context;
   }
 
   start(): void {
-    const { response, outlet: writer } = this.#client;
+    const { response, writer } = this.#client;
     writer.markAsWatch();
     response.writeHead(200, {
       "cache-control": "no-cache, private",
@@ -85,7 +90,7 @@ class Watch {
     });
     response.flushHeaders();
     response.on("close", () => {
-      this.#release();
+      this.#cleanUp();
     });
     this.#sendInitialEvents();
     if (this.#isClosed) return;
@@ -95,65 +100,65 @@ class Watch {
 
   end(): void {
     if (this.#isClosed) return;
-    this.#release();
-    this.#client.outlet.end();
+    this.#cleanUp();
+    this.#client.writer.end();
   }
 
   /** Sends the existing objects, or the changes since the requested version. */
   #sendInitialEvents(): void {
     const { resource, options } = this.#request;
-    const { store } = this.#world;
-    if (options.sendsInitial) {
-      if (options.after > store.revision) {
-        this.#sendError(futureVersion(options.after, store.revision));
+    const { store } = this.#context;
+    if (options.sendsInitialEvents) {
+      if (options.afterRevision > store.revision) {
+        this.#sendError(tooLargeVersionError(options.afterRevision, store.revision));
         return;
       }
       this.#sendObjects();
       return;
     }
-    if (options.after === 0) return;
-    const changes = store.changesSince(resource, options.after);
+    if (options.afterRevision === 0) return;
+    const changes = store.changesSince(resource, options.afterRevision);
     if (changes === undefined) {
-      this.#sendError(tooOld(options.after, store.revision));
+      this.#sendError(tooOldError(options.afterRevision, store.revision));
       return;
     }
     for (const change of changes) this.#sendChange(change);
   }
 
   #sendObjects(): void {
-    const { resource, namespace, selects, options } = this.#request;
-    const { items, revision } = this.#world.store.list(resource, namespace);
-    for (const object of items) if (selects(object)) this.#send({ type: "ADDED", object });
-    if (options.marksInitialEnd) this.#send(this.#bookmark(revision, INITIAL_END));
+    const { resource, namespace, matches, options } = this.#request;
+    const { items, revision } = this.#context.store.list(resource, namespace);
+    for (const object of items) if (matches(object)) this.#send({ type: "ADDED", object });
+    if (options.marksInitialEnd) this.#send(this.#bookmark(revision, INITIAL_EVENTS_END));
   }
 
   #subscribe(): void {
     const { resource, options } = this.#request;
-    const { store } = this.#world;
+    const { store } = this.#context;
     const unsubscribe = store.watch((change) => {
-      if (change.revision > options.after) this.#sendChange(change);
+      if (change.revision > options.afterRevision) this.#sendChange(change);
     }, resource);
     this.#unsubscribes.push(unsubscribe);
     if (!resource.isCustom) return;
-    const forget = store.watch((change) => {
-      if (endsWatch(change, resource)) this.end();
+    const unsubscribeCrds = store.watch((change) => {
+      if (crdChangeStopsWatch(change, resource)) this.end();
     }, CRDS);
-    this.#unsubscribes.push(forget);
+    this.#unsubscribes.push(unsubscribeCrds);
   }
 
   #setTimers(): void {
     const { timeoutSeconds, sendsBookmarks } = this.#request.options;
     const timeoutMs = timeoutSeconds === undefined ? defaultTimeoutMs() : timeoutSeconds * 1000;
-    const end = setTimeout(
+    const timeoutTimer = setTimeout(
       () => {
         this.end();
       },
       Math.min(timeoutMs, 2 ** 31 - 1),
     );
-    this.#timers.push(end);
+    this.#timers.push(timeoutTimer);
     if (!sendsBookmarks) return;
     const sendBookmark = (): void => {
-      this.#send(this.#bookmark(this.#world.store.revision, undefined));
+      this.#send(this.#bookmark(this.#context.store.revision, undefined));
     };
     this.#timers.push(setInterval(sendBookmark, LIMITS.bookmarkMs));
     if (timeoutMs > LIMITS.lastBookmarkMs) {
@@ -165,7 +170,7 @@ class Watch {
 
   #bookmark(revision: number, annotations: JsonObject | undefined): WatchEvent {
     const { resource, options } = this.#request;
-    const metadata = { resourceVersion: String(Math.max(revision, options.after)) };
+    const metadata = { resourceVersion: String(Math.max(revision, options.afterRevision)) };
     return {
       type: "BOOKMARK",
       object: {
@@ -177,12 +182,12 @@ class Watch {
   }
 
   #sendError(error: StatusError): void {
-    this.#write(lineOf({ type: "ERROR", object: statusOf(error) }));
+    this.#write(serializeEvent({ type: "ERROR", object: toStatus(error) }));
     this.end();
   }
 
   #sendChange(change: Change): void {
-    const event = eventOf(change, this.#request);
+    const event = toWatchEvent(change, this.#request);
     if (event !== undefined) this.#send(event, change);
   }
 
@@ -193,7 +198,7 @@ class Watch {
   #send(event: WatchEvent, change?: Change): void {
     if (this.#isClosed) return;
     try {
-      const line = this.#lineFor(event, change);
+      const line = this.#cachedLine(event, change);
       this.#isFirst = false;
       if (line === undefined) this.end();
       else this.#write(line);
@@ -203,37 +208,39 @@ class Watch {
     }
   }
 
-  #lineFor(event: WatchEvent, change: Change | undefined): Buffer | undefined {
-    const { form, lineCache, resource } = this.#request;
-    if (form === undefined || change === undefined) return this.#ownLine(event);
-    const text = `${event.type} ${form}`;
-    return lineCache.lineOf(change, { resource, text }, () => this.#ownLine(event));
+  #cachedLine(event: WatchEvent, change: Change | undefined): Buffer | undefined {
+    const { format: formatKey, lineCache, resource } = this.#request;
+    if (formatKey === undefined || change === undefined) return this.#formatLine(event);
+    const cacheKey = `${event.type} ${formatKey}`;
+    return lineCache.getOrSerialize(change, { resource, formatKey: cacheKey }, () =>
+      this.#formatLine(event),
+    );
   }
 
-  #ownLine(event: WatchEvent): Buffer | undefined {
-    const object = this.#request.shape(event.object, this.#isFirst);
-    return object === undefined ? undefined : lineOf({ type: event.type, object });
+  #formatLine(event: WatchEvent): Buffer | undefined {
+    const object = this.#request.formatObject(event.object, this.#isFirst);
+    return object === undefined ? undefined : serializeEvent({ type: event.type, object });
   }
 
   #write(line: Buffer): void {
-    const { outlet: writer } = this.#client;
+    const { writer } = this.#client;
     writer.send(line);
     if (writer.unreadBytes > LIMITS.unreadBytes) this.#disconnect();
   }
 
   #disconnect(): void {
-    this.#release();
-    this.#client.outlet.cut();
+    this.#cleanUp();
+    this.#client.writer.disconnect();
   }
 
-  #release(): void {
+  #cleanUp(): void {
     this.#isClosed = true;
     for (const unsubscribe of this.#unsubscribes.splice(0)) unsubscribe();
     for (const timer of this.#timers.splice(0)) clearTimeout(timer);
   }
 }
 
-function lineOf(event: WatchEvent): Buffer {
+function serializeEvent(event: WatchEvent): Buffer {
   return Buffer.from(`${JSON.stringify(event)}\n`);
 }
 
@@ -242,7 +249,7 @@ function defaultTimeoutMs(): number {
   return Math.round(LIMITS.timeoutMs * (1 + Math.random()));
 }
 
-function tooOld(requested: number, oldest: number): StatusError {
+function tooOldError(requested: number, oldest: number): StatusError {
   return new StatusError(410, {
     reason: "Expired",
     message: `too old resource version: ${requested} (${oldest})`,
@@ -253,10 +260,15 @@ function tooOld(requested: number, oldest: number): StatusError {
  * Whether a CRD's deletion or change ends the watches of its resource, so that clients repeat
  * discovery.
  */
-export function endsWatch(change: Change, { isCustom, group, plural }: Resource): boolean {
-  if (!isCustom || change.place.name !== `${plural}.${group}`) return false;
+export function crdChangeStopsWatch(
+  change: Change,
+  { isCustom, group, plural }: Resource,
+): boolean {
+  if (!isCustom || change.location.name !== `${plural}.${group}`) return false;
   const { kind, object, before } = change;
   if (kind === "deleted" || before === undefined) return true;
-  const steps = [["spec"], ["status", "acceptedNames"]];
-  return steps.some((path) => !isJsonEqual(objectAt(before, ...path), objectAt(object, ...path)));
+  const watchedPaths = [["spec"], ["status", "acceptedNames"]];
+  return watchedPaths.some(
+    (path) => !isJsonEqual(objectAt(before, ...path), objectAt(object, ...path)),
+  );
 }

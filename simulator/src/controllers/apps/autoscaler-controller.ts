@@ -8,14 +8,14 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { groupOf } from "../../../../src/core/model/object/object-id.ts";
-import { type ConditionUpdate, conditionsWith } from "../../base/conditions.ts";
-import { timeText } from "../../base/time-text.ts";
-import { AUTOSCALERS, isOf } from "../../kinds/model/collections.ts";
+import { type ConditionUpdate, applyConditionUpdates } from "../../base/conditions.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
+import { AUTOSCALERS, isInCollection } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { normalEvent, omitZero, type Write, writeStatus } from "../runtime/writes.ts";
@@ -29,16 +29,16 @@ export function autoscalerController(): Controller {
   return {
     name: "horizontal-pod-autoscaler",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide,
+    affectedObjects,
+    reconcile,
   };
 }
 
-function concerns(
-  { place: location, object }: Change,
+function affectedObjects(
+  { location, object }: Change,
   view: ClusterView,
 ): readonly ObjectLocation[] {
-  if (isOf(location, AUTOSCALERS)) return [location];
+  if (isInCollection(location, AUTOSCALERS)) return [location];
   if (numberAt(object, "spec", "replicas") === undefined) return [];
   return view
     .list(AUTOSCALERS, location.namespace)
@@ -51,51 +51,59 @@ function concerns(
     .map((each) => ({ ...AUTOSCALERS, namespace: location.namespace, name: idOf(each).name }));
 }
 
-function decide(location: ObjectLocation, view: ClusterView): Decision {
+function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const autoscaler = view.get(location);
   if (autoscaler === undefined || isTerminating(autoscaler)) return NO_WRITES;
-  const target = targetOf(autoscaler, view);
+  const target = scaleTargetOf(autoscaler, view);
   if (target === undefined) return { writes: reportMissingTarget(autoscaler, view) };
-  const have = numberAt(target, "spec", "replicas") ?? 1;
-  if (have === 0) {
-    return { writes: report(autoscaler, [ABLE, DISABLED], { have, wanted: undefined, view }) };
+  const currentReplicas = numberAt(target, "spec", "replicas") ?? 1;
+  if (currentReplicas === 0) {
+    return {
+      writes: writeAutoscalerStatus(autoscaler, [ABLE_TO_SCALE, SCALING_DISABLED], {
+        currentReplicas,
+        desiredReplicas: undefined,
+        view,
+      }),
+    };
   }
-  const wanted = withinBounds(autoscaler, have);
-  const needsRescale = wanted !== have;
-  const able: ConditionUpdate = needsRescale ? { ...ABLE, ...rescaled(wanted) } : ABLE;
+  const desiredReplicas = clampReplicas(autoscaler, currentReplicas);
+  const needsRescale = desiredReplicas !== currentReplicas;
+  const ableToScale: ConditionUpdate = needsRescale
+    ? { ...ABLE_TO_SCALE, ...rescaledReason(desiredReplicas) }
+    : ABLE_TO_SCALE;
   return {
     writes: [
-      ...(needsRescale ? rescale(autoscaler, target, wanted) : []),
-      ...report(autoscaler, [able, inactive(autoscaler)], {
-        have,
-        wanted: needsRescale ? wanted : undefined,
+      ...(needsRescale ? rescale(autoscaler, target, desiredReplicas) : []),
+      ...writeAutoscalerStatus(autoscaler, [ableToScale, noMetricsCondition(autoscaler)], {
+        currentReplicas,
+        desiredReplicas: needsRescale ? desiredReplicas : undefined,
         view,
       }),
     ],
   };
 }
 
-function withinBounds(autoscaler: JsonObject, replicas: number): number {
-  const lowest = numberAt(autoscaler, "spec", "minReplicas") ?? 1;
-  const highest = numberAt(autoscaler, "spec", "maxReplicas") ?? replicas;
-  return Math.min(Math.max(replicas, lowest), highest);
+function clampReplicas(autoscaler: JsonObject, replicas: number): number {
+  const minReplicas = numberAt(autoscaler, "spec", "minReplicas") ?? 1;
+  const maxReplicas = numberAt(autoscaler, "spec", "maxReplicas") ?? replicas;
+  return Math.min(Math.max(replicas, minReplicas), maxReplicas);
 }
 
-const ABLE: ConditionUpdate = {
+const ABLE_TO_SCALE: ConditionUpdate = {
   type: "AbleToScale",
   status: "True",
   reason: "SucceededGetScale",
   message: "the HPA controller was able to get the target's current scale",
 };
 
-const DISABLED: ConditionUpdate = {
+const SCALING_DISABLED: ConditionUpdate = {
   type: "ScalingActive",
   status: "False",
   reason: "ScalingDisabled",
   message: "scaling is disabled since the replica count of the target is zero",
 };
 
-function rescaled(replicas: number): Pick<ConditionUpdate, "reason" | "message"> {
+function rescaledReason(replicas: number): Pick<ConditionUpdate, "reason" | "message"> {
   return {
     reason: "SucceededRescale",
     message: `the HPA controller was able to update the target scale to ${replicas}`,
@@ -103,16 +111,16 @@ function rescaled(replicas: number): Pick<ConditionUpdate, "reason" | "message">
 }
 
 function rescale(autoscaler: JsonObject, target: JsonObject, replicas: number): readonly Write[] {
-  const isBelow = (numberAt(target, "spec", "replicas") ?? 0) < replicas;
-  const bound = isBelow ? "below Spec.MinReplicas" : "above Spec.MaxReplicas";
-  const text = `New size: ${replicas}; reason: Current number of replicas ${bound}`;
+  const isScaleUp = (numberAt(target, "spec", "replicas") ?? 0) < replicas;
+  const bound = isScaleUp ? "below Spec.MinReplicas" : "above Spec.MaxReplicas";
+  const message = `New size: ${replicas}; reason: Current number of replicas ${bound}`;
   return [
-    { kind: "patch", of: target, patch: { spec: { replicas } }, subresource: "scale" },
-    normalEvent(autoscaler, "SuccessfulRescale", text),
+    { kind: "patch", target, patch: { spec: { replicas } }, subresource: "scale" },
+    normalEvent(autoscaler, "SuccessfulRescale", message),
   ];
 }
 
-function inactive(autoscaler: JsonObject): ConditionUpdate {
+function noMetricsCondition(autoscaler: JsonObject): ConditionUpdate {
   const metric = listAt(autoscaler, "spec", "metrics")[0];
   const name = textAt(metric, "resource", "name") ?? "cpu";
   const cause = `failed to get ${name} utilization: unable to get metrics for resource ${name}: unable to fetch metrics from resource metrics API: the server could not find the requested resource (get pods.metrics.k8s.io)`;
@@ -126,7 +134,7 @@ function inactive(autoscaler: JsonObject): ConditionUpdate {
 
 function reportMissingTarget(autoscaler: JsonObject, view: ClusterView): readonly Write[] {
   const reference = objectAt(autoscaler, "spec", "scaleTargetRef");
-  const resource = view.resourceOf(kindOf(autoscaler));
+  const resource = view.resourceOf(targetTypeMeta(autoscaler));
   const group = resource === undefined || resource.group === "" ? "" : `.${resource.group}`;
   const plural = resource?.plural ?? (textAt(reference, "kind") ?? "").toLowerCase();
   const update: ConditionUpdate = {
@@ -135,31 +143,41 @@ function reportMissingTarget(autoscaler: JsonObject, view: ClusterView): readonl
     reason: "FailedGetScale",
     message: `the HPA controller was unable to get the target's current scale: ${plural}${group} "${textAt(reference, "name") ?? ""}" not found`,
   };
-  return report(autoscaler, [update], { have: 0, wanted: undefined, view });
-}
-
-function report(
-  autoscaler: JsonObject,
-  updates: readonly ConditionUpdate[],
-  {
-    have,
-    wanted,
+  return writeAutoscalerStatus(autoscaler, [update], {
+    currentReplicas: 0,
+    desiredReplicas: undefined,
     view,
-  }: { readonly have: number; readonly wanted: number | undefined; readonly view: ClusterView },
-): readonly Write[] {
-  const conditions = conditionsWith(autoscaler, updates, view.now);
-  return writeStatus(autoscaler, {
-    conditions,
-    currentMetrics: valueAt(autoscaler, "status", "currentMetrics") ?? null,
-    currentReplicas: omitZero(have),
-    desiredReplicas: wanted ?? numberAt(autoscaler, "status", "desiredReplicas") ?? 0,
-    lastScaleTime:
-      wanted === undefined ? textAt(autoscaler, "status", "lastScaleTime") : timeText(view.now),
   });
 }
 
-function targetOf(autoscaler: JsonObject, view: ClusterView): JsonObject | undefined {
-  const resource = view.resourceOf(kindOf(autoscaler));
+function writeAutoscalerStatus(
+  autoscaler: JsonObject,
+  updates: readonly ConditionUpdate[],
+  {
+    currentReplicas,
+    desiredReplicas,
+    view,
+  }: {
+    readonly currentReplicas: number;
+    readonly desiredReplicas: number | undefined;
+    readonly view: ClusterView;
+  },
+): readonly Write[] {
+  const conditions = applyConditionUpdates(autoscaler, updates, view.now);
+  return writeStatus(autoscaler, {
+    conditions,
+    currentMetrics: valueAt(autoscaler, "status", "currentMetrics") ?? null,
+    currentReplicas: omitZero(currentReplicas),
+    desiredReplicas: desiredReplicas ?? numberAt(autoscaler, "status", "desiredReplicas") ?? 0,
+    lastScaleTime:
+      desiredReplicas === undefined
+        ? textAt(autoscaler, "status", "lastScaleTime")
+        : formatTimestamp(view.now),
+  });
+}
+
+function scaleTargetOf(autoscaler: JsonObject, view: ClusterView): JsonObject | undefined {
+  const resource = view.resourceOf(targetTypeMeta(autoscaler));
   if (resource === undefined) return undefined;
   return view.get({
     group: resource.group,
@@ -170,7 +188,10 @@ function targetOf(autoscaler: JsonObject, view: ClusterView): JsonObject | undef
 }
 
 /** The kind that a HorizontalPodAutoscaler scales. */
-function kindOf(autoscaler: JsonObject): { readonly apiVersion: string; readonly kind: string } {
+function targetTypeMeta(autoscaler: JsonObject): {
+  readonly apiVersion: string;
+  readonly kind: string;
+} {
   const reference = objectAt(autoscaler, "spec", "scaleTargetRef");
   const apiVersion = textAt(reference, "apiVersion") ?? "";
   return {

@@ -13,18 +13,18 @@ import {
   labelOf,
   podTemplateOf,
 } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { TEMPLATE_GENERATION } from "../../kinds/defaults/object-defaults.ts";
-import { DAEMON_SETS, isOf, locationIn, NODES } from "../../kinds/model/collections.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { TEMPLATE_GENERATION_ANNOTATION } from "../../kinds/defaults/object-defaults.ts";
+import { DAEMON_SETS, isInCollection, locationIn, NODES } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, deletePod, podFromTemplate } from "../pods/pod-control.ts";
-import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-state.ts";
-import { hashOf, readHistory, trimHistory } from "../pods/revision-history.ts";
-import { matchesNode, NODE_TERMS } from "../pods/scheduler.ts";
+import { isAvailable, isFinished, isReady, requeueWhenAvailable } from "../pods/pod-state.ts";
+import { hashOf, syncRevisionHistory, trimHistory } from "../pods/revision-history.ts";
+import { matchesNode, NODE_SELECTOR_TERMS_PATH } from "../pods/scheduler.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   generatedName,
   NO_WRITES,
 } from "../runtime/controller.ts";
@@ -38,9 +38,9 @@ import {
   warningEvent,
   writeStatus,
 } from "../runtime/writes.ts";
-import { portionOf } from "./deployment-replica-sets.ts";
+import { resolveIntOrPercent } from "./deployment-replica-sets.ts";
 
-const HASH = "controller-revision-hash";
+const REVISION_HASH_LABEL = "controller-revision-hash";
 
 /**
  * Keeps one pod on each node.
@@ -50,13 +50,13 @@ export function daemonSetController(): Controller {
   return {
     name: "daemonset-controller",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide,
+    affectedObjects,
+    reconcile,
   };
 }
 
-function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
-  if (!isOf(change.place, NODES)) {
+function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  if (!isInCollection(change.location, NODES)) {
     return selfOrController(change, { collection: DAEMON_SETS, kind: "DaemonSet" });
   }
   return view.list(DAEMON_SETS).map((each) => locationIn(DAEMON_SETS, each));
@@ -64,7 +64,7 @@ function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] 
 
 /** The inputs for reconciling one DaemonSet. */
 interface DaemonSetState {
-  readonly set: JsonObject;
+  readonly daemonSet: JsonObject;
   /** Names of the nodes that should have a pod. */
   readonly nodes: readonly string[];
   readonly pods: readonly JsonObject[];
@@ -74,41 +74,49 @@ interface DaemonSetState {
   readonly view: ClusterView;
 }
 
-function decide(location: ObjectLocation, view: ClusterView): Decision {
-  const set = view.get(location);
-  if (set === undefined || isTerminating(set)) return NO_WRITES;
-  const claims = claimObjects(set, "Pod", view);
-  if (claims.length > 0) return { writes: claims };
-  const generation = annotationOf(set, TEMPLATE_GENERATION) ?? "1";
-  const style = { hashLabel: HASH, annotations: { [TEMPLATE_GENERATION]: generation } };
-  const history = readHistory(set, view, style);
-  if (history.present === undefined) return { writes: history.writes };
-  const state = stateOf(set, hashOf(history.present, style), view);
+function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
+  const daemonSet = view.get(location);
+  if (daemonSet === undefined || isTerminating(daemonSet)) return NO_WRITES;
+  const ownershipWrites = claimObjects(daemonSet, "Pod", view);
+  if (ownershipWrites.length > 0) return { writes: ownershipWrites };
+  const generation = annotationOf(daemonSet, TEMPLATE_GENERATION_ANNOTATION) ?? "1";
+  const revisionMetadata = {
+    hashLabel: REVISION_HASH_LABEL,
+    annotations: { [TEMPLATE_GENERATION_ANNOTATION]: generation },
+  };
+  const history = syncRevisionHistory(daemonSet, view, revisionMetadata);
+  if (history.updateRevision === undefined) return { writes: history.writes };
+  const state = stateOf(daemonSet, hashOf(history.updateRevision, revisionMetadata), view);
   const placed = manageNodePods(state);
-  const steps = placed.length > 0 ? placed : replaceOld(state);
-  if (steps.length > 0) return { writes: steps };
-  const hashes = new Set([state.hash, ...state.pods.map((pod) => labelOf(pod, HASH))]);
-  const inUse = history.all.filter((each) => hashes.has(hashOf(each, style)));
+  const podWrites = placed.length > 0 ? placed : rollingUpdate(state);
+  if (podWrites.length > 0) return { writes: podWrites };
+  const hashes = new Set([
+    state.hash,
+    ...state.pods.map((pod) => labelOf(pod, REVISION_HASH_LABEL)),
+  ]);
+  const revisionsInUse = history.revisions.filter((each) =>
+    hashes.has(hashOf(each, revisionMetadata)),
+  );
   return {
     writes: [
-      ...writeStatus(set, statusOf(state)),
-      ...trimHistory(set, history, new Set(inUse.map((each) => idOf(each).name))),
+      ...writeStatus(daemonSet, statusOf(state)),
+      ...trimHistory(daemonSet, history, new Set(revisionsInUse.map((each) => idOf(each).name))),
     ],
-    ...untilAvailable(state.pods, state.minReadySeconds, view.now),
+    ...requeueWhenAvailable(state.pods, state.minReadySeconds, view.now),
   };
 }
 
-function stateOf(set: JsonObject, hash: string, view: ClusterView): DaemonSetState {
-  const template = podTemplateOf(set) ?? {};
+function stateOf(daemonSet: JsonObject, hash: string, view: ClusterView): DaemonSetState {
+  const template = podTemplateOf(daemonSet) ?? {};
   return {
-    set,
+    daemonSet,
     nodes: view
       .list(NODES)
       .filter((node) => matchesNode(template, node))
       .map((node) => idOf(node).name),
-    pods: controlledObjects(set, "Pod", view),
+    pods: controlledObjects(daemonSet, "Pod", view),
     hash,
-    minReadySeconds: numberAt(set, "spec", "minReadySeconds") ?? 0,
+    minReadySeconds: numberAt(daemonSet, "spec", "minReadySeconds") ?? 0,
     view,
   };
 }
@@ -118,81 +126,97 @@ function stateOf(set: JsonObject, hash: string, view: ClusterView): DaemonSetSta
  * nodes.
  */
 function manageNodePods(state: DaemonSetState): readonly Write[] {
-  const { set, nodes, pods, hash, view } = state;
-  const notTerminating = pods.filter((pod) => !isTerminating(pod));
-  const failed = notTerminating.filter(isFinished);
-  const seen = new Set<string>();
-  const superfluous = notTerminating.filter((pod) => {
+  const { daemonSet, nodes, pods, hash, view } = state;
+  const livePods = pods.filter((pod) => !isTerminating(pod));
+  const failedPods = livePods.filter(isFinished);
+  const nodesSeen = new Set<string>();
+  const excessPods = livePods.filter((pod) => {
     const node = nodeOfDaemonPod(pod);
-    const isExtra = !nodes.includes(node) || seen.has(node);
-    seen.add(node);
-    return isExtra && !failed.includes(pod);
+    const isExtra = !nodes.includes(node) || nodesSeen.has(node);
+    nodesSeen.add(node);
+    return isExtra && !failedPods.includes(pod);
   });
-  const served = new Set(pods.map(nodeOfDaemonPod));
-  const created = nodes
-    .filter((node) => !served.has(node))
+  const nodesWithPod = new Set(pods.map(nodeOfDaemonPod));
+  const createWrites = nodes
+    .filter((node) => !nodesWithPod.has(node))
     .flatMap((node) => {
-      const name = generatedName(`${idOf(set).name}-`, view);
-      const pod = daemonPod(set, { name, node, hash });
-      return [create(pod), normalEvent(set, "SuccessfulCreate", `Created pod: ${name}`)];
+      const name = generatedName(`${idOf(daemonSet).name}-`, view);
+      const pod = daemonPod(daemonSet, { name, node, hash });
+      return [create(pod), normalEvent(daemonSet, "SuccessfulCreate", `Created pod: ${name}`)];
     });
   return [
-    ...failed.flatMap((pod) => {
-      const where = `${idOf(set).namespace}/${idOf(pod).name} on node ${nodeOfDaemonPod(pod)}`;
+    ...failedPods.flatMap((pod) => {
+      const podDescription = `${idOf(daemonSet).namespace}/${idOf(pod).name} on node ${nodeOfDaemonPod(pod)}`;
       return [
         warningEvent(
-          set,
+          daemonSet,
           "FailedDaemonPod",
-          `Found failed daemon pod ${where}, will try to kill it`,
+          `Found failed daemon pod ${podDescription}, will try to kill it`,
         ),
         remove(pod),
       ];
     }),
-    ...superfluous.flatMap((pod) => deletePod(set, pod)),
-    ...created,
+    ...excessPods.flatMap((pod) => deletePod(daemonSet, pod)),
+    ...createWrites,
   ];
 }
 
 /**
  * Deletes outdated pods within `maxUnavailable`, starting with those that are already unavailable.
  */
-function replaceOld(state: DaemonSetState): readonly Write[] {
-  const { set, nodes, pods, hash } = state;
-  if (textAt(set, "spec", "updateStrategy", "type") === "OnDelete") return [];
-  const rolling = valueAt(set, "spec", "updateStrategy", "rollingUpdate", "maxUnavailable");
-  const maxUnavailable = Math.max(1, portionOf(rolling ?? 1, nodes.length, "up"));
-  const room = maxUnavailable - (nodes.length - pods.filter((pod) => isUsable(state, pod)).length);
-  const old = pods.filter((pod) => !isTerminating(pod) && labelOf(pod, HASH) !== hash);
-  const down = old.filter((pod) => !isUsable(state, pod));
-  const up = old.filter((pod) => isUsable(state, pod)).slice(0, Math.max(0, room));
-  return [...down, ...up].flatMap((pod) => deletePod(set, pod));
+function rollingUpdate(state: DaemonSetState): readonly Write[] {
+  const { daemonSet, nodes, pods, hash } = state;
+  if (textAt(daemonSet, "spec", "updateStrategy", "type") === "OnDelete") return [];
+  const configuredMaxUnavailable = valueAt(
+    daemonSet,
+    "spec",
+    "updateStrategy",
+    "rollingUpdate",
+    "maxUnavailable",
+  );
+  const maxUnavailable = Math.max(
+    1,
+    resolveIntOrPercent(configuredMaxUnavailable ?? 1, nodes.length, "up"),
+  );
+  const deletionBudget =
+    maxUnavailable - (nodes.length - pods.filter((pod) => isPodAvailable(state, pod)).length);
+  const outdatedPods = pods.filter(
+    (pod) => !isTerminating(pod) && labelOf(pod, REVISION_HASH_LABEL) !== hash,
+  );
+  const unavailablePods = outdatedPods.filter((pod) => !isPodAvailable(state, pod));
+  const availablePods = outdatedPods
+    .filter((pod) => isPodAvailable(state, pod))
+    .slice(0, Math.max(0, deletionBudget));
+  return [...unavailablePods, ...availablePods].flatMap((pod) => deletePod(daemonSet, pod));
 }
 
-function isUsable({ minReadySeconds, view }: DaemonSetState, pod: JsonObject): boolean {
+function isPodAvailable({ minReadySeconds, view }: DaemonSetState, pod: JsonObject): boolean {
   return !isTerminating(pod) && isAvailable(pod, minReadySeconds, view.now);
 }
 
 /** @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/daemon-set-v1/#DaemonSetStatus */
 function statusOf(state: DaemonSetState): JsonObject {
-  const { set, nodes, hash } = state;
+  const { daemonSet, nodes, hash } = state;
   const pods = state.pods.filter((pod) => !isTerminating(pod));
   const placed = pods.filter((pod) => nodes.includes(nodeOfDaemonPod(pod)));
-  const available = placed.filter((pod) => isUsable(state, pod)).length;
-  return definedOnly({
+  const available = placed.filter((pod) => isPodAvailable(state, pod)).length;
+  return omitUndefined({
     currentNumberScheduled: placed.length,
     numberMisscheduled: pods.length - placed.length,
     desiredNumberScheduled: nodes.length,
     numberReady: placed.filter(isReady).length,
-    observedGeneration: numberAt(set, "metadata", "generation"),
-    updatedNumberScheduled: omitZero(placed.filter((pod) => labelOf(pod, HASH) === hash).length),
+    observedGeneration: numberAt(daemonSet, "metadata", "generation"),
+    updatedNumberScheduled: omitZero(
+      placed.filter((pod) => labelOf(pod, REVISION_HASH_LABEL) === hash).length,
+    ),
     numberAvailable: omitZero(available),
     numberUnavailable: omitZero(nodes.length - available),
-    collisionCount: numberAt(set, "status", "collisionCount"),
+    collisionCount: numberAt(daemonSet, "status", "collisionCount"),
   });
 }
 
 /** The node taints that every DaemonSet pod tolerates. */
-const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
+const TOLERATED_TAINTS: readonly (readonly [key: string, effect: string])[] = [
   ["node.kubernetes.io/not-ready", "NoExecute"],
   ["node.kubernetes.io/unreachable", "NoExecute"],
   ["node.kubernetes.io/disk-pressure", "NoSchedule"],
@@ -203,16 +227,17 @@ const TOLERATED: readonly (readonly [key: string, effect: string])[] = [
 
 /** The pod of a DaemonSet for one node, pinned to it by node affinity. */
 function daemonPod(
-  set: JsonObject,
+  daemonSet: JsonObject,
   { name, node, hash }: { readonly name: string; readonly node: string; readonly hash: string },
 ): JsonObject {
-  const generation = annotationOf(set, "deprecated.daemonset.template.generation");
-  const pod = podFromTemplate(set, podTemplateOf(set) ?? {}, {
+  const generation = annotationOf(daemonSet, "deprecated.daemonset.template.generation");
+  const pod = podFromTemplate(daemonSet, podTemplateOf(daemonSet) ?? {}, {
     name,
-    generateName: `${idOf(set).name}-`,
+    generateName: `${idOf(daemonSet).name}-`,
     labels: {
       "controller-revision-hash": hash,
-      "pod-template-generation": generation ?? `${numberAt(set, "metadata", "generation") ?? 1}`,
+      "pod-template-generation":
+        generation ?? `${numberAt(daemonSet, "metadata", "generation") ?? 1}`,
     },
   });
   const spec = objectAt(pod, "spec") ?? {};
@@ -231,7 +256,7 @@ function daemonPod(
       },
       tolerations: [
         ...listAt(spec, "tolerations"),
-        ...TOLERATED.map(([key, effect]) => ({ key, operator: "Exists", effect })),
+        ...TOLERATED_TAINTS.map(([key, effect]) => ({ key, operator: "Exists", effect })),
       ],
     },
   };
@@ -239,8 +264,8 @@ function daemonPod(
 
 /** The node that a DaemonSet pod is meant for, even before it is scheduled. */
 function nodeOfDaemonPod(pod: JsonObject): string {
-  const bound = textAt(pod, "spec", "nodeName");
-  if (bound !== undefined) return bound;
-  const terms = listAt(pod, ...NODE_TERMS);
+  const nodeName = textAt(pod, "spec", "nodeName");
+  if (nodeName !== undefined) return nodeName;
+  const terms = listAt(pod, ...NODE_SELECTOR_TERMS_PATH);
   return textAt(terms[0], "matchFields", 0, "values", 0) ?? "";
 }

@@ -10,16 +10,16 @@ import {
   isTerminating,
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly, withAnnotations } from "../../base/fields.ts";
+import { omitUndefined, withAnnotations } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
-import { DEPLOYMENTS, isOf, PODS, REPLICA_SETS } from "../../kinds/model/collections.ts";
+import { DEPLOYMENTS, isInCollection, PODS, REPLICA_SETS } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects } from "../pods/pod-control.ts";
 import { isFinished } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
@@ -32,28 +32,28 @@ import {
   writeStatus,
 } from "../runtime/writes.ts";
 import {
-  countIn,
+  statusCount,
   currentAnnotations,
-  currentReplicas,
+  allowedCurrentReplicas,
   deploymentSpecOf,
   isSizedFor,
   newReplicaSet,
   nextRevision,
-  oldScalings,
-  REVISION,
+  scaleDownOldReplicaSets,
+  REVISION_ANNOTATION,
   replicasOf,
   revisionOf,
   type Scaling,
-  sizeAnnotations,
-  sortReplicaSets,
+  replicasAnnotations,
+  splitReplicaSets,
 } from "./deployment-replica-sets.ts";
 import {
-  allSets,
-  createdCondition,
+  allReplicaSets,
+  withCreatedCondition,
   type DeploymentState,
   deploymentStatus,
   isComplete,
-  untilDeadline,
+  msUntilDeadline,
 } from "./deployment-status.ts";
 
 /**
@@ -65,8 +65,8 @@ export function deploymentController(clusterStartMs: number): Controller {
   return {
     name: "deployment-controller",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide: (location, view) => decide(location, view, clusterStartMs),
+    affectedObjects,
+    reconcile: (location, view) => reconcile(location, view, clusterStartMs),
     reportError: (location, view, error) => {
       const state = stateOf(location, view, clusterStartMs);
       return state === undefined ? [] : reportError(state, error);
@@ -74,37 +74,44 @@ export function deploymentController(clusterStartMs: number): Controller {
   };
 }
 
-const OWNER = { collection: DEPLOYMENTS, kind: "Deployment" };
+const DEPLOYMENT_OWNER = { collection: DEPLOYMENTS, kind: "Deployment" };
 
 /**
  * A Deployment is reconciled when its ReplicaSets change, and when a pod is deleted, because
  * `Recreate` waits for the last one.
  */
-function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
-  if (!isOf(change.place, PODS)) return selfOrController(change, OWNER);
+function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  if (!isInCollection(change.location, PODS)) return selfOrController(change, DEPLOYMENT_OWNER);
   if (change.kind !== "deleted") return [];
   const sets = selfOrController(change, { collection: REPLICA_SETS, kind: "ReplicaSet" });
   return sets.flatMap((location) => {
     const object = view.get(location);
     if (object === undefined) return [];
-    return selfOrController({ ...change, place: location, object, before: undefined }, OWNER);
+    return selfOrController({ ...change, location, object, before: undefined }, DEPLOYMENT_OWNER);
   });
 }
 
-function decide(location: ObjectLocation, view: ClusterView, clusterStartMs: number): Decision {
+function reconcile(
+  location: ObjectLocation,
+  view: ClusterView,
+  clusterStartMs: number,
+): ReconcileResult {
   const state = stateOf(location, view, clusterStartMs);
   if (state === undefined) return NO_WRITES;
-  const { deployment, spec, sets } = state;
-  const claims = claimObjects(deployment, "ReplicaSet", view);
-  if (claims.length > 0) return { writes: claims };
-  const steps = isTerminating(deployment) ? [] : nextSteps(state, view);
-  if (steps.length > 0) return { writes: steps };
-  const revision = sets.current === undefined ? undefined : annotationOf(sets.current, REVISION);
-  const requeueAfterMs = untilDeadline(state);
+  const { deployment, spec, replicaSets } = state;
+  const ownershipWrites = claimObjects(deployment, "ReplicaSet", view);
+  if (ownershipWrites.length > 0) return { writes: ownershipWrites };
+  const rolloutWrites = isTerminating(deployment) ? [] : nextRolloutWrites(state, view);
+  if (rolloutWrites.length > 0) return { writes: rolloutWrites };
+  const revision =
+    replicaSets.current === undefined
+      ? undefined
+      : annotationOf(replicaSets.current, REVISION_ANNOTATION);
+  const requeueAfterMs = msUntilDeadline(state);
   return {
     writes: [
       ...writeDeployment(state, spec.isPaused ? undefined : revision, deploymentStatus(state)),
-      ...(isComplete(state) && !isTerminating(deployment) ? removeHistory(state) : []),
+      ...(isComplete(state) && !isTerminating(deployment) ? cleanUpHistory(state) : []),
     ],
     ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
   };
@@ -114,24 +121,28 @@ function decide(location: ObjectLocation, view: ClusterView, clusterStartMs: num
  * The next writes to the ReplicaSets, or none if only the status needs updating. Each write
  * triggers another reconcile.
  */
-function nextSteps(state: DeploymentState, view: ClusterView): readonly Write[] {
-  const { deployment, spec, sets } = state;
-  const resized = resize(state);
-  if (resized.length > 0 || spec.isPaused) return resized;
-  const down = oldScalings(spec, sets).flatMap((each) =>
-    scaleTo(deployment, sizeAnnotations(spec), each),
+function nextRolloutWrites(state: DeploymentState, view: ClusterView): readonly Write[] {
+  const { deployment, spec, replicaSets } = state;
+  const resizeWrites = handleScalingEvent(state);
+  if (resizeWrites.length > 0 || spec.isPaused) return resizeWrites;
+  const scaleDownWrites = scaleDownOldReplicaSets(spec, replicaSets).flatMap((each) =>
+    scaleReplicaSet(deployment, replicasAnnotations(spec), each),
   );
-  if (spec.isRecreate && (down.length > 0 || hasOldPods(state, view))) return down;
-  if (sets.current === undefined) return createCurrent(state);
-  const synced = syncCurrent(state);
-  if (synced.length > 0) return synced;
-  const replicas = currentReplicas(spec, sets);
-  if (replicas === replicasOf(sets.current)) return down;
-  return scaleTo(deployment, sizeAnnotations(spec), { replicaSet: sets.current, replicas });
+  if (spec.isRecreate && (scaleDownWrites.length > 0 || hasOldPods(state, view)))
+    return scaleDownWrites;
+  if (replicaSets.current === undefined) return createCurrentReplicaSet(state);
+  const syncWrites = syncCurrentReplicaSet(state);
+  if (syncWrites.length > 0) return syncWrites;
+  const replicas = allowedCurrentReplicas(spec, replicaSets);
+  if (replicas === replicasOf(replicaSets.current)) return scaleDownWrites;
+  return scaleReplicaSet(deployment, replicasAnnotations(spec), {
+    replicaSet: replicaSets.current,
+    replicas,
+  });
 }
 
-function hasOldPods({ sets }: DeploymentState, view: ClusterView): boolean {
-  return sets.old.some((each) => view.ownedBy(uidOf(each)).some((pod) => !isFinished(pod)));
+function hasOldPods({ replicaSets }: DeploymentState, view: ClusterView): boolean {
+  return replicaSets.old.some((each) => view.ownedBy(uidOf(each)).some((pod) => !isFinished(pod)));
 }
 
 function stateOf(
@@ -145,7 +156,7 @@ function stateOf(
   return {
     deployment,
     spec: deploymentSpecOf(deployment),
-    sets: sortReplicaSets(deployment, owned),
+    replicaSets: splitReplicaSets(deployment, owned),
     now: view.now,
     clusterStartMs,
   };
@@ -162,10 +173,10 @@ function reportError(state: DeploymentState, error: StatusError): readonly Write
 }
 
 /** Creates the ReplicaSet for the current template. */
-function createCurrent(state: DeploymentState): readonly Write[] {
-  const { deployment, spec, sets } = state;
-  const revision = nextRevision(sets);
-  const replicas = currentReplicas(spec, sets);
+function createCurrentReplicaSet(state: DeploymentState): readonly Write[] {
+  const { deployment, spec, replicaSets } = state;
+  const revision = nextRevision(replicaSets);
+  const replicas = allowedCurrentReplicas(spec, replicaSets);
   const replicaSet = newReplicaSet(deployment, spec, { revision, replicas });
   const { name } = idOf(replicaSet);
   const { conditions: _, ...counts } = deploymentStatus(state);
@@ -174,26 +185,33 @@ function createCurrent(state: DeploymentState): readonly Write[] {
     ...(replicas === 0 ? [] : [scaledEvent(deployment, name, { from: 0, to: replicas })]),
     ...writeDeployment(state, `${revision}`, {
       ...counts,
-      conditions: createdCondition(state, name),
+      conditions: withCreatedCondition(state, name),
     }),
   ];
 }
 
 /** Copies the Deployment's annotations and `minReadySeconds` to the current ReplicaSet. */
-function syncCurrent({ deployment, spec, sets }: DeploymentState): readonly Write[] {
-  const { current } = sets;
+function syncCurrentReplicaSet({
+  deployment,
+  spec,
+  replicaSets,
+}: DeploymentState): readonly Write[] {
+  const { current } = replicaSets;
   if (current === undefined) return [];
-  const annotations = currentAnnotations(deployment, current, nextRevision(sets));
+  const annotations = currentAnnotations(deployment, current, nextRevision(replicaSets));
   const isSame =
     isJsonEqual(annotations, objectAt(current, "metadata", "annotations") ?? {}) &&
     (numberAt(current, "spec", "minReadySeconds") ?? 0) === spec.minReadySeconds;
   if (isSame) return [];
-  const { minReadySeconds: _, ...rest } = objectAt(current, "spec") ?? {};
+  const { minReadySeconds: _, ...otherSpec } = objectAt(current, "spec") ?? {};
   return [
     replace({
       ...current,
       metadata: { ...objectAt(current, "metadata"), annotations },
-      spec: spec.minReadySeconds === 0 ? rest : { ...rest, minReadySeconds: spec.minReadySeconds },
+      spec:
+        spec.minReadySeconds === 0
+          ? otherSpec
+          : { ...otherSpec, minReadySeconds: spec.minReadySeconds },
     }),
   ];
 }
@@ -202,29 +220,29 @@ function syncCurrent({ deployment, spec, sets }: DeploymentState): readonly Writ
  * Handles a change of `replicas`. A single active ReplicaSet is scaled at once. During a rollout,
  * only the size annotations are updated, and the rollout continues with the new count.
  */
-function resize({ deployment, spec, sets }: DeploymentState): readonly Write[] {
-  const active = allSets(sets).filter((each) => replicasOf(each) > 0);
+function handleScalingEvent({ deployment, spec, replicaSets }: DeploymentState): readonly Write[] {
+  const active = allReplicaSets(replicaSets).filter((each) => replicasOf(each) > 0);
   if (active.every((each) => isSizedFor(each, spec.replicas))) return [];
-  const [only] = active;
-  if (active.length === 1 && only !== undefined) {
-    return scaleTo(deployment, sizeAnnotations(spec), {
-      replicaSet: only,
+  const [soleReplicaSet] = active;
+  if (active.length === 1 && soleReplicaSet !== undefined) {
+    return scaleReplicaSet(deployment, replicasAnnotations(spec), {
+      replicaSet: soleReplicaSet,
       replicas: spec.replicas,
     });
   }
   return active
     .filter((each) => !isSizedFor(each, spec.replicas))
-    .map((each) => replace(withAnnotations(each, sizeAnnotations(spec))));
+    .map((each) => replace(withAnnotations(each, replicasAnnotations(spec))));
 }
 
 /** Scales a ReplicaSet and records the Event. */
-function scaleTo(
+function scaleReplicaSet(
   deployment: JsonObject,
-  size: JsonObject,
+  annotations: JsonObject,
   { replicaSet, replicas }: Scaling,
 ): readonly Write[] {
   const from = replicasOf(replicaSet);
-  const next = withAnnotations(replicaSet, size);
+  const next = withAnnotations(replicaSet, annotations);
   return [
     replace({ ...next, spec: { ...objectAt(next, "spec"), replicas } }),
     ...(from === replicas
@@ -234,15 +252,15 @@ function scaleTo(
 }
 
 /** Removes the oldest ReplicaSets without pods beyond the history limit. */
-function removeHistory({ spec, sets }: DeploymentState): readonly Write[] {
+function cleanUpHistory({ spec, replicaSets }: DeploymentState): readonly Write[] {
   if (spec.historyLimit === undefined) return [];
-  const alive = sets.old.filter((each) => !isTerminating(each));
-  const excess = alive.length - spec.historyLimit;
+  const liveReplicaSets = replicaSets.old.filter((each) => !isTerminating(each));
+  const excess = liveReplicaSets.length - spec.historyLimit;
   if (excess <= 0) return [];
-  return alive
+  return liveReplicaSets
     .toSorted((a, b) => revisionOf(a) - revisionOf(b))
     .slice(0, excess)
-    .filter((each) => replicasOf(each) === 0 && countIn(each, "replicas") === 0)
+    .filter((each) => replicasOf(each) === 0 && statusCount(each, "replicas") === 0)
     .map((each) => remove(each));
 }
 
@@ -252,11 +270,11 @@ function writeDeployment(
   revision: string | undefined,
   status: Parameters<typeof writeStatus>[1],
 ): readonly Write[] {
-  if (revision === undefined || annotationOf(deployment, REVISION) === revision) {
+  if (revision === undefined || annotationOf(deployment, REVISION_ANNOTATION) === revision) {
     return writeStatus(deployment, status);
   }
-  const next = withAnnotations(deployment, { [REVISION]: revision });
-  const object = { ...next, status: definedOnly(status) };
+  const next = withAnnotations(deployment, { [REVISION_ANNOTATION]: revision });
+  const object = { ...next, status: omitUndefined(status) };
   return [{ kind: "update", object, subresource: "status" }];
 }
 

@@ -12,21 +12,21 @@ import {
   idOf,
   podTemplateOf,
 } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly, withMetadata } from "../../base/fields.ts";
+import { omitUndefined, withMetadata } from "../../base/fields.ts";
 import { omitEmpty } from "../pods/pod-control.ts";
 import { templateHash } from "../pods/revision-history.ts";
-import { controlledBy } from "../runtime/ownership.ts";
+import { newControllerRef } from "../runtime/ownership.ts";
 
-export const REVISION = "deployment.kubernetes.io/revision";
+export const REVISION_ANNOTATION = "deployment.kubernetes.io/revision";
 const REVISION_HISTORY = "deployment.kubernetes.io/revision-history";
 const DESIRED_REPLICAS = "deployment.kubernetes.io/desired-replicas";
 const MAX_REPLICAS = "deployment.kubernetes.io/max-replicas";
-const HASH = "pod-template-hash";
+const TEMPLATE_HASH_LABEL = "pod-template-hash";
 
 /** The annotations that are not copied from a Deployment to its ReplicaSets. */
-const NOT_COPIED: ReadonlySet<string> = new Set([
+const ANNOTATIONS_TO_SKIP: ReadonlySet<string> = new Set([
   "kubectl.kubernetes.io/last-applied-configuration",
-  REVISION,
+  REVISION_ANNOTATION,
   REVISION_HISTORY,
   DESIRED_REPLICAS,
   MAX_REPLICAS,
@@ -45,8 +45,11 @@ export interface ReplicaSets {
  * Separates the current ReplicaSet from the old ones. The current one is the oldest whose template
  * matches, ignoring the hash label.
  */
-export function sortReplicaSets(deployment: JsonObject, owned: readonly JsonObject[]): ReplicaSets {
-  const oldestFirst = owned.toSorted(byAge);
+export function splitReplicaSets(
+  deployment: JsonObject,
+  owned: readonly JsonObject[],
+): ReplicaSets {
+  const oldestFirst = owned.toSorted(compareByCreation);
   const template = withoutHash(podTemplateOf(deployment));
   const current = oldestFirst.find((each) =>
     isJsonEqual(withoutHash(podTemplateOf(each)), template),
@@ -55,7 +58,7 @@ export function sortReplicaSets(deployment: JsonObject, owned: readonly JsonObje
 }
 
 export function revisionOf(object: JsonObject): number {
-  return Number.parseInt(annotationOf(object, REVISION) ?? "0", 10) || 0;
+  return Number.parseInt(annotationOf(object, REVISION_ANNOTATION) ?? "0", 10) || 0;
 }
 
 /** The revision for the current ReplicaSet, which is higher than all others. */
@@ -74,9 +77,9 @@ export function newReplicaSet(
   const collisionCount = numberAt(deployment, "status", "collisionCount") ?? 0;
   const hash = templateHash(template, collisionCount);
   const { namespace, name } = idOf(deployment);
-  const labels = { ...objectAt(template, "metadata", "labels"), [HASH]: hash };
+  const labels = { ...objectAt(template, "metadata", "labels"), [TEMPLATE_HASH_LABEL]: hash };
   const selector = objectAt(deployment, "spec", "selector") ?? {};
-  const matchLabels = { ...objectAt(selector, "matchLabels"), [HASH]: hash };
+  const matchLabels = { ...objectAt(selector, "matchLabels"), [TEMPLATE_HASH_LABEL]: hash };
   return {
     apiVersion: "apps/v1",
     kind: "ReplicaSet",
@@ -86,12 +89,12 @@ export function newReplicaSet(
       labels,
       annotations: {
         ...copiedAnnotations(deployment),
-        ...sizeAnnotations(spec),
-        [REVISION]: `${revision}`,
+        ...replicasAnnotations(spec),
+        [REVISION_ANNOTATION]: `${revision}`,
       },
-      ownerReferences: [controlledBy(deployment)],
+      ownerReferences: [newControllerRef(deployment)],
     },
-    spec: definedOnly({
+    spec: omitUndefined({
       replicas,
       minReadySeconds: spec.minReadySeconds === 0 ? undefined : spec.minReadySeconds,
       selector: { ...selector, matchLabels },
@@ -109,21 +112,23 @@ export function currentAnnotations(
   replicaSet: JsonObject,
   revision: number,
 ): JsonObject {
-  const own = objectAt(replicaSet, "metadata", "annotations") ?? {};
-  const copied = { ...own, ...copiedAnnotations(deployment) };
-  const before = revisionOf(replicaSet);
-  if (before >= revision) return copied;
-  const history = textAt(own, REVISION_HISTORY);
-  const past = [history ?? "", before === 0 ? "" : `${before}`].filter((each) => each !== "");
+  const existingAnnotations = objectAt(replicaSet, "metadata", "annotations") ?? {};
+  const copied = { ...existingAnnotations, ...copiedAnnotations(deployment) };
+  const oldRevision = revisionOf(replicaSet);
+  if (oldRevision >= revision) return copied;
+  const history = textAt(existingAnnotations, REVISION_HISTORY);
+  const pastRevisions = [history ?? "", oldRevision === 0 ? "" : `${oldRevision}`].filter(
+    (each) => each !== "",
+  );
   return {
     ...copied,
-    [REVISION]: `${revision}`,
-    ...(past.length === 0 ? {} : { [REVISION_HISTORY]: past.join(",") }),
+    [REVISION_ANNOTATION]: `${revision}`,
+    ...(pastRevisions.length === 0 ? {} : { [REVISION_HISTORY]: pastRevisions.join(",") }),
   };
 }
 
 /** The desired and maximum replica annotations, by which the next reconcile detects scaling. */
-export function sizeAnnotations({ replicas, maxSurge }: DeploymentSpec): JsonObject {
+export function replicasAnnotations({ replicas, maxSurge }: DeploymentSpec): JsonObject {
   return { [DESIRED_REPLICAS]: `${replicas}`, [MAX_REPLICAS]: `${replicas + maxSurge}` };
 }
 
@@ -134,17 +139,20 @@ export function isSizedFor(replicaSet: JsonObject, replicas: number): boolean {
 
 function copiedAnnotations(deployment: JsonObject): JsonObject {
   const all = Object.entries(objectAt(deployment, "metadata", "annotations") ?? {});
-  return Object.fromEntries(all.filter(([key]) => !NOT_COPIED.has(key)));
+  return Object.fromEntries(all.filter(([key]) => !ANNOTATIONS_TO_SKIP.has(key)));
 }
 
 function withoutHash(template: JsonObject | undefined): JsonObject {
   const labels = Object.entries(objectAt(template, "metadata", "labels") ?? {});
-  const kept = Object.fromEntries(labels.filter(([key]) => key !== HASH));
-  const metadata = definedOnly({ ...objectAt(template, "metadata"), labels: omitEmpty(kept) });
+  const otherLabels = Object.fromEntries(labels.filter(([key]) => key !== TEMPLATE_HASH_LABEL));
+  const metadata = omitUndefined({
+    ...objectAt(template, "metadata"),
+    labels: omitEmpty(otherLabels),
+  });
   return { ...template, metadata };
 }
 
-function byAge(a: JsonObject, b: JsonObject): number {
+function compareByCreation(a: JsonObject, b: JsonObject): number {
   return ageKey(a) < ageKey(b) ? -1 : 1;
 }
 
@@ -162,7 +170,7 @@ export function replicasOf(replicaSet: JsonObject): number {
   return numberAt(replicaSet, "spec", "replicas") ?? 1;
 }
 
-export function countIn(replicaSet: JsonObject | undefined, count: string): number {
+export function statusCount(replicaSet: JsonObject | undefined, count: string): number {
   return numberAt(replicaSet, "status", count) ?? 0;
 }
 
@@ -175,11 +183,11 @@ export function sum(numbers: readonly number[]): number {
  * `maxSurge`.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-surge
  */
-export function currentReplicas(spec: DeploymentSpec, sets: ReplicaSets): number {
-  const have = sets.current === undefined ? 0 : replicasOf(sets.current);
-  if (spec.isRecreate || have >= spec.replicas) return spec.replicas;
-  const room = spec.replicas + spec.maxSurge - have - sum(sets.old.map(replicasOf));
-  return have + Math.max(0, Math.min(room, spec.replicas - have));
+export function allowedCurrentReplicas(spec: DeploymentSpec, sets: ReplicaSets): number {
+  const currentSize = sets.current === undefined ? 0 : replicasOf(sets.current);
+  if (spec.isRecreate || currentSize >= spec.replicas) return spec.replicas;
+  const surgeBudget = spec.replicas + spec.maxSurge - currentSize - sum(sets.old.map(replicasOf));
+  return currentSize + Math.max(0, Math.min(surgeBudget, spec.replicas - currentSize));
 }
 
 /**
@@ -187,42 +195,45 @@ export function currentReplicas(spec: DeploymentSpec, sets: ReplicaSets): number
  * `maxUnavailable` allows.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-unavailable
  */
-export function oldScalings(spec: DeploymentSpec, sets: ReplicaSets): readonly Scaling[] {
+export function scaleDownOldReplicaSets(
+  spec: DeploymentSpec,
+  sets: ReplicaSets,
+): readonly Scaling[] {
   const sizes = sets.old.map(replicasOf);
-  const wanted = spec.isRecreate ? sizes.map(() => 0) : oldSizes(spec, sets);
+  const desiredSizes = spec.isRecreate ? sizes.map(() => 0) : desiredOldSizes(spec, sets);
   return sets.old.flatMap((replicaSet, index) => {
-    const replicas = wanted[index] ?? 0;
+    const replicas = desiredSizes[index] ?? 0;
     return replicas === sizes[index] ? [] : [{ replicaSet, replicas }];
   });
 }
 
-function oldSizes(spec: DeploymentSpec, sets: ReplicaSets): readonly number[] {
+function desiredOldSizes(spec: DeploymentSpec, sets: ReplicaSets): readonly number[] {
   const sizes = sets.old.map(replicasOf);
   const current = sets.current === undefined ? 0 : replicasOf(sets.current);
-  const needed = spec.replicas - spec.maxUnavailable;
-  const starting = current - countIn(sets.current, "availableReplicas");
-  const surplus = current + sum(sizes) - needed - starting;
-  if (surplus <= 0) return sizes;
+  const minAvailable = spec.replicas - spec.maxUnavailable;
+  const currentUnavailable = current - statusCount(sets.current, "availableReplicas");
+  const maxScaledDown = current + sum(sizes) - minAvailable - currentUnavailable;
+  if (maxScaledDown <= 0) return sizes;
   const unavailable = sets.old.map((each) =>
-    Math.max(0, replicasOf(each) - countIn(each, "availableReplicas")),
+    Math.max(0, replicasOf(each) - statusCount(each, "availableReplicas")),
   );
-  const left = takeFrom(sizes, { most: unavailable, count: surplus });
+  const remaining = subtractInOrder(sizes, { limits: unavailable, count: maxScaledDown });
   const available =
-    countIn(sets.current, "availableReplicas") +
-    sum(sets.old.map((each) => countIn(each, "availableReplicas")));
-  return takeFrom(left, { most: left, count: available - needed });
+    statusCount(sets.current, "availableReplicas") +
+    sum(sets.old.map((each) => statusCount(each, "availableReplicas")));
+  return subtractInOrder(remaining, { limits: remaining, count: available - minAvailable });
 }
 
 /** Subtracts a total of `count` from the sizes in order, and at most `limits[i]` from each. */
-function takeFrom(
+function subtractInOrder(
   sizes: readonly number[],
-  { most, count }: { readonly most: readonly number[]; readonly count: number },
+  { limits, count }: { readonly limits: readonly number[]; readonly count: number },
 ): readonly number[] {
-  let left = Math.max(0, count);
+  let remaining = Math.max(0, count);
   return sizes.map((size, index) => {
-    const taken = Math.min(left, most[index] ?? 0);
-    left -= taken;
-    return size - taken;
+    const reduction = Math.min(remaining, limits[index] ?? 0);
+    remaining -= reduction;
+    return size - reduction;
   });
 }
 
@@ -255,28 +266,38 @@ export function deploymentSpecOf(deployment: JsonObject): DeploymentSpec {
     isRecreate,
     isPaused: valueAt(deployment, "spec", "paused") === true,
     minReadySeconds: numberAt(deployment, "spec", "minReadySeconds") ?? 0,
-    ...(isRecreate ? { maxSurge: 0, maxUnavailable: 0 } : rollingPortions(deployment, replicas)),
+    ...(isRecreate
+      ? { maxSurge: 0, maxUnavailable: 0 }
+      : resolveRollingLimits(deployment, replicas)),
     deadlineSeconds: deadline === UNLIMITED ? undefined : deadline,
     historyLimit: limit === UNLIMITED ? undefined : limit,
   };
 }
 
-function rollingPortions(
+function resolveRollingLimits(
   deployment: JsonObject,
   replicas: number,
 ): Pick<DeploymentSpec, "maxSurge" | "maxUnavailable"> {
-  const rolling = valueAt(deployment, "spec", "strategy", "rollingUpdate");
-  const maxSurge = portionOf(valueAt(rolling, "maxSurge"), replicas, "up");
-  const unavailable = portionOf(valueAt(rolling, "maxUnavailable"), replicas, "down");
+  const rollingUpdate = valueAt(deployment, "spec", "strategy", "rollingUpdate");
+  const maxSurge = resolveIntOrPercent(valueAt(rollingUpdate, "maxSurge"), replicas, "up");
+  const unavailable = resolveIntOrPercent(
+    valueAt(rollingUpdate, "maxUnavailable"),
+    replicas,
+    "down",
+  );
   // If both round to zero, the rollout could never progress.
   const maxUnavailable = maxSurge + unavailable === 0 ? 1 : unavailable;
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) };
 }
 
 /** Resolves a number, or a percentage of `total`. */
-export function portionOf(value: Json | undefined, whole: number, rounding: "up" | "down"): number {
+export function resolveIntOrPercent(
+  value: Json | undefined,
+  total: number,
+  rounding: "up" | "down",
+): number {
   if (typeof value === "number") return value;
   if (typeof value !== "string" || !value.endsWith("%")) return 0;
-  const exact = (Number.parseInt(value, 10) * whole) / 100;
+  const exact = (Number.parseInt(value, 10) * total) / 100;
   return rounding === "up" ? Math.ceil(exact) : Math.floor(exact);
 }

@@ -5,12 +5,17 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
-import { conditionOf, conditionsOf, findCondition, keepTransition } from "../../base/conditions.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { timeOf, timeText } from "../../base/time-text.ts";
+import {
+  conditionOf,
+  conditionsOf,
+  findCondition,
+  keepTransitionTime,
+} from "../../base/conditions.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
 import { omitZero } from "../runtime/writes.ts";
 import {
-  countIn,
+  statusCount,
   type DeploymentSpec,
   type ReplicaSets,
   replicasOf,
@@ -21,7 +26,7 @@ import {
 export interface DeploymentState {
   readonly deployment: JsonObject;
   readonly spec: DeploymentSpec;
-  readonly sets: ReplicaSets;
+  readonly replicaSets: ReplicaSets;
   readonly now: number;
   /**
    * When the cluster started. Time while it was stopped does not count towards the progress
@@ -37,8 +42,13 @@ type Conditions = readonly JsonObject[];
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status
  */
 export function deploymentStatus(state: DeploymentState): JsonObject {
-  const counts = countsOf(state);
-  const conditions = [pauseStep, availableStep, progressStep, failureStep].reduce<Conditions>(
+  const counts = replicaCounts(state);
+  const conditions = [
+    updatePausedCondition,
+    updateAvailableCondition,
+    updateProgressingCondition,
+    updateFailureCondition,
+  ].reduce<Conditions>(
     (conditionsSoFar, step) => step(conditionsSoFar, state, counts),
     conditionsOf(state.deployment),
   );
@@ -46,24 +56,24 @@ export function deploymentStatus(state: DeploymentState): JsonObject {
 }
 
 /** Whether all replicas run the current template and are available. */
-export function isComplete({ deployment, spec, sets }: DeploymentState): boolean {
-  const all = allSets(sets);
+export function isComplete({ deployment, spec, replicaSets }: DeploymentState): boolean {
+  const all = allReplicaSets(replicaSets);
   return (
     numberAt(deployment, "status", "observedGeneration") ===
       numberAt(deployment, "metadata", "generation") &&
-    countIn(sets.current, "replicas") === spec.replicas &&
-    sum(all.map((each) => countIn(each, "replicas"))) === spec.replicas &&
-    sum(all.map((each) => countIn(each, "availableReplicas"))) === spec.replicas
+    statusCount(replicaSets.current, "replicas") === spec.replicas &&
+    sum(all.map((each) => statusCount(each, "replicas"))) === spec.replicas &&
+    sum(all.map((each) => statusCount(each, "availableReplicas"))) === spec.replicas
   );
 }
 
 /** Sets the `NewReplicaSetCreated` condition, which starts the progress deadline. */
-export function createdCondition(state: DeploymentState, name: string): Conditions {
+export function withCreatedCondition(state: DeploymentState, name: string): Conditions {
   const conditions = conditionsOf(state.deployment);
   if (state.spec.deadlineSeconds === undefined) return conditions;
-  return putCondition(
+  return setDeploymentCondition(
     conditions,
-    progressing(state.now, "True", {
+    progressingCondition(state.now, "True", {
       reason: "NewReplicaSetCreated",
       message: `Created new replica set "${name}"`,
     }),
@@ -74,69 +84,76 @@ export function createdCondition(state: DeploymentState, name: string): Conditio
  * The milliseconds until the progress deadline. Returns `undefined` if the rollout is complete,
  * paused, already late, or has no deadline.
  */
-export function untilDeadline(state: DeploymentState): number | undefined {
+export function msUntilDeadline(state: DeploymentState): number | undefined {
   const { deployment, spec, now } = state;
   const condition = conditionOf(deployment, "Progressing");
   const reason = textAt(condition, "reason");
-  const since = deadlineStart(condition, state);
-  if (spec.deadlineSeconds === undefined || since === undefined || spec.isPaused) return undefined;
+  const deadlineStartMs = deadlineStart(condition, state);
+  if (spec.deadlineSeconds === undefined || deadlineStartMs === undefined || spec.isPaused)
+    return undefined;
   if (reason === "NewReplicaSetAvailable" || reason === "ProgressDeadlineExceeded") {
     return undefined;
   }
-  return Math.max(0, since + spec.deadlineSeconds * 1000 - now) + 1_000;
+  return Math.max(0, deadlineStartMs + spec.deadlineSeconds * 1000 - now) + 1_000;
 }
 
-function countsOf({ deployment, sets }: DeploymentState): JsonObject {
-  const all = allSets(sets);
-  const available = sum(all.map((each) => countIn(each, "availableReplicas")));
-  const wanted = sum(all.map(replicasOf));
-  return definedOnly({
+function replicaCounts({ deployment, replicaSets }: DeploymentState): JsonObject {
+  const all = allReplicaSets(replicaSets);
+  const available = sum(all.map((each) => statusCount(each, "availableReplicas")));
+  const desired = sum(all.map(replicasOf));
+  return omitUndefined({
     observedGeneration: numberAt(deployment, "metadata", "generation"),
-    replicas: omitZero(sum(all.map((each) => countIn(each, "replicas")))),
-    updatedReplicas: omitZero(countIn(sets.current, "replicas")),
-    readyReplicas: omitZero(sum(all.map((each) => countIn(each, "readyReplicas")))),
+    replicas: omitZero(sum(all.map((each) => statusCount(each, "replicas")))),
+    updatedReplicas: omitZero(statusCount(replicaSets.current, "replicas")),
+    readyReplicas: omitZero(sum(all.map((each) => statusCount(each, "readyReplicas")))),
     availableReplicas: omitZero(available),
-    unavailableReplicas: omitZero(Math.max(0, wanted - available)),
+    unavailableReplicas: omitZero(Math.max(0, desired - available)),
     collisionCount: numberAt(deployment, "status", "collisionCount"),
   });
 }
 
-function pauseStep(conditions: Conditions, { spec, now }: DeploymentState): Conditions {
+function updatePausedCondition(conditions: Conditions, { spec, now }: DeploymentState): Conditions {
   const reason = textAt(findCondition(conditions, "Progressing"), "reason");
   if (spec.deadlineSeconds === undefined || reason === "ProgressDeadlineExceeded") {
     return conditions;
   }
   if (spec.isPaused && reason !== "DeploymentPaused") {
-    const text = { reason: "DeploymentPaused", message: "Deployment is paused" };
-    return putCondition(conditions, progressing(now, "Unknown", text));
+    const reasonAndMessage = { reason: "DeploymentPaused", message: "Deployment is paused" };
+    return setDeploymentCondition(
+      conditions,
+      progressingCondition(now, "Unknown", reasonAndMessage),
+    );
   }
   if (!spec.isPaused && reason === "DeploymentPaused") {
-    const text = { reason: "DeploymentResumed", message: "Deployment is resumed" };
-    return putCondition(conditions, progressing(now, "Unknown", text));
+    const reasonAndMessage = { reason: "DeploymentResumed", message: "Deployment is resumed" };
+    return setDeploymentCondition(
+      conditions,
+      progressingCondition(now, "Unknown", reasonAndMessage),
+    );
   }
   return conditions;
 }
 
-function availableStep(
+function updateAvailableCondition(
   conditions: Conditions,
   { spec, now }: DeploymentState,
   counts: JsonObject,
 ): Conditions {
-  const isEnough =
+  const hasMinimumAvailability =
     (numberAt(counts, "availableReplicas") ?? 0) >= spec.replicas - spec.maxUnavailable;
-  return putCondition(conditions, {
+  return setDeploymentCondition(conditions, {
     type: "Available",
-    status: isEnough ? "True" : "False",
-    lastUpdateTime: timeText(now),
-    lastTransitionTime: timeText(now),
-    reason: isEnough ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",
-    message: isEnough
+    status: hasMinimumAvailability ? "True" : "False",
+    lastUpdateTime: formatTimestamp(now),
+    lastTransitionTime: formatTimestamp(now),
+    reason: hasMinimumAvailability ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",
+    message: hasMinimumAvailability
       ? "Deployment has minimum availability."
       : "Deployment does not have minimum availability.",
   });
 }
 
-function progressStep(
+function updateProgressingCondition(
   conditions: Conditions,
   state: DeploymentState,
   counts: JsonObject,
@@ -146,81 +163,96 @@ function progressStep(
     return conditions.filter((each) => textAt(each, "type") !== "Progressing");
   }
   const current = findCondition(conditions, "Progressing");
-  const isSettled =
+  const wasComplete =
     numberAt(counts, "replicas") === numberAt(counts, "updatedReplicas") &&
     textAt(current, "reason") === "NewReplicaSetAvailable";
-  if (spec.isPaused || isSettled) return conditions;
-  if (isDone(spec, counts)) {
-    return putCondition(
+  if (spec.isPaused || wasComplete) return conditions;
+  if (areAllReplicasUpdated(spec, counts)) {
+    return setDeploymentCondition(
       conditions,
-      progressing(now, "True", {
+      progressingCondition(now, "True", {
         reason: "NewReplicaSetAvailable",
-        message: `${subject(state)} has successfully progressed.`,
+        message: `${conditionSubject(state)} has successfully progressed.`,
       }),
     );
   }
   if (hasProgressed(counts, deployment)) {
-    const text = { reason: "ReplicaSetUpdated", message: `${subject(state)} is progressing.` };
-    const next = keepTransition(current, progressing(now, "True", text));
+    const reasonAndMessage = {
+      reason: "ReplicaSetUpdated",
+      message: `${conditionSubject(state)} is progressing.`,
+    };
+    const next = keepTransitionTime(current, progressingCondition(now, "True", reasonAndMessage));
     return [...conditions.filter((each) => each !== current), next];
   }
   if (!isPastDeadline(current, spec.deadlineSeconds, state)) return conditions;
-  return putCondition(
+  return setDeploymentCondition(
     conditions,
-    progressing(now, "False", {
+    progressingCondition(now, "False", {
       reason: "ProgressDeadlineExceeded",
-      message: `${subject(state)} has timed out progressing.`,
+      message: `${conditionSubject(state)} has timed out progressing.`,
     }),
   );
 }
 
 /** Copies the `ReplicaFailure` condition from the current ReplicaSet, or else from an older one. */
-function failureStep(conditions: Conditions, { sets, now }: DeploymentState): Conditions {
-  const failure = [...(sets.current === undefined ? [] : [sets.current]), ...sets.old]
+function updateFailureCondition(
+  conditions: Conditions,
+  { replicaSets, now }: DeploymentState,
+): Conditions {
+  const failure = [
+    ...(replicaSets.current === undefined ? [] : [replicaSets.current]),
+    ...replicaSets.old,
+  ]
     .map((each) => conditionOf(each, "ReplicaFailure"))
     .find((each) => each !== undefined);
   if (failure === undefined) {
     return conditions.filter((each) => textAt(each, "type") !== "ReplicaFailure");
   }
-  return putCondition(conditions, { ...failure, lastUpdateTime: timeText(now) });
+  return setDeploymentCondition(conditions, { ...failure, lastUpdateTime: formatTimestamp(now) });
 }
 
 /** If a condition's status or reason changed, replaces it and moves it to the end. */
-function putCondition(conditions: Conditions, condition: JsonObject): Conditions {
+function setDeploymentCondition(conditions: Conditions, condition: JsonObject): Conditions {
   const old = findCondition(conditions, textAt(condition, "type") ?? "");
   if (old?.["status"] === condition["status"] && old?.["reason"] === condition["reason"]) {
     return conditions;
   }
-  return [...conditions.filter((each) => each !== old), keepTransition(old, condition)];
+  return [...conditions.filter((each) => each !== old), keepTransitionTime(old, condition)];
 }
 
-function progressing(
+function progressingCondition(
   now: number,
   status: string,
-  text: { readonly reason: string; readonly message: string },
+  reasonAndMessage: { readonly reason: string; readonly message: string },
 ): JsonObject {
-  const time = timeText(now);
-  return { type: "Progressing", status, lastUpdateTime: time, lastTransitionTime: time, ...text };
+  const time = formatTimestamp(now);
+  return {
+    type: "Progressing",
+    status,
+    lastUpdateTime: time,
+    lastTransitionTime: time,
+    ...reasonAndMessage,
+  };
 }
 
-function subject({ deployment, sets }: DeploymentState): string {
-  return sets.current === undefined
+function conditionSubject({ deployment, replicaSets }: DeploymentState): string {
+  return replicaSets.current === undefined
     ? `Deployment "${idOf(deployment).name}"`
-    : `ReplicaSet "${idOf(sets.current).name}"`;
+    : `ReplicaSet "${idOf(replicaSets.current).name}"`;
 }
 
-function isDone(spec: DeploymentSpec, counts: JsonObject): boolean {
+function areAllReplicasUpdated(spec: DeploymentSpec, counts: JsonObject): boolean {
   return ["replicas", "updatedReplicas", "availableReplicas"].every(
     (key) => (numberAt(counts, key) ?? 0) === spec.replicas,
   );
 }
 
 function hasProgressed(counts: JsonObject, deployment: JsonObject): boolean {
-  const before = objectAt(deployment, "status") ?? {};
+  const oldStatus = objectAt(deployment, "status") ?? {};
   return (
-    oldReplicas(counts) < oldReplicas(before) ||
+    oldReplicas(counts) < oldReplicas(oldStatus) ||
     ["updatedReplicas", "readyReplicas", "availableReplicas"].some(
-      (key) => (numberAt(counts, key) ?? 0) > (numberAt(before, key) ?? 0),
+      (key) => (numberAt(counts, key) ?? 0) > (numberAt(oldStatus, key) ?? 0),
     )
   );
 }
@@ -236,8 +268,8 @@ function isPastDeadline(
 ): boolean {
   const reason = textAt(condition, "reason");
   if (reason === "NewReplicaSetAvailable") return false;
-  const since = deadlineStart(condition, state);
-  return since !== undefined && since + deadlineSeconds * 1000 < state.now;
+  const deadlineStartMs = deadlineStart(condition, state);
+  return deadlineStartMs !== undefined && deadlineStartMs + deadlineSeconds * 1000 < state.now;
 }
 
 /** The time from which the progress deadline counts. */
@@ -245,10 +277,10 @@ function deadlineStart(
   condition: JsonObject | undefined,
   { clusterStartMs }: DeploymentState,
 ): number | undefined {
-  const movedAt = timeOf(textAt(condition, "lastUpdateTime"));
-  return movedAt === undefined ? undefined : Math.max(movedAt, clusterStartMs);
+  const lastProgressMs = parseTimestamp(textAt(condition, "lastUpdateTime"));
+  return lastProgressMs === undefined ? undefined : Math.max(lastProgressMs, clusterStartMs);
 }
 
-export function allSets({ current, old }: ReplicaSets): readonly JsonObject[] {
+export function allReplicaSets({ current, old }: ReplicaSets): readonly JsonObject[] {
   return current === undefined ? old : [...old, current];
 }

@@ -8,11 +8,11 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf, setCondition } from "../../base/conditions.ts";
-import { timeText } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
 import {
   DEPLOYMENTS,
   DISRUPTION_BUDGETS,
-  isOf,
+  isInCollection,
   locationIn,
   PODS,
   REPLICA_SETS,
@@ -24,12 +24,12 @@ import { isFinished, isReady } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import { writeStatus } from "../runtime/writes.ts";
-import { portionOf } from "./deployment-replica-sets.ts";
+import { resolveIntOrPercent } from "./deployment-replica-sets.ts";
 
 /**
  * Counts how many pods of a PodDisruptionBudget may be evicted.
@@ -39,17 +39,17 @@ export function disruptionController(): Controller {
   return {
     name: "controllermanager",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide,
+    affectedObjects,
+    reconcile,
   };
 }
 
-function concerns(
-  { place: location, object, before }: Change,
+function affectedObjects(
+  { location, object, before }: Change,
   view: ClusterView,
 ): readonly ObjectLocation[] {
-  if (isOf(location, DISRUPTION_BUDGETS)) return [location];
-  if (!isOf(location, PODS)) return [];
+  if (isInCollection(location, DISRUPTION_BUDGETS)) return [location];
+  if (!isInCollection(location, PODS)) return [];
   return view
     .list(DISRUPTION_BUDGETS, location.namespace)
     .filter((budget) => {
@@ -59,23 +59,23 @@ function concerns(
     .map((budget) => locationIn(DISRUPTION_BUDGETS, budget));
 }
 
-function decide(location: ObjectLocation, view: ClusterView): Decision {
+function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const budget = view.get(location);
   if (budget === undefined || isTerminating(budget)) return NO_WRITES;
   const selector = objectAt(budget, "spec", "selector");
   const pods = view
     .list(PODS, location.namespace)
     .filter((pod) => isSelected(pod, selector) && !isFinished(pod));
-  const { expected, desired } = neededOf(budget, pods, view);
+  const { expected, desired } = expectedPodCounts(budget, pods, view);
   const healthy = pods.filter((pod) => isReady(pod) && !isTerminating(pod)).length;
-  const allowed = expected === 0 ? 0 : Math.max(0, healthy - desired);
+  const disruptionsAllowed = expected === 0 ? 0 : Math.max(0, healthy - desired);
   const generation = numberAt(budget, "metadata", "generation") ?? 1;
   const condition = {
     type: "DisruptionAllowed",
     observedGeneration: generation,
-    status: allowed > 0 ? "True" : "False",
-    lastTransitionTime: timeText(view.now),
-    reason: allowed > 0 ? "SufficientPods" : "InsufficientPods",
+    status: disruptionsAllowed > 0 ? "True" : "False",
+    lastTransitionTime: formatTimestamp(view.now),
+    reason: disruptionsAllowed > 0 ? "SufficientPods" : "InsufficientPods",
     message: "",
   };
   return {
@@ -83,28 +83,32 @@ function decide(location: ObjectLocation, view: ClusterView): Decision {
       conditions: setCondition(conditionsOf(budget), condition),
       currentHealthy: healthy,
       desiredHealthy: desired,
-      disruptionsAllowed: allowed,
+      disruptionsAllowed,
       expectedPods: expected,
       observedGeneration: generation,
     }),
   };
 }
 
-function neededOf(
+function expectedPodCounts(
   budget: JsonObject,
   pods: readonly JsonObject[],
   view: ClusterView,
 ): { readonly expected: number; readonly desired: number } {
-  const atLeast = valueAt(budget, "spec", "minAvailable");
-  const atMost = valueAt(budget, "spec", "maxUnavailable");
-  if (typeof atLeast === "number") return { expected: pods.length, desired: atLeast };
-  const expected = scaleOf(pods, view);
-  if (atLeast !== undefined) return { expected, desired: portionOf(atLeast, expected, "up") };
-  return { expected, desired: Math.max(0, expected - portionOf(atMost, expected, "up")) };
+  const minAvailable = valueAt(budget, "spec", "minAvailable");
+  const maxUnavailable = valueAt(budget, "spec", "maxUnavailable");
+  if (typeof minAvailable === "number") return { expected: pods.length, desired: minAvailable };
+  const expected = expectedScale(pods, view);
+  if (minAvailable !== undefined)
+    return { expected, desired: resolveIntOrPercent(minAvailable, expected, "up") };
+  return {
+    expected,
+    desired: Math.max(0, expected - resolveIntOrPercent(maxUnavailable, expected, "up")),
+  };
 }
 
 /** The replicas of all workloads that the pods belong to. */
-function scaleOf(pods: readonly JsonObject[], view: ClusterView): number {
+function expectedScale(pods: readonly JsonObject[], view: ClusterView): number {
   const scales = new Map<string, number>();
   for (const pod of pods) {
     const { key, replicas } = workloadOf(controllerOf(pod), idOf(pod).namespace, view);
@@ -126,7 +130,7 @@ function workloadOf(
     Deployment: DEPLOYMENTS,
   }[kind];
   const owner = collection === undefined ? undefined : view.get({ ...collection, namespace, name });
-  const above = kind === "ReplicaSet" ? controllerOf(owner) : undefined;
-  if (above !== undefined) return workloadOf(above, namespace, view);
+  const deploymentReference = kind === "ReplicaSet" ? controllerOf(owner) : undefined;
+  if (deploymentReference !== undefined) return workloadOf(deploymentReference, namespace, view);
   return { key: `${kind}/${name}`, replicas: numberAt(owner, "spec", "replicas") ?? 1 };
 }

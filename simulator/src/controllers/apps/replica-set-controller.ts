@@ -8,7 +8,7 @@ import {
 import { annotationOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
 import type { StatusError } from "../../base/status-error.ts";
-import { timeText } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
 import { REPLICA_SETS, REPLICATION_CONTROLLERS } from "../../kinds/model/collections.ts";
 import type { ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, createPod, deletePod } from "../pods/pod-control.ts";
@@ -17,21 +17,21 @@ import {
   isActive,
   isAvailable,
   isReady,
-  nodeOf,
+  nodeNameOf,
   restartsOf,
-  untilAvailable,
+  requeueWhenAvailable,
 } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { omitZero, type Write, warningEvent, writeStatus } from "../runtime/writes.ts";
 
 /** The most pods created or deleted in one reconcile. */
-const BURST = 50;
+const BURST_MAX = 50;
 
 /**
  * Keeps the desired number of pods for each ReplicaSet.
@@ -41,9 +41,9 @@ export function replicaSetController(): Controller {
   return {
     name: "replicaset-controller",
     userAgent: "kube-controller-manager",
-    concerns: (change) =>
+    affectedObjects: (change) =>
       selfOrController(change, { collection: REPLICA_SETS, kind: "ReplicaSet" }),
-    decide: decideReplicas,
+    reconcile: reconcileReplicaSet,
     reportError,
   };
 }
@@ -53,7 +53,7 @@ export function replicationController(): Controller {
   return {
     ...replicaSetController(),
     name: "replication-controller",
-    concerns: (change) =>
+    affectedObjects: (change) =>
       selfOrController(change, {
         collection: REPLICATION_CONTROLLERS,
         kind: "ReplicationController",
@@ -61,46 +61,52 @@ export function replicationController(): Controller {
   };
 }
 
-function decideReplicas(location: ObjectLocation, view: ClusterView): Decision {
-  const set = view.get(location);
-  if (set === undefined) return NO_WRITES;
-  const claims = claimObjects(set, "Pod", view);
-  if (claims.length > 0) return { writes: claims };
-  const pods = podsOf(set, view);
-  const minReadySeconds = numberAt(set, "spec", "minReadySeconds") ?? 0;
+function reconcileReplicaSet(location: ObjectLocation, view: ClusterView): ReconcileResult {
+  const replicaSet = view.get(location);
+  if (replicaSet === undefined) return NO_WRITES;
+  const ownershipWrites = claimObjects(replicaSet, "Pod", view);
+  if (ownershipWrites.length > 0) return { writes: ownershipWrites };
+  const pods = activePods(replicaSet, view);
+  const minReadySeconds = numberAt(replicaSet, "spec", "minReadySeconds") ?? 0;
   return {
     writes: [
-      ...(isTerminating(set) ? [] : scale(set, pods, view)),
-      ...writeStatus(set, statusOf(set, pods, view.now)),
+      ...(isTerminating(replicaSet) ? [] : manageReplicas(replicaSet, pods, view)),
+      ...writeStatus(replicaSet, statusOf(replicaSet, pods, view.now)),
     ],
-    ...untilAvailable(pods, minReadySeconds, view.now),
+    ...requeueWhenAvailable(pods, minReadySeconds, view.now),
   };
 }
 
-function podsOf(set: JsonObject, view: ClusterView): readonly JsonObject[] {
-  return controlledObjects(set, "Pod", view).filter(isActive);
+function activePods(replicaSet: JsonObject, view: ClusterView): readonly JsonObject[] {
+  return controlledObjects(replicaSet, "Pod", view).filter(isActive);
 }
 
-function scale(set: JsonObject, pods: readonly JsonObject[], view: ClusterView): readonly Write[] {
-  const missing = (numberAt(set, "spec", "replicas") ?? 1) - pods.length;
-  if (missing > 0) {
-    return Array.from({ length: Math.min(missing, BURST) }).flatMap(() => createPod(set, view));
+function manageReplicas(
+  replicaSet: JsonObject,
+  pods: readonly JsonObject[],
+  view: ClusterView,
+): readonly Write[] {
+  const missingCount = (numberAt(replicaSet, "spec", "replicas") ?? 1) - pods.length;
+  if (missingCount > 0) {
+    return Array.from({ length: Math.min(missingCount, BURST_MAX) }).flatMap(() =>
+      createPod(replicaSet, view),
+    );
   }
   return inScaleDownOrder(pods)
-    .slice(0, Math.min(-missing, BURST))
-    .flatMap((pod) => deletePod(set, pod));
+    .slice(0, Math.min(-missingCount, BURST_MAX))
+    .flatMap((pod) => deletePod(replicaSet, pod));
 }
 
 function statusOf(
-  set: JsonObject,
+  replicaSet: JsonObject,
   pods: readonly JsonObject[],
   now: number,
 ): Parameters<typeof writeStatus>[1] {
-  const labels = objectAt(set, "spec", "template", "metadata", "labels") ?? {};
-  const minReadySeconds = numberAt(set, "spec", "minReadySeconds") ?? 0;
-  const hasAll = pods.length >= (numberAt(set, "spec", "replicas") ?? 1);
-  const conditions = conditionsOf(set).filter(
-    (each) => !hasAll || textAt(each, "type") !== "ReplicaFailure",
+  const labels = objectAt(replicaSet, "spec", "template", "metadata", "labels") ?? {};
+  const minReadySeconds = numberAt(replicaSet, "spec", "minReadySeconds") ?? 0;
+  const hasAllReplicas = pods.length >= (numberAt(replicaSet, "spec", "replicas") ?? 1);
+  const conditions = conditionsOf(replicaSet).filter(
+    (each) => !hasAllReplicas || textAt(each, "type") !== "ReplicaFailure",
   );
   return {
     replicas: pods.length,
@@ -109,7 +115,7 @@ function statusOf(
     availableReplicas: omitZero(
       pods.filter((pod) => isAvailable(pod, minReadySeconds, now)).length,
     ),
-    observedGeneration: numberAt(set, "metadata", "generation"),
+    observedGeneration: numberAt(replicaSet, "metadata", "generation"),
     conditions: conditions.length === 0 ? undefined : conditions,
   };
 }
@@ -120,21 +126,26 @@ function reportError(
   view: ClusterView,
   error: StatusError,
 ): readonly Write[] {
-  const set = view.get(location);
-  if (set === undefined || error.code === 409) return [];
-  const old = conditionsOf(set);
+  const replicaSet = view.get(location);
+  if (replicaSet === undefined || error.code === 409) return [];
+  const oldConditions = conditionsOf(replicaSet);
   const condition = {
     type: "ReplicaFailure",
     status: "True",
-    lastTransitionTime: timeText(view.now),
+    lastTransitionTime: formatTimestamp(view.now),
     reason: "FailedCreate",
     message: error.message,
   };
   const conditions =
-    findCondition(old, "ReplicaFailure") === undefined ? setCondition(old, condition) : old;
+    findCondition(oldConditions, "ReplicaFailure") === undefined
+      ? setCondition(oldConditions, condition)
+      : oldConditions;
   return [
-    warningEvent(set, "FailedCreate", `Error creating: ${error.message}`),
-    ...writeStatus(set, { ...statusOf(set, podsOf(set, view), view.now), conditions }),
+    warningEvent(replicaSet, "FailedCreate", `Error creating: ${error.message}`),
+    ...writeStatus(replicaSet, {
+      ...statusOf(replicaSet, activePods(replicaSet, view), view.now),
+      conditions,
+    }),
   ];
 }
 
@@ -152,17 +163,17 @@ const PHASE_RANK: ReadonlyMap<string, number> = new Map([
 export function inScaleDownOrder(pods: readonly JsonObject[]): readonly JsonObject[] {
   return pods.toSorted((a, b) => {
     const ranksB = ranksOf(b);
-    const found = ranksOf(a)
+    const rankDifference = ranksOf(a)
       .map((rank, index) => rank - (ranksB[index] ?? 0))
       .find((difference) => difference !== 0);
-    return found ?? compareUtf16(createdAt(b), createdAt(a));
+    return rankDifference ?? compareUtf16(createdAt(b), createdAt(a));
   });
 }
 
 /** The sort keys of a pod, by priority. Lower values are deleted first. */
 function ranksOf(pod: JsonObject): readonly number[] {
   return [
-    nodeOf(pod) === "" ? 0 : 1,
+    nodeNameOf(pod) === "" ? 0 : 1,
     PHASE_RANK.get(textAt(pod, "status", "phase") ?? "") ?? 0,
     isReady(pod) ? 1 : 0,
     Number(annotationOf(pod, "controller.kubernetes.io/pod-deletion-cost") ?? 0) || 0,

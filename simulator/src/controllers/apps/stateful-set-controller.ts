@@ -13,22 +13,22 @@ import {
   podTemplateOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf } from "../../base/conditions.ts";
-import { definedOnly } from "../../base/fields.ts";
+import { omitUndefined } from "../../base/fields.ts";
 import type { StatusError } from "../../base/status-error.ts";
 import { locationIn, STATEFUL_SETS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
 import type { ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, omitEmpty, podFromTemplate } from "../pods/pod-control.ts";
-import { isAvailable, isFinished, isReady, untilAvailable } from "../pods/pod-state.ts";
+import { isAvailable, isFinished, isReady, requeueWhenAvailable } from "../pods/pod-state.ts";
 import {
   type RevisionHistory,
-  readHistory,
+  syncRevisionHistory,
   templateOfRevision,
   trimHistory,
 } from "../pods/revision-history.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
@@ -42,7 +42,7 @@ import {
   writeStatus,
 } from "../runtime/writes.ts";
 
-const STYLE = { hashLabel: "controller.kubernetes.io/hash" };
+const REVISION_METADATA = { hashLabel: "controller.kubernetes.io/hash" };
 
 /**
  * Keeps the numbered pods of StatefulSets.
@@ -52,39 +52,43 @@ export function statefulSetController(): Controller {
   return {
     name: "statefulset-controller",
     userAgent: "kube-controller-manager",
-    concerns: (change) =>
+    affectedObjects: (change) =>
       selfOrController(change, { collection: STATEFUL_SETS, kind: "StatefulSet" }),
-    decide,
+    reconcile,
     reportError,
   };
 }
 
-function decide(location: ObjectLocation, view: ClusterView): Decision {
-  const set = view.get(location);
-  if (set === undefined || isTerminating(set)) return NO_WRITES;
-  const claims = claimObjects(set, "Pod", view);
+function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
+  const statefulSet = view.get(location);
+  if (statefulSet === undefined || isTerminating(statefulSet)) return NO_WRITES;
+  const claims = claimObjects(statefulSet, "Pod", view);
   if (claims.length > 0) return { writes: claims };
-  const history = readHistory(set, view, STYLE);
-  if (history.present === undefined) return { writes: history.writes };
-  const state = statefulSetState(set, history, view);
-  const steps = statefulSetSteps(state, view);
-  if (steps.length > 0) return { writes: steps };
+  const history = syncRevisionHistory(statefulSet, view, REVISION_METADATA);
+  if (history.updateRevision === undefined) return { writes: history.writes };
+  const state = statefulSetState(statefulSet, history, view);
+  const podWrites = nextPodWrites(state, view);
+  if (podWrites.length > 0) return { writes: podWrites };
   const pods = [...state.pods.values()];
   const status = statusOf(state);
-  const inUse = new Set([
+  const revisionsInUse = new Set([
     state.updateRevision,
     textAt(status, "currentRevision") ?? "",
     ...pods.map(podRevision),
   ]);
   return {
-    writes: [...writeStatus(set, status), ...trimHistory(set, history, inUse)],
-    ...untilAvailable(pods, state.minReadySeconds, view.now),
+    writes: [
+      ...writeStatus(statefulSet, status),
+      ...trimHistory(statefulSet, history, revisionsInUse),
+    ],
+    ...requeueWhenAvailable(pods, state.minReadySeconds, view.now),
   };
 }
 
 /** @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/stateful-set-v1/#StatefulSetStatus */
 function statusOf(state: StatefulSetState): JsonObject {
-  const { set, replicas, isOnDelete, currentRevision, updateRevision, minReadySeconds } = state;
+  const { statefulSet, replicas, isOnDelete, currentRevision, updateRevision, minReadySeconds } =
+    state;
   const pods = [...state.pods.values()];
   const notTerminating = pods.filter((pod) => !isTerminating(pod));
   const updated = notTerminating.filter((pod) => podRevision(pod) === updateRevision).length;
@@ -92,9 +96,9 @@ function statusOf(state: StatefulSetState): JsonObject {
   const ready = pods.filter(isReady).length;
   const isComplete = [pods.length, updated, ready].every((count) => count === replicas);
   const advancesRevision = isComplete && !isOnDelete;
-  const conditions = conditionsOf(set);
-  const counts = definedOnly({
-    observedGeneration: numberAt(set, "metadata", "generation") ?? 1,
+  const conditions = conditionsOf(statefulSet);
+  const counts = omitUndefined({
+    observedGeneration: numberAt(statefulSet, "metadata", "generation") ?? 1,
     replicas: pods.length,
     readyReplicas: omitZero(ready),
     currentReplicas: omitZero(advancesRevision ? updated : current),
@@ -102,7 +106,7 @@ function statusOf(state: StatefulSetState): JsonObject {
     availableReplicas: pods.filter((pod) => isAvailable(pod, minReadySeconds, state.now)).length,
     currentRevision: advancesRevision ? updateRevision : currentRevision,
     updateRevision,
-    collisionCount: numberAt(set, "status", "collisionCount") ?? 0,
+    collisionCount: numberAt(statefulSet, "status", "collisionCount") ?? 0,
   });
   return conditions.length === 0 ? counts : { ...counts, conditions };
 }
@@ -112,25 +116,28 @@ function reportError(
   view: ClusterView,
   error: StatusError,
 ): readonly Write[] {
-  const set = view.get(location);
-  if (set === undefined) return [];
-  const history = readHistory(set, view, STYLE);
-  if (error.reason === "AlreadyExists" && history.present === undefined) {
-    const collisionCount = (numberAt(set, "status", "collisionCount") ?? 0) + 1;
-    return writeStatus(set, { ...statusOf(statefulSetState(set, history, view)), collisionCount });
+  const statefulSet = view.get(location);
+  if (statefulSet === undefined) return [];
+  const history = syncRevisionHistory(statefulSet, view, REVISION_METADATA);
+  if (error.reason === "AlreadyExists" && history.updateRevision === undefined) {
+    const collisionCount = (numberAt(statefulSet, "status", "collisionCount") ?? 0) + 1;
+    return writeStatus(statefulSet, {
+      ...statusOf(statefulSetState(statefulSet, history, view)),
+      collisionCount,
+    });
   }
   if (error.code === 409) return [];
-  const text = `create Pod in StatefulSet ${idOf(set).name} failed error: ${error.message}`;
-  const status = statusOf(statefulSetState(set, history, view));
-  return [warningEvent(set, "FailedCreate", text), ...writeStatus(set, status)];
+  const message = `create Pod in StatefulSet ${idOf(statefulSet).name} failed error: ${error.message}`;
+  const status = statusOf(statefulSetState(statefulSet, history, view));
+  return [warningEvent(statefulSet, "FailedCreate", message), ...writeStatus(statefulSet, status)];
 }
 
 /** The inputs for reconciling one StatefulSet. */
 interface StatefulSetState {
-  readonly set: JsonObject;
+  readonly statefulSet: JsonObject;
   readonly replicas: number;
   /** The lowest ordinal. */
-  readonly start: number;
+  readonly startOrdinal: number;
   readonly isParallel: boolean;
   readonly isOnDelete: boolean;
   /** Pods with an ordinal below `start + partition` are not updated. */
@@ -147,24 +154,25 @@ interface StatefulSetState {
 }
 
 function statefulSetState(
-  set: JsonObject,
+  statefulSet: JsonObject,
   history: RevisionHistory,
   view: ClusterView,
 ): StatefulSetState {
-  const updateRevision = history.present === undefined ? "" : idOf(history.present).name;
-  const current = textAt(set, "status", "currentRevision");
-  const isKept = history.all.some((each) => idOf(each).name === current);
+  const updateRevision =
+    history.updateRevision === undefined ? "" : idOf(history.updateRevision).name;
+  const current = textAt(statefulSet, "status", "currentRevision");
+  const usesCurrentRevision = history.revisions.some((each) => idOf(each).name === current);
   return {
-    set,
-    replicas: numberAt(set, "spec", "replicas") ?? 1,
-    start: numberAt(set, "spec", "ordinals", "start") ?? 0,
-    isParallel: textAt(set, "spec", "podManagementPolicy") === "Parallel",
-    isOnDelete: textAt(set, "spec", "updateStrategy", "type") === "OnDelete",
-    partition: numberAt(set, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0,
-    minReadySeconds: numberAt(set, "spec", "minReadySeconds") ?? 0,
-    pods: podsByOrdinal(set, view),
+    statefulSet,
+    replicas: numberAt(statefulSet, "spec", "replicas") ?? 1,
+    startOrdinal: numberAt(statefulSet, "spec", "ordinals", "start") ?? 0,
+    isParallel: textAt(statefulSet, "spec", "podManagementPolicy") === "Parallel",
+    isOnDelete: textAt(statefulSet, "spec", "updateStrategy", "type") === "OnDelete",
+    partition: numberAt(statefulSet, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0,
+    minReadySeconds: numberAt(statefulSet, "spec", "minReadySeconds") ?? 0,
+    pods: podsByOrdinal(statefulSet, view),
     history,
-    currentRevision: current !== undefined && isKept ? current : updateRevision,
+    currentRevision: current !== undefined && usesCurrentRevision ? current : updateRevision,
     updateRevision,
     now: view.now,
   };
@@ -175,14 +183,17 @@ function podRevision(pod: JsonObject): string {
   return labelOf(pod, "controller-revision-hash") ?? "";
 }
 
-function podsByOrdinal(set: JsonObject, view: ClusterView): ReadonlyMap<number, JsonObject> {
-  const prefix = `${idOf(set).name}-`;
-  const owned = controlledObjects(set, "Pod", view);
+function podsByOrdinal(
+  statefulSet: JsonObject,
+  view: ClusterView,
+): ReadonlyMap<number, JsonObject> {
+  const prefix = `${idOf(statefulSet).name}-`;
+  const owned = controlledObjects(statefulSet, "Pod", view);
   return new Map(owned.map((pod) => [Number(idOf(pod).name.slice(prefix.length)), pod]));
 }
 
 /** The most pods of a `Parallel` set created or deleted in one reconcile. */
-const BURST = 50;
+const BURST_MAX = 50;
 
 /**
  * The next pod writes. Missing pods are created in ascending order. Excess pods and then outdated
@@ -190,40 +201,42 @@ const BURST = 50;
  * @see
  * https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#deployment-and-scaling-guarantees
  */
-function statefulSetSteps(state: StatefulSetState, view: ClusterView): readonly Write[] {
-  const filled = scaleUp(state, view);
-  if (!filled.mayContinue) return filled.writes;
-  const shrunk = scaleDown(state);
-  const writes = [...filled.writes, ...shrunk.writes].slice(0, BURST * 4);
-  if (!shrunk.mayContinue || writes.length > 0 || state.isOnDelete) return writes;
-  return update(state);
+function nextPodWrites(state: StatefulSetState, view: ClusterView): readonly Write[] {
+  const scaleUpResult = scaleUp(state, view);
+  if (!scaleUpResult.mayContinue) return scaleUpResult.writes;
+  const scaleDownResult = scaleDown(state);
+  const writes = [...scaleUpResult.writes, ...scaleDownResult.writes].slice(0, BURST_MAX * 4);
+  if (!scaleDownResult.mayContinue || writes.length > 0 || state.isOnDelete) return writes;
+  return rollingUpdate(state);
 }
 
-interface Steps {
+interface PhaseResult {
   readonly writes: readonly Write[];
   /** Whether the next phase may run in this reconcile. */
   readonly mayContinue: boolean;
 }
 
-function scaleUp(state: StatefulSetState, view: ClusterView): Steps {
-  const { replicas, start, pods, isParallel } = state;
+function scaleUp(state: StatefulSetState, view: ClusterView): PhaseResult {
+  const { replicas, startOrdinal, pods, isParallel } = state;
   const writes: Write[] = [];
-  for (let ordinal = start; ordinal < start + replicas; ordinal += 1) {
+  for (let ordinal = startOrdinal; ordinal < startOrdinal + replicas; ordinal += 1) {
     const pod = pods.get(ordinal);
     writes.push(
-      ...(pod === undefined ? createMember(state, ordinal, view) : replaceEnded(state, pod)),
+      ...(pod === undefined
+        ? createStatefulPod(state, ordinal, view)
+        : deleteIfFinished(state, pod)),
     );
     if (!isParallel && !isRunningAndAvailable(state, pod)) return { writes, mayContinue: false };
-    if (writes.length > BURST * 4) break;
+    if (writes.length > BURST_MAX * 4) break;
   }
   return { writes, mayContinue: true };
 }
 
-function replaceEnded({ set }: StatefulSetState, pod: JsonObject): readonly Write[] {
+function deleteIfFinished({ statefulSet }: StatefulSetState, pod: JsonObject): readonly Write[] {
   if (!isFinished(pod) || isTerminating(pod)) return [];
   const { namespace, name } = idOf(pod);
-  const text = `StatefulSet ${namespace}/${idOf(set).name} is recreating failed Pod ${name}`;
-  return [remove(pod), warningEvent(set, "RecreatingFailedPod", text)];
+  const message = `StatefulSet ${namespace}/${idOf(statefulSet).name} is recreating failed Pod ${name}`;
+  return [remove(pod), warningEvent(statefulSet, "RecreatingFailedPod", message)];
 }
 
 /** Whether the controller may move on from this pod to the next ordinal. */
@@ -236,10 +249,10 @@ function isRunningAndAvailable(state: StatefulSetState, pod: JsonObject | undefi
   );
 }
 
-function scaleDown(state: StatefulSetState): Steps {
-  const { set, replicas, start, pods, isParallel } = state;
+function scaleDown(state: StatefulSetState): PhaseResult {
+  const { statefulSet, replicas, startOrdinal, pods, isParallel } = state;
   const condemned = [...pods]
-    .filter(([ordinal]) => ordinal < start || ordinal >= start + replicas)
+    .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= startOrdinal + replicas)
     .toSorted(([a], [b]) => b - a)
     .map(([, pod]) => pod);
   const firstUnhealthy = condemned.findLast((pod) => !isRunningAndAvailable(state, pod));
@@ -252,106 +265,127 @@ function scaleDown(state: StatefulSetState): Steps {
     if (!isParallel && !isRunningAndAvailable(state, pod) && pod !== firstUnhealthy) {
       return { writes, mayContinue: false };
     }
-    writes.push(...deleteMember(set, pod));
+    writes.push(...deleteStatefulPod(statefulSet, pod));
     if (!isParallel) return { writes, mayContinue: false };
   }
   return { writes, mayContinue: condemned.length === 0 };
 }
 
 /** Replaces outdated pods one at a time, from the highest ordinal down to the partition. */
-function update(state: StatefulSetState): readonly Write[] {
-  const { set, replicas, start, partition, pods, updateRevision } = state;
-  for (let ordinal = start + replicas - 1; ordinal >= start + partition; ordinal -= 1) {
+function rollingUpdate(state: StatefulSetState): readonly Write[] {
+  const { statefulSet, replicas, startOrdinal, partition, pods, updateRevision } = state;
+  for (
+    let ordinal = startOrdinal + replicas - 1;
+    ordinal >= startOrdinal + partition;
+    ordinal -= 1
+  ) {
     const pod = pods.get(ordinal);
     if (pod === undefined) return [];
-    if (podRevision(pod) !== updateRevision && !isTerminating(pod)) return deleteMember(set, pod);
+    if (podRevision(pod) !== updateRevision && !isTerminating(pod))
+      return deleteStatefulPod(statefulSet, pod);
     if (!isRunningAndAvailable(state, pod)) return [];
   }
   return [];
 }
 
-function deleteMember(set: JsonObject, pod: JsonObject): readonly Write[] {
-  const text = `delete Pod ${idOf(pod).name} in StatefulSet ${idOf(set).name} successful`;
-  return [remove(pod), normalEvent(set, "SuccessfulDelete", text)];
+function deleteStatefulPod(statefulSet: JsonObject, pod: JsonObject): readonly Write[] {
+  const message = `delete Pod ${idOf(pod).name} in StatefulSet ${idOf(statefulSet).name} successful`;
+  return [remove(pod), normalEvent(statefulSet, "SuccessfulDelete", message)];
 }
 
 /** Creates one pod of a StatefulSet, after any of its claims that are missing. */
-function createMember(
+function createStatefulPod(
   state: StatefulSetState,
   ordinal: number,
   view: ClusterView,
 ): readonly Write[] {
-  const { set } = state;
-  const { name } = idOf(set);
+  const { statefulSet } = state;
+  const { name } = idOf(statefulSet);
   const podName = `${name}-${ordinal}`;
-  const claims = listAt(set, "spec", "volumeClaimTemplates").map((each) =>
-    claimOf(set, each, ordinal),
+  const claims = listAt(statefulSet, "spec", "volumeClaimTemplates").map((each) =>
+    newClaim(statefulSet, each, ordinal),
   );
-  const missing = claims.filter(
+  const missingClaims = claims.filter(
     (claim) => view.get(locationIn(VOLUME_CLAIMS, claim)) === undefined,
   );
   return [
-    ...missing.flatMap((claim) => [
+    ...missingClaims.flatMap((claim) => [
       create(claim),
       normalEvent(
-        set,
+        statefulSet,
         "SuccessfulCreate",
         `create Claim ${idOf(claim).name} Pod ${podName} in StatefulSet ${name} success`,
       ),
     ]),
-    create(memberOf(state, ordinal)),
-    normalEvent(set, "SuccessfulCreate", `create Pod ${podName} in StatefulSet ${name} successful`),
+    create(newStatefulPod(state, ordinal)),
+    normalEvent(
+      statefulSet,
+      "SuccessfulCreate",
+      `create Pod ${podName} in StatefulSet ${name} successful`,
+    ),
   ];
 }
 
-function memberOf(state: StatefulSetState, ordinal: number): JsonObject {
-  const { set, start, partition, isOnDelete, currentRevision, updateRevision, history } = state;
-  const { name } = idOf(set);
-  const isKept = !isOnDelete && ordinal < start + partition;
-  const revision = isKept ? currentRevision : updateRevision;
-  const source = history.all.find((each) => idOf(each).name === revision);
-  const pod = podFromTemplate(set, templateOfRevision(source) ?? podTemplateOf(set) ?? {}, {
-    name: `${name}-${ordinal}`,
-    generateName: `${name}-`,
-    labels: {
-      "apps.kubernetes.io/pod-index": `${ordinal}`,
-      "controller-revision-hash": revision,
-      "statefulset.kubernetes.io/pod-name": `${name}-${ordinal}`,
+function newStatefulPod(state: StatefulSetState, ordinal: number): JsonObject {
+  const {
+    statefulSet,
+    startOrdinal,
+    partition,
+    isOnDelete,
+    currentRevision,
+    updateRevision,
+    history,
+  } = state;
+  const { name } = idOf(statefulSet);
+  const usesCurrentRevision = !isOnDelete && ordinal < startOrdinal + partition;
+  const revision = usesCurrentRevision ? currentRevision : updateRevision;
+  const controllerRevision = history.revisions.find((each) => idOf(each).name === revision);
+  const pod = podFromTemplate(
+    statefulSet,
+    templateOfRevision(controllerRevision) ?? podTemplateOf(statefulSet) ?? {},
+    {
+      name: `${name}-${ordinal}`,
+      generateName: `${name}-`,
+      labels: {
+        "apps.kubernetes.io/pod-index": `${ordinal}`,
+        "controller-revision-hash": revision,
+        "statefulset.kubernetes.io/pod-name": `${name}-${ordinal}`,
+      },
     },
-  });
-  return { ...pod, spec: memberSpec(set, objectAt(pod, "spec") ?? {}, ordinal) };
+  );
+  return { ...pod, spec: statefulPodSpec(statefulSet, objectAt(pod, "spec") ?? {}, ordinal) };
 }
 
 /** Sets the pod's hostname, and mounts its claims in place of volumes with the same name. */
-function memberSpec(set: JsonObject, spec: JsonObject, ordinal: number): JsonObject {
-  const { name } = idOf(set);
-  const own = listAt(set, "spec", "volumeClaimTemplates").map((each) => {
+function statefulPodSpec(statefulSet: JsonObject, spec: JsonObject, ordinal: number): JsonObject {
+  const { name } = idOf(statefulSet);
+  const claimVolumes = listAt(statefulSet, "spec", "volumeClaimTemplates").map((each) => {
     const volume = textAt(each, "metadata", "name") ?? "";
     const claimName = `${volume}-${name}-${ordinal}`;
     return { name: volume, persistentVolumeClaim: { claimName } };
   });
-  const others = listAt(spec, "volumes").filter(
-    (each) => !own.some((volume) => volume.name === textAt(each, "name")),
+  const otherVolumes = listAt(spec, "volumes").filter(
+    (each) => !claimVolumes.some((volume) => volume.name === textAt(each, "name")),
   );
-  const volumes = [...own, ...others];
-  return definedOnly({
+  const volumes = [...claimVolumes, ...otherVolumes];
+  return omitUndefined({
     ...spec,
     hostname: `${name}-${ordinal}`,
-    subdomain: textAt(set, "spec", "serviceName"),
+    subdomain: textAt(statefulSet, "spec", "serviceName"),
     volumes: volumes.length === 0 ? undefined : volumes,
   });
 }
 
-function claimOf(set: JsonObject, template: Json, ordinal: number): JsonObject {
-  const { namespace, name } = idOf(set);
+function newClaim(statefulSet: JsonObject, template: Json, ordinal: number): JsonObject {
+  const { namespace, name } = idOf(statefulSet);
   const labels = {
     ...objectAt(template, "metadata", "labels"),
-    ...objectAt(set, "spec", "selector", "matchLabels"),
+    ...objectAt(statefulSet, "spec", "selector", "matchLabels"),
   };
   return {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    metadata: definedOnly({
+    metadata: omitUndefined({
       name: `${textAt(template, "metadata", "name") ?? ""}-${name}-${ordinal}`,
       namespace,
       labels: omitEmpty(labels),

@@ -12,16 +12,16 @@ import {
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import { isConditionTrue } from "../../base/conditions.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { timeOf, timeText } from "../../base/time-text.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
 import { CRON_JOBS } from "../../kinds/model/collections.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
-import { controlledBy, controlledObjects, selfOrController } from "../runtime/ownership.ts";
+import { newControllerRef, controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { create, normalEvent, remove, type Write, writeStatus } from "../runtime/writes.ts";
 import { isJobFinished } from "./job-state.ts";
 
@@ -37,29 +37,34 @@ export function cronJobController(): Controller {
   return {
     name: "cronjob-controller",
     userAgent: "kube-controller-manager",
-    concerns: (change) => selfOrController(change, { collection: CRON_JOBS, kind: "CronJob" }),
-    decide: (location, view) => {
+    affectedObjects: (change) =>
+      selfOrController(change, { collection: CRON_JOBS, kind: "CronJob" }),
+    reconcile: (location, view) => {
       const cronJob = view.get(location);
       if (cronJob === undefined || isTerminating(cronJob)) return NO_WRITES;
       const timeZone = textAt(cronJob, "spec", "timeZone") ?? "UTC";
       const schedule = parseCronSchedule(textAt(cronJob, "spec", "schedule") ?? "", timeZone);
-      return schedule === undefined ? NO_WRITES : decide(cronJob, schedule, view);
+      return schedule === undefined ? NO_WRITES : reconcile(cronJob, schedule, view);
     },
   };
 }
 
-function decide(cronJob: JsonObject, schedule: CronSchedule, view: ClusterView): Decision {
+function reconcile(
+  cronJob: JsonObject,
+  schedule: CronSchedule,
+  view: ClusterView,
+): ReconcileResult {
   const jobs = controlledObjects(cronJob, "Job", view).toSorted((a, b) =>
     createdAt(a) < createdAt(b) ? -1 : 1,
   );
   const active = jobs.filter((each) => !isJobFinished(each));
-  const due = dueTime(cronJob, schedule, view.now);
-  const started = due === undefined ? [] : startJob(cronJob, { due, active }, view);
-  const isStarted = started.some((each) => each.kind === "create");
+  const scheduledMs = mostRecentScheduleTime(cronJob, schedule, view.now);
+  const started = scheduledMs === undefined ? [] : startJob(cronJob, { scheduledMs, active }, view);
+  const createsJob = started.some((each) => each.kind === "create");
   return {
     writes: [
       ...started,
-      ...writeStatus(cronJob, statusOf(cronJob, jobs, isStarted ? due : undefined)),
+      ...writeStatus(cronJob, statusOf(cronJob, jobs, createsJob ? scheduledMs : undefined)),
       ...removeOldJobs(cronJob, jobs),
     ],
     requeueAfterMs: MINUTE_MS - (view.now % MINUTE_MS),
@@ -67,15 +72,22 @@ function decide(cronJob: JsonObject, schedule: CronSchedule, view: ClusterView):
 }
 
 /** The last scheduled minute that has passed and was not started yet. */
-function dueTime(cronJob: JsonObject, schedule: CronSchedule, now: number): number | undefined {
+function mostRecentScheduleTime(
+  cronJob: JsonObject,
+  schedule: CronSchedule,
+  now: number,
+): number | undefined {
   if (valueAt(cronJob, "spec", "suspend") === true) return undefined;
-  const since =
-    timeOf(textAt(cronJob, "status", "lastScheduleTime")) ?? timeOf(createdAt(cronJob)) ?? now;
+  const lastScheduleMs =
+    parseTimestamp(textAt(cronJob, "status", "lastScheduleTime")) ??
+    parseTimestamp(createdAt(cronJob)) ??
+    now;
   const deadline = numberAt(cronJob, "spec", "startingDeadlineSeconds");
-  const earliest = deadline === undefined ? since : Math.max(since, now - deadline * 1000);
-  const present = Math.floor(now / MINUTE_MS) * MINUTE_MS;
-  for (let back = 0; back < LOOK_BACK_MINUTES; back += 1) {
-    const minute = present - back * MINUTE_MS;
+  const earliest =
+    deadline === undefined ? lastScheduleMs : Math.max(lastScheduleMs, now - deadline * 1000);
+  const currentMinuteMs = Math.floor(now / MINUTE_MS) * MINUTE_MS;
+  for (let minutesAgo = 0; minutesAgo < LOOK_BACK_MINUTES; minutesAgo += 1) {
+    const minute = currentMinuteMs - minutesAgo * MINUTE_MS;
     if (minute <= earliest) return undefined;
     if (schedule.matches(minute)) return minute;
   }
@@ -84,41 +96,41 @@ function dueTime(cronJob: JsonObject, schedule: CronSchedule, now: number): numb
 
 function startJob(
   cronJob: JsonObject,
-  { due, active }: { readonly due: number; readonly active: readonly JsonObject[] },
+  { scheduledMs, active }: { readonly scheduledMs: number; readonly active: readonly JsonObject[] },
   view: ClusterView,
 ): readonly Write[] {
   const policy = textAt(cronJob, "spec", "concurrencyPolicy");
   if (policy === "Forbid" && active.length > 0) {
-    const text =
+    const expression =
       "Not starting job because prior execution is running and concurrency policy is Forbid";
-    return [normalEvent(cronJob, "JobAlreadyActive", text)];
+    return [normalEvent(cronJob, "JobAlreadyActive", expression)];
   }
-  const job = newJob(cronJob, due);
+  const job = newJob(cronJob, scheduledMs);
   const { namespace, name } = idOf(job);
   if (view.get({ group: "batch", plural: "jobs", namespace, name }) !== undefined) return [];
-  const replaced = policy === "Replace" ? active : [];
+  const jobsToReplace = policy === "Replace" ? active : [];
   return [
-    ...replaced.flatMap((each) => deleteJob(cronJob, each)),
+    ...jobsToReplace.flatMap((each) => deleteJob(cronJob, each)),
     create(job),
     normalEvent(cronJob, "SuccessfulCreate", `Created job ${name}`),
   ];
 }
 
-function newJob(cronJob: JsonObject, due: number): JsonObject {
+function newJob(cronJob: JsonObject, scheduledMs: number): JsonObject {
   const { namespace, name } = idOf(cronJob);
   const template = objectAt(cronJob, "spec", "jobTemplate") ?? {};
   return {
     apiVersion: "batch/v1",
     kind: "Job",
-    metadata: definedOnly({
-      name: `${name}-${Math.floor(due / MINUTE_MS)}`,
+    metadata: omitUndefined({
+      name: `${name}-${Math.floor(scheduledMs / MINUTE_MS)}`,
       namespace,
       labels: objectAt(template, "metadata", "labels"),
       annotations: {
         ...objectAt(template, "metadata", "annotations"),
-        "batch.kubernetes.io/cronjob-scheduled-timestamp": timeText(due),
+        "batch.kubernetes.io/cronjob-scheduled-timestamp": formatTimestamp(scheduledMs),
       },
-      ownerReferences: [controlledBy(cronJob)],
+      ownerReferences: [newControllerRef(cronJob)],
     }),
     spec: objectAt(template, "spec") ?? {},
   };
@@ -130,16 +142,18 @@ function statusOf(
   started: number | undefined,
 ): JsonObject {
   const active = jobs.filter((each) => !isJobFinished(each)).map(referenceTo);
-  const successes = jobs
+  const successTimes = jobs
     .map((each) => textAt(each, "status", "completionTime") ?? "")
     .concat(textAt(cronJob, "status", "lastSuccessfulTime") ?? "")
     .toSorted();
-  const last = successes.at(-1) ?? "";
-  return definedOnly({
+  const upper = successTimes.at(-1) ?? "";
+  return omitUndefined({
     active: active.length === 0 ? undefined : active,
     lastScheduleTime:
-      started === undefined ? textAt(cronJob, "status", "lastScheduleTime") : timeText(started),
-    lastSuccessfulTime: last === "" ? undefined : last,
+      started === undefined
+        ? textAt(cronJob, "status", "lastScheduleTime")
+        : formatTimestamp(started),
+    lastSuccessfulTime: upper === "" ? undefined : upper,
   });
 }
 
@@ -177,7 +191,7 @@ interface CronSchedule {
 }
 
 /** Lowest and highest value of minute, hour, day of the month, month, day of the week. */
-const RANGES: readonly (readonly [number, number])[] = [
+const FIELD_RANGES: readonly (readonly [number, number])[] = [
   [0, 59],
   [0, 23],
   [1, 31],
@@ -185,7 +199,7 @@ const RANGES: readonly (readonly [number, number])[] = [
   [0, 7],
 ];
 
-const NAMES: ReadonlyMap<string, number> = new Map(
+const MONTH_AND_DAY_NAMES: ReadonlyMap<string, number> = new Map(
   [
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"].map(
       (name, index): [string, number] => [name, index + 1],
@@ -212,65 +226,75 @@ const MACROS: ReadonlyMap<string, string> = new Map([
  * @returns `undefined` if the schedule is invalid.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#schedule-syntax
  */
-export function parseCronSchedule(text: string, timeZone: string): CronSchedule | undefined {
-  const fields = (MACROS.get(text.trim()) ?? text).trim().split(/\s+/);
-  if (fields.length !== RANGES.length) return undefined;
-  const sets = fields.map((field, index) => parseField(field, RANGES[index] ?? [0, 0]));
+export function parseCronSchedule(expression: string, timeZone: string): CronSchedule | undefined {
+  const fields = (MACROS.get(expression.trim()) ?? expression).trim().split(/\s+/);
+  if (fields.length !== FIELD_RANGES.length) return undefined;
+  const sets = fields.map((field, index) => parseField(field, FIELD_RANGES[index] ?? [0, 0]));
   const [minutes, hours, days, months, weekdays] = sets;
   if (!minutes || !hours || !days || !months || !weekdays) return undefined;
-  const isDayOpen = fields[2]?.startsWith("*") === true;
-  const isWeekdayOpen = fields[4]?.startsWith("*") === true;
+  const isDayWildcard = fields[2]?.startsWith("*") === true;
+  const isWeekdayWildcard = fields[4]?.startsWith("*") === true;
   return {
     matches: (ms) => {
-      const [minute, hour, day, month, weekday] = partsOf(ms, timeZone);
+      const [minute, hour, day, month, weekday] = dateParts(ms, timeZone);
       const onDay = days.has(day);
       const onWeekday = weekdays.has(weekday) || (weekday === 0 && weekdays.has(7));
-      const isDay = isDayOpen || isWeekdayOpen ? onDay && onWeekday : onDay || onWeekday;
-      return minutes.has(minute) && hours.has(hour) && months.has(month) && isDay;
+      const matchesDay =
+        isDayWildcard || isWeekdayWildcard ? onDay && onWeekday : onDay || onWeekday;
+      return minutes.has(minute) && hours.has(hour) && months.has(month) && matchesDay;
     },
   };
 }
 
-function parseField(text: string, range: readonly [number, number]): Set<number> | undefined {
-  const found = new Set<number>();
-  for (const part of text.split(",")) {
+function parseField(expression: string, range: readonly [number, number]): Set<number> | undefined {
+  const values = new Set<number>();
+  for (const part of expression.split(",")) {
     const numbers = parsePart(part, range);
     if (numbers === undefined) return undefined;
-    for (const each of numbers) found.add(each);
+    for (const each of numbers) values.add(each);
   }
-  return found;
+  return values;
 }
 
-function parsePart(text: string, range: readonly [number, number]): readonly number[] | undefined {
-  const [span = "", stepText] = text.split("/");
-  const step = stepText === undefined ? 1 : numberOf(stepText);
-  const bounds = boundsOf(span, range, stepText !== undefined);
+function parsePart(
+  expression: string,
+  range: readonly [number, number],
+): readonly number[] | undefined {
+  const [span = "", stepText] = expression.split("/");
+  const step = stepText === undefined ? 1 : parseValue(stepText);
+  const bounds = parseSpan(span, range, stepText !== undefined);
   if (bounds === undefined || step === undefined || step < 1) return undefined;
-  const [first, last] = bounds;
-  return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, i) => first + i * step);
+  const [first, upper] = bounds;
+  return Array.from({ length: Math.floor((upper - first) / step) + 1 }, (_, i) => first + i * step);
 }
 
 /** The first and last value of a span. A single value with a step runs to the end of the range. */
-function boundsOf(
+function parseSpan(
   span: string,
   [lowest, highest]: readonly [number, number],
   isStepped: boolean,
 ): readonly [number, number] | undefined {
   if (span === "*" || span === "?") return [lowest, highest];
-  const [first, last = isStepped ? highest : first] = span.split("-").map(numberOf);
-  if (first === undefined || last === undefined) return undefined;
-  return first < lowest || last > highest || first > last ? undefined : [first, last];
+  const [first, upper = isStepped ? highest : first] = span.split("-").map(parseValue);
+  if (first === undefined || upper === undefined) return undefined;
+  return first < lowest || upper > highest || first > upper ? undefined : [first, upper];
 }
 
-function numberOf(text: string): number | undefined {
-  const named = NAMES.get(text.toLowerCase());
-  if (named !== undefined) return named;
-  return /^\d+$/.test(text) ? Number(text) : undefined;
+function parseValue(expression: string): number | undefined {
+  const namedValue = MONTH_AND_DAY_NAMES.get(expression.toLowerCase());
+  if (namedValue !== undefined) return namedValue;
+  return /^\d+$/.test(expression) ? Number(expression) : undefined;
 }
 
-type Parts = readonly [minute: number, hour: number, day: number, month: number, weekday: number];
+type DateParts = readonly [
+  minute: number,
+  hour: number,
+  day: number,
+  month: number,
+  weekday: number,
+];
 
-function partsOf(ms: number, timeZone: string): Parts {
+function dateParts(ms: number, timeZone: string): DateParts {
   const date = new Date(ms);
   if (timeZone === "UTC") {
     return [
@@ -282,5 +306,5 @@ function partsOf(ms: number, timeZone: string): Parts {
     ];
   }
   const local = new Date(`${date.toLocaleString("sv-SE", { timeZone }).replace(" ", "T")}Z`);
-  return partsOf(local.getTime(), "UTC");
+  return dateParts(local.getTime(), "UTC");
 }

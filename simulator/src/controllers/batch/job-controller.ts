@@ -12,18 +12,18 @@ import {
   isConditionTrue,
   setCondition,
 } from "../../base/conditions.ts";
-import { timeOf, timeText } from "../../base/time-text.ts";
+import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
 import { JOBS, PODS } from "../../kinds/model/collections.ts";
 import type { ObjectLocation } from "../../store/object-store.ts";
 import { createPod, deletePod } from "../pods/pod-control.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { controllerOf, selfOrController } from "../runtime/ownership.ts";
-import { backOffAfter, type Pace } from "../runtime/pace.ts";
+import { backoffDelayMs, type Pace } from "../runtime/pace.ts";
 import {
   finalizersWithout,
   mergePatch,
@@ -36,22 +36,22 @@ import {
 import {
   countPods,
   deadlineOf,
-  endingConditions,
+  outcomeConditions,
   failuresOf,
   isJobFinished,
-  isTracked,
+  hasTrackingFinalizer,
   type JobCounts,
-  type JobEnding,
+  type JobOutcome,
   type JobState,
-  jobEnding,
+  jobOutcome,
   jobState,
   phaseOf,
   successesOf,
-  TRACKING,
+  TRACKING_FINALIZER,
 } from "./job-state.ts";
 
 /** The most pods created or deleted in one reconcile. */
-const BURST = 50;
+const BURST_MAX = 50;
 
 /**
  * Runs Jobs to completion.
@@ -61,23 +61,23 @@ export function jobController(pace: Pace): Controller {
   return {
     name: "job-controller",
     userAgent: "kube-controller-manager",
-    concerns: (change) => selfOrController(change, { collection: JOBS, kind: "Job" }),
-    decide: (location, view) => {
+    affectedObjects: (change) => selfOrController(change, { collection: JOBS, kind: "Job" }),
+    reconcile: (location, view) => {
       const job = view.get(location);
       if (job === undefined || isTerminating(job)) {
-        return { writes: releaseOrphans(location, view) };
+        return { writes: removeOrphanFinalizers(location, view) };
       }
-      if (isJobFinished(job)) return expire(job, view.now);
-      return advance(jobState(job, view), view, pace);
+      if (isJobFinished(job)) return expireAfterTtl(job, view.now);
+      return syncJob(jobState(job, view), view, pace);
     },
   };
 }
 
 /** Removes the tracking finalizer from the pods of a deleted Job. */
-function releaseOrphans(location: ObjectLocation, view: ClusterView): readonly Write[] {
+function removeOrphanFinalizers(location: ObjectLocation, view: ClusterView): readonly Write[] {
   return view
     .list(PODS, location.namespace)
-    .filter((pod) => isTracked(pod) && textAt(controllerOf(pod), "kind") === "Job")
+    .filter((pod) => hasTrackingFinalizer(pod) && textAt(controllerOf(pod), "kind") === "Job")
     .filter((pod) => textAt(controllerOf(pod), "name") === location.name)
     .map(removeTrackingFinalizer);
 }
@@ -86,28 +86,29 @@ function releaseOrphans(location: ObjectLocation, view: ClusterView): readonly W
  * Deletes a finished Job after its TTL.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/ttlafterfinished/
  */
-function expire(job: JsonObject, now: number): Decision {
+function expireAfterTtl(job: JsonObject, now: number): ReconcileResult {
   const seconds = numberAt(job, "spec", "ttlSecondsAfterFinished");
   if (seconds === undefined) return NO_WRITES;
   const type = isConditionTrue(job, "Complete") ? "Complete" : "Failed";
-  const ended = timeOf(textAt(conditionOf(job, type), "lastTransitionTime"));
-  const wait = (ended ?? now) + seconds * 1000 - now;
-  if (wait > 0) return { writes: [], requeueAfterMs: wait };
+  const finishedMs = parseTimestamp(textAt(conditionOf(job, type), "lastTransitionTime"));
+  const delayMs = (finishedMs ?? now) + seconds * 1000 - now;
+  if (delayMs > 0) return { writes: [], requeueAfterMs: delayMs };
   return { writes: [remove(job, { propagationPolicy: "Foreground" })] };
 }
 
-function advance(state: JobState, view: ClusterView, pace: Pace): Decision {
+function syncJob(state: JobState, view: ClusterView, pace: Pace): ReconcileResult {
   const counts = countPods(state);
-  const ending = decidedEnding(state);
-  if (ending !== undefined) return { writes: endJob(state, counts, ending) };
+  const outcome = recordedOrNewOutcome(state);
+  if (outcome !== undefined) return { writes: finishJob(state, counts, outcome) };
   const { writes, requeueAfterMs } = state.isSuspended
     ? { writes: suspend(state), requeueAfterMs: undefined }
     : managePods(state, view, pace);
-  const conditions = suspension(state);
+  const conditions = withSuspendedCondition(state);
   const deadline = deadlineOf(state);
-  const waits = [requeueAfterMs, deadline === undefined ? undefined : deadline - state.now].filter(
-    (each) => each !== undefined,
-  );
+  const delaysMs = [
+    requeueAfterMs,
+    deadline === undefined ? undefined : deadline - state.now,
+  ].filter((each) => each !== undefined);
   return {
     writes: [
       ...writes,
@@ -115,9 +116,9 @@ function advance(state: JobState, view: ClusterView, pace: Pace): Decision {
         ...counts.status,
         ...(conditions.length === 0 ? {} : { conditions }),
       }),
-      ...counts.noted.map(removeTrackingFinalizer),
+      ...counts.recordedPods.map(removeTrackingFinalizer),
     ],
-    ...(waits.length === 0 ? {} : { requeueAfterMs: Math.max(0, Math.min(...waits)) }),
+    ...(delaysMs.length === 0 ? {} : { requeueAfterMs: Math.max(0, Math.min(...delaysMs)) }),
   };
 }
 
@@ -125,60 +126,60 @@ function advance(state: JobState, view: ClusterView, pace: Pace): Decision {
  * The Job's outcome, or `undefined` while it runs. An outcome that the conditions already record is
  * final.
  */
-function decidedEnding(state: JobState): JobEnding | undefined {
-  const decided = conditionsOf(state.job).find((each) =>
+function recordedOrNewOutcome(state: JobState): JobOutcome | undefined {
+  const interimCondition = conditionsOf(state.job).find((each) =>
     ["SuccessCriteriaMet", "FailureTarget"].includes(textAt(each, "type") ?? ""),
   );
-  if (decided === undefined) return jobEnding(state);
+  if (interimCondition === undefined) return jobOutcome(state);
   return {
-    isComplete: textAt(decided, "type") === "SuccessCriteriaMet",
-    reason: textAt(decided, "reason") ?? "",
-    message: textAt(decided, "message") ?? "",
+    isComplete: textAt(interimCondition, "type") === "SuccessCriteriaMet",
+    reason: textAt(interimCondition, "reason") ?? "",
+    message: textAt(interimCondition, "message") ?? "",
   };
 }
 
-function endJob(state: JobState, counts: JobCounts, ending: JobEnding): readonly Write[] {
+function finishJob(state: JobState, counts: JobCounts, outcome: JobOutcome): readonly Write[] {
   const { job, active, now } = state;
-  const isOver =
-    active.length === 0 && counts.uncounted === 0 && counts.status["terminating"] === 0;
-  const conditions = endingConditions(ending, { now, isOver }).reduce(
+  const arePodsDone =
+    active.length === 0 && counts.uncountedCount === 0 && counts.status["terminating"] === 0;
+  const conditions = outcomeConditions(outcome, { now, arePodsDone }).reduce(
     setCondition,
     conditionsOf(job),
   );
-  const over = ending.isComplete
+  const finalEvent = outcome.isComplete
     ? normalEvent(job, "Completed", "Job completed")
-    : warningEvent(job, ending.reason, ending.message);
+    : warningEvent(job, outcome.reason, outcome.message);
   return [
-    ...active.slice(0, BURST).flatMap((pod) => deletePod(job, pod)),
+    ...active.slice(0, BURST_MAX).flatMap((pod) => deletePod(job, pod)),
     ...writeStatus(job, {
       ...counts.status,
-      ...(isOver && ending.isComplete ? { completionTime: timeText(now) } : {}),
+      ...(arePodsDone && outcome.isComplete ? { completionTime: formatTimestamp(now) } : {}),
       conditions,
     }),
-    ...counts.noted.map(removeTrackingFinalizer),
-    ...(isOver ? [over] : []),
+    ...counts.recordedPods.map(removeTrackingFinalizer),
+    ...(arePodsDone ? [finalEvent] : []),
   ];
 }
 
 function suspend({ job, active }: JobState): readonly Write[] {
   const isNewlySuspended = !isConditionTrue(job, "Suspended");
   return [
-    ...active.slice(0, BURST).flatMap((pod) => deletePod(job, pod)),
+    ...active.slice(0, BURST_MAX).flatMap((pod) => deletePod(job, pod)),
     ...(isNewlySuspended ? [normalEvent(job, "Suspended", "Job suspended")] : []),
   ];
 }
 
-function suspension({ job, isSuspended, now }: JobState): readonly JsonObject[] {
+function withSuspendedCondition({ job, isSuspended, now }: JobState): readonly JsonObject[] {
   const conditions = conditionsOf(job);
-  const isKnown = findCondition(conditions, "Suspended") !== undefined;
-  if (isConditionTrue(job, "Suspended") === isSuspended && (isKnown || !isSuspended)) {
+  const hasCondition = findCondition(conditions, "Suspended") !== undefined;
+  if (isConditionTrue(job, "Suspended") === isSuspended && (hasCondition || !isSuspended)) {
     return conditions;
   }
   return setCondition(conditions, {
     type: "Suspended",
     status: isSuspended ? "True" : "False",
-    lastProbeTime: timeText(now),
-    lastTransitionTime: timeText(now),
+    lastProbeTime: formatTimestamp(now),
+    lastTransitionTime: formatTimestamp(now),
     reason: isSuspended ? "JobSuspended" : "JobResumed",
     message: isSuspended ? "Job suspended" : "Job resumed",
   });
@@ -191,20 +192,20 @@ function managePods(
   pace: Pace,
 ): { readonly writes: readonly Write[]; readonly requeueAfterMs: number | undefined } {
   const { job, active, now } = state;
-  const missing = wantedPods(state) - active.length;
-  if (missing <= 0) {
-    const excess = active.slice(0, Math.min(BURST, -missing));
+  const missingCount = desiredActivePods(state) - active.length;
+  if (missingCount <= 0) {
+    const excess = active.slice(0, Math.min(BURST_MAX, -missingCount));
     return { writes: excess.flatMap((pod) => deletePod(job, pod)), requeueAfterMs: undefined };
   }
-  const wait = retryAt(state, pace) - now;
-  if (wait > 0) return { writes: [], requeueAfterMs: wait };
-  const writes = Array.from({ length: Math.min(missing, BURST) }).flatMap(() =>
-    createPod(job, view, [TRACKING]),
+  const delayMs = backoffEndMs(state, pace) - now;
+  if (delayMs > 0) return { writes: [], requeueAfterMs: delayMs };
+  const writes = Array.from({ length: Math.min(missingCount, BURST_MAX) }).flatMap(() =>
+    createPod(job, view, [TRACKING_FINALIZER]),
   );
   return { writes, requeueAfterMs: undefined };
 }
 
-function wantedPods(state: JobState): number {
+function desiredActivePods(state: JobState): number {
   const { completions, parallelism, active } = state;
   const successes = successesOf(state) + state.pods.filter(isUnrecordedSuccess(state)).length;
   if (completions === undefined) return successes > 0 ? active.length : parallelism;
@@ -213,28 +214,28 @@ function wantedPods(state: JobState): number {
 
 function isUnrecordedSuccess({ uncounted }: JobState): (pod: JsonObject) => boolean {
   return (pod) =>
-    isTracked(pod) &&
+    hasTrackingFinalizer(pod) &&
     phaseOf(pod) === "Succeeded" &&
     !uncounted.succeeded.includes(textAt(pod, "metadata", "uid") ?? "");
 }
 
 /** When the backoff after the last failed pod ends. */
-function retryAt(state: JobState, pace: Pace): number {
+function backoffEndMs(state: JobState, pace: Pace): number {
   const failures = state.pods.filter((pod) => phaseOf(pod) === "Failed");
   if (failures.length === 0) return 0;
-  const last = Math.max(...failures.map(finishedAt));
-  return last + backOffAfter(Math.max(1, failuresOf(state)), pace.backOffMs);
+  const lastFailureMs = Math.max(...failures.map(finishedAt));
+  return lastFailureMs + backoffDelayMs(Math.max(1, failuresOf(state)), pace.backOffMs);
 }
 
 function finishedAt(pod: JsonObject): number {
   const times = listAt(pod, "status", "containerStatuses").map(
-    (each) => timeOf(textAt(each, "state", "terminated", "finishedAt")) ?? 0,
+    (each) => parseTimestamp(textAt(each, "state", "terminated", "finishedAt")) ?? 0,
   );
   return Math.max(0, ...times);
 }
 
 function removeTrackingFinalizer(pod: JsonObject): Write {
-  const finalizers = finalizersWithout(pod, TRACKING);
+  const finalizers = finalizersWithout(pod, TRACKING_FINALIZER);
   return mergePatch(pod, {
     metadata: { resourceVersion: resourceVersionOf(pod), finalizers },
   });

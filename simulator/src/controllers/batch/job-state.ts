@@ -8,15 +8,15 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { isConditionTrue } from "../../base/conditions.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { timeOf, timeText } from "../../base/time-text.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
 import { isActive, isFinished, isReady, restartsOf } from "../pods/pod-state.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controlledObjects } from "../runtime/ownership.ts";
 import { omitZero } from "../runtime/writes.ts";
 
 /** The finalizer that keeps a finished pod until its Job has counted it. */
-export const TRACKING = "batch.kubernetes.io/job-tracking";
+export const TRACKING_FINALIZER = "batch.kubernetes.io/job-tracking";
 
 /** The inputs for reconciling one Job. */
 export interface JobState {
@@ -49,7 +49,7 @@ export function jobState(job: JsonObject, view: ClusterView): JobState {
     succeeded: numberAt(job, "status", "succeeded") ?? 0,
     failed: numberAt(job, "status", "failed") ?? 0,
     uncounted: { succeeded: uncountedOf(job, "succeeded"), failed: uncountedOf(job, "failed") },
-    startedAt: timeOf(textAt(job, "status", "startTime")),
+    startedAt: parseTimestamp(textAt(job, "status", "startTime")),
     now: view.now,
   };
 }
@@ -62,8 +62,8 @@ export function isJobFinished(job: JsonObject): boolean {
   return isConditionTrue(job, "Complete") || isConditionTrue(job, "Failed");
 }
 
-export function isTracked(pod: JsonObject): boolean {
-  return listAt(pod, "metadata", "finalizers").includes(TRACKING);
+export function hasTrackingFinalizer(pod: JsonObject): boolean {
+  return listAt(pod, "metadata", "finalizers").includes(TRACKING_FINALIZER);
 }
 
 /** The number of pods that are being deleted and have not finished. */
@@ -97,8 +97,8 @@ export function phaseOf(pod: JsonObject): string {
 export interface JobCounts {
   readonly status: JsonObject;
   /** The pods whose uid is recorded, so that their finalizer can be removed. */
-  readonly noted: readonly JsonObject[];
-  readonly uncounted: number;
+  readonly recordedPods: readonly JsonObject[];
+  readonly uncountedCount: number;
 }
 
 /**
@@ -108,52 +108,60 @@ export interface JobCounts {
  */
 export function countPods(state: JobState): JobCounts {
   const { job, pods, uncounted, now } = state;
-  const kept = new Set(pods.filter(isTracked).map(uidOf));
-  const succeeded = advanceUncounted(uncounted.succeeded, kept, finishedUids(state, "Succeeded"));
-  const failed = advanceUncounted(uncounted.failed, kept, finishedUids(state, "Failed"));
-  const noted = new Set([...succeeded.waiting, ...failed.waiting]);
+  const trackedUids = new Set(pods.filter(hasTrackingFinalizer).map(uidOf));
+  const succeeded = advanceUncounted(
+    uncounted.succeeded,
+    trackedUids,
+    finishedUids(state, "Succeeded"),
+  );
+  const failed = advanceUncounted(uncounted.failed, trackedUids, finishedUids(state, "Failed"));
+  const recordedUids = new Set([...succeeded.uncountedUids, ...failed.uncountedUids]);
   return {
-    status: definedOnly({
+    status: omitUndefined({
       startTime:
-        textAt(job, "status", "startTime") ?? (state.isSuspended ? undefined : timeText(now)),
+        textAt(job, "status", "startTime") ??
+        (state.isSuspended ? undefined : formatTimestamp(now)),
       active: omitZero(state.active.length),
       ready: countReady(state),
       terminating: countTerminating(state),
-      succeeded: omitZero(state.succeeded + succeeded.moved),
-      failed: omitZero(state.failed + failed.moved),
-      uncountedTerminatedPods: definedOnly({
-        succeeded: someOrNone(succeeded.waiting),
-        failed: someOrNone(failed.waiting),
+      succeeded: omitZero(state.succeeded + succeeded.newlyCounted),
+      failed: omitZero(state.failed + failed.newlyCounted),
+      uncountedTerminatedPods: omitUndefined({
+        succeeded: nonEmptyOrUndefined(succeeded.uncountedUids),
+        failed: nonEmptyOrUndefined(failed.uncountedUids),
       }),
       completionTime: textAt(job, "status", "completionTime"),
     }),
-    noted: pods.filter((pod) => isTracked(pod) && noted.has(uidOf(pod))),
-    uncounted: noted.size,
+    recordedPods: pods.filter((pod) => hasTrackingFinalizer(pod) && recordedUids.has(uidOf(pod))),
+    uncountedCount: recordedUids.size,
   };
 }
 
 function finishedUids({ pods }: JobState, phase: string): readonly string[] {
   return pods
-    .filter((pod) => isTracked(pod) && isFinished(pod) && phaseOf(pod) === phase)
+    .filter((pod) => hasTrackingFinalizer(pod) && isFinished(pod) && phaseOf(pod) === phase)
     .map(uidOf);
 }
 
 function advanceUncounted(
-  noted: readonly string[],
-  kept: ReadonlySet<string>,
+  recordedUids: readonly string[],
+  trackedUids: ReadonlySet<string>,
   finished: readonly string[],
-): { readonly waiting: readonly string[]; readonly moved: number } {
-  const waiting = noted.filter((uid) => kept.has(uid));
-  const fresh = finished.filter((uid) => !noted.includes(uid));
-  return { waiting: [...waiting, ...fresh], moved: noted.length - waiting.length };
+): { readonly uncountedUids: readonly string[]; readonly newlyCounted: number } {
+  const uncountedUids = recordedUids.filter((uid) => trackedUids.has(uid));
+  const newUids = finished.filter((uid) => !recordedUids.includes(uid));
+  return {
+    uncountedUids: [...uncountedUids, ...newUids],
+    newlyCounted: recordedUids.length - uncountedUids.length,
+  };
 }
 
-function someOrNone(uids: readonly string[]): readonly string[] | undefined {
+function nonEmptyOrUndefined(uids: readonly string[]): readonly string[] | undefined {
   return uids.length === 0 ? undefined : uids;
 }
 
 /** Whether a Job succeeded or failed, and why. */
-export interface JobEnding {
+export interface JobOutcome {
   readonly isComplete: boolean;
   readonly reason: string;
   readonly message: string;
@@ -163,7 +171,7 @@ export interface JobEnding {
  * The outcome of a Job, or `undefined` while it is still running.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-termination-and-cleanup
  */
-export function jobEnding(state: JobState): JobEnding | undefined {
+export function jobOutcome(state: JobState): JobOutcome | undefined {
   if (failuresOf(state) > state.backoffLimit) {
     return {
       isComplete: false,
@@ -195,17 +203,17 @@ export function deadlineOf({ job, startedAt }: JobState): number | undefined {
 }
 
 /** The conditions of a finishing Job: the interim one, and the final one once no pod is left. */
-export function endingConditions(
-  { isComplete, reason, message }: JobEnding,
-  { now, isOver }: { readonly now: number; readonly isOver: boolean },
+export function outcomeConditions(
+  { isComplete, reason, message }: JobOutcome,
+  { now, arePodsDone }: { readonly now: number; readonly arePodsDone: boolean },
 ): readonly JsonObject[] {
-  const decided = isComplete ? "SuccessCriteriaMet" : "FailureTarget";
-  const over = isComplete ? "Complete" : "Failed";
-  return (isOver ? [decided, over] : [decided]).map((type) => ({
+  const interimType = isComplete ? "SuccessCriteriaMet" : "FailureTarget";
+  const finalType = isComplete ? "Complete" : "Failed";
+  return (arePodsDone ? [interimType, finalType] : [interimType]).map((type) => ({
     type,
     status: "True",
-    lastProbeTime: timeText(now),
-    lastTransitionTime: timeText(now),
+    lastProbeTime: formatTimestamp(now),
+    lastTransitionTime: formatTimestamp(now),
     reason,
     message,
   }));

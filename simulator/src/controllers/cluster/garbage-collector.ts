@@ -17,7 +17,7 @@ import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { ownersOf } from "../runtime/ownership.ts";
@@ -29,8 +29,8 @@ import {
   warningEvent,
 } from "../runtime/writes.ts";
 
-const FOREGROUND = "foregroundDeletion";
-const ORPHAN = "orphan";
+const FOREGROUND_FINALIZER = "foregroundDeletion";
+const ORPHAN_FINALIZER = "orphan";
 
 /**
  * Deletes objects whose owners are gone, and finalizes owners that wait for their dependents.
@@ -40,8 +40,8 @@ export function garbageCollector(): Controller {
   return {
     name: "garbage-collector-controller",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide,
+    affectedObjects,
+    reconcile,
   };
 }
 
@@ -49,13 +49,14 @@ export function garbageCollector(): Controller {
  * Requeues the object if it has owners or is terminating, its dependents when its deletion starts
  * or finishes, and any owners that lost it as a dependent.
  */
-function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
-  const { place: location, kind, object, before } = change;
-  const isGone = kind === "deleted";
-  const self = !isGone && (ownersOf(object).length > 0 || isTerminating(object)) ? [location] : [];
-  const isEnding = isGone || (isTerminating(object) && !(before && isTerminating(before)));
-  const dependents = isEnding ? view.ownedBy(uidOf(object)) : [];
-  const owners = isGone ? ownersOf(before ?? object) : removedOwners(change);
+function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  const { location, kind, object, before } = change;
+  const isDeleted = kind === "deleted";
+  const self =
+    !isDeleted && (ownersOf(object).length > 0 || isTerminating(object)) ? [location] : [];
+  const isDeletionEdge = isDeleted || (isTerminating(object) && !(before && isTerminating(before)));
+  const dependents = isDeletionEdge ? view.ownedBy(uidOf(object)) : [];
+  const owners = isDeleted ? ownersOf(before ?? object) : removedOwners(change);
   return [
     ...self,
     ...dependents.flatMap((each) => locationOf(each, view)),
@@ -65,11 +66,11 @@ function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] 
 
 /** The owner references that this change removed. */
 function removedOwners({ object, before }: Change): readonly Json[] {
-  const now = new Set(ownersOf(object).map((each) => textAt(each, "uid")));
-  return ownersOf(before).filter((each) => !now.has(textAt(each, "uid")));
+  const currentUids = new Set(ownersOf(object).map((each) => textAt(each, "uid")));
+  return ownersOf(before).filter((each) => !currentUids.has(textAt(each, "uid")));
 }
 
-function decide(location: ObjectLocation, view: ClusterView): Decision {
+function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const object = view.get(location);
   if (object === undefined) return NO_WRITES;
   if (isTerminating(object)) return { writes: finalizeOwner(object, view) };
@@ -80,18 +81,18 @@ function decide(location: ObjectLocation, view: ClusterView): Decision {
 function finalizeOwner(object: JsonObject, view: ClusterView): readonly Write[] {
   const finalizers = listAt(object, "metadata", "finalizers");
   const dependents = view.ownedBy(uidOf(object));
-  if (finalizers.includes(ORPHAN)) {
+  if (finalizers.includes(ORPHAN_FINALIZER)) {
     return dependents.length > 0
-      ? dependents.map((each) => withoutOwners(each, new Set([uidOf(object)])))
-      : [withoutFinalizer(object, ORPHAN)];
+      ? dependents.map((each) => removeOwnerReferences(each, new Set([uidOf(object)])))
+      : [removeFinalizer(object, ORPHAN_FINALIZER)];
   }
-  if (!finalizers.includes(FOREGROUND)) return [];
-  return dependents.some((each) => blocks(each, object))
+  if (!finalizers.includes(FOREGROUND_FINALIZER)) return [];
+  return dependents.some((each) => blocksOwnerDeletion(each, object))
     ? []
-    : [withoutFinalizer(object, FOREGROUND)];
+    : [removeFinalizer(object, FOREGROUND_FINALIZER)];
 }
 
-function blocks(dependent: JsonObject, owner: JsonObject): boolean {
+function blocksOwnerDeletion(dependent: JsonObject, owner: JsonObject): boolean {
   return ownersOf(dependent).some(
     (each) => textAt(each, "uid") === uidOf(owner) && valueAt(each, "blockOwnerDeletion") === true,
   );
@@ -103,17 +104,18 @@ function collectDependent(object: JsonObject, view: ClusterView): readonly Write
     reference,
     state: stateOfOwner(reference, object, view),
   }));
-  const foreign = owners.find(({ state }) => state === "other-namespace");
-  if (foreign !== undefined) return [warnOfInvalidNamespace(object, foreign.reference)];
-  const ending = owners.filter(({ state }) => state !== "there");
-  if (ending.length === 0 || ending.some(({ state }) => state === "unknown")) return [];
-  if (ending.length < owners.length) {
-    const uids = ending.map(({ reference }) => textAt(reference, "uid") ?? "");
-    return [withoutOwners(object, new Set(uids))];
+  const invalidOwner = owners.find(({ state }) => state === "other-namespace");
+  if (invalidOwner !== undefined) return [warnOfInvalidNamespace(object, invalidOwner.reference)];
+  const departedOwners = owners.filter(({ state }) => state !== "there");
+  if (departedOwners.length === 0 || departedOwners.some(({ state }) => state === "unknown"))
+    return [];
+  if (departedOwners.length < owners.length) {
+    const uids = departedOwners.map(({ reference }) => textAt(reference, "uid") ?? "");
+    return [removeOwnerReferences(object, new Set(uids))];
   }
-  const propagationPolicy = policyFor(object, owners, view);
-  const cycleBreak = propagationPolicy === "Foreground" ? unblockOwners(object, view) : [];
-  return [...cycleBreak, remove(object, { propagationPolicy })];
+  const propagationPolicy = propagationPolicyFor(object, owners, view);
+  const unblockWrites = propagationPolicy === "Foreground" ? unblockOwners(object, view) : [];
+  return [...unblockWrites, remove(object, { propagationPolicy })];
 }
 
 /**
@@ -128,7 +130,7 @@ function unblockOwners(object: JsonObject, view: ClusterView): readonly Write[] 
   const ownerReferences = ownersOf(object).map((each) =>
     isJsonObject(each) ? { ...each, blockOwnerDeletion: false } : each,
   );
-  return [withMetadata(object, { ownerReferences })];
+  return [patchMetadata(object, { ownerReferences })];
 }
 
 /**
@@ -138,20 +140,20 @@ function unblockOwners(object: JsonObject, view: ClusterView): readonly Write[] 
 function warnOfInvalidNamespace(object: JsonObject, reference: Json): Write {
   const kind = `${textAt(reference, "apiVersion") ?? ""}/${textAt(reference, "kind") ?? ""}`;
   const owner = `${kind}, namespace: , name: ${textAt(reference, "name") ?? ""}, uid: ${textAt(reference, "uid") ?? ""}`;
-  const text = `ownerRef [${owner}] does not exist in namespace "${idOf(object).namespace}"`;
-  return warningEvent(object, "OwnerRefInvalidNamespace", text);
+  const message = `ownerRef [${owner}] does not exist in namespace "${idOf(object).namespace}"`;
+  return warningEvent(object, "OwnerRefInvalidNamespace", message);
 }
 
-function policyFor(
+function propagationPolicyFor(
   object: JsonObject,
   owners: readonly { readonly state: OwnerState }[],
   view: ClusterView,
 ): string {
   const finalizers = listAt(object, "metadata", "finalizers");
-  const waits = owners.some(({ state }) => state === "waiting");
-  if (waits && view.ownedBy(uidOf(object)).length > 0) return "Foreground";
-  if (finalizers.includes(ORPHAN)) return "Orphan";
-  return finalizers.includes(FOREGROUND) ? "Foreground" : "Background";
+  const hasWaitingOwner = owners.some(({ state }) => state === "waiting");
+  if (hasWaitingOwner && view.ownedBy(uidOf(object)).length > 0) return "Foreground";
+  if (finalizers.includes(ORPHAN_FINALIZER)) return "Orphan";
+  return finalizers.includes(FOREGROUND_FINALIZER) ? "Foreground" : "Background";
 }
 
 /** `waiting`: the owner is being deleted in the foreground. `unknown`: its kind is not served. */
@@ -170,7 +172,9 @@ function stateOfOwner(reference: Json, object: JsonObject, view: ClusterView): O
 }
 
 function waitsForDependents(object: JsonObject): boolean {
-  return isTerminating(object) && listAt(object, "metadata", "finalizers").includes(FOREGROUND);
+  return (
+    isTerminating(object) && listAt(object, "metadata", "finalizers").includes(FOREGROUND_FINALIZER)
+  );
 }
 
 function isNamespacedOwner(reference: Json, view: ClusterView): boolean {
@@ -199,20 +203,20 @@ function locationOf(object: JsonObject, view: ClusterView): readonly ObjectLocat
   return [{ group: resource.group, plural: resource.plural, namespace, name }];
 }
 
-function withoutOwners(object: JsonObject, uids: ReadonlySet<string>): Write {
-  const kept = ownersOf(object).filter((each) => !uids.has(textAt(each, "uid") ?? ""));
-  return withMetadata(object, { ownerReferences: kept.length === 0 ? null : kept });
+function removeOwnerReferences(object: JsonObject, uids: ReadonlySet<string>): Write {
+  const remaining = ownersOf(object).filter((each) => !uids.has(textAt(each, "uid") ?? ""));
+  return patchMetadata(object, { ownerReferences: remaining.length === 0 ? null : remaining });
 }
 
-function withoutFinalizer(object: JsonObject, finalizer: string): Write {
-  return withMetadata(object, { finalizers: finalizersWithout(object, finalizer) });
+function removeFinalizer(object: JsonObject, finalizer: string): Write {
+  return patchMetadata(object, { finalizers: finalizersWithout(object, finalizer) });
 }
 
 /**
  * Patches metadata, with the uid and resourceVersion as preconditions, because a merge patch
  * replaces whole lists.
  */
-function withMetadata(object: JsonObject, metadata: JsonObject): Write {
-  const guard = { uid: uidOf(object), resourceVersion: resourceVersionOf(object) };
-  return mergePatch(object, { metadata: { ...guard, ...metadata } });
+function patchMetadata(object: JsonObject, metadata: JsonObject): Write {
+  const preconditions = { uid: uidOf(object), resourceVersion: resourceVersionOf(object) };
+  return mergePatch(object, { metadata: { ...preconditions, ...metadata } });
 }

@@ -1,20 +1,25 @@
 import { uniqueBy } from "../../../../src/core/model/base/collections.ts";
 import { type JsonObject, listAt, objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
-import { type ConditionUpdate, conditionsWith } from "../../base/conditions.ts";
-import { CONFIG_MAPS, isOf, NAMESPACES, SERVICE_ACCOUNTS } from "../../kinds/model/collections.ts";
+import { type ConditionUpdate, applyConditionUpdates } from "../../base/conditions.ts";
+import {
+  CONFIG_MAPS,
+  isInCollection,
+  NAMESPACES,
+  SERVICE_ACCOUNTS,
+} from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { create, remove, type Write, writeStatus } from "../runtime/writes.ts";
 
 const ROOT_CA = "kube-root-ca.crt";
 /** The most objects deleted in one reconcile. Their deletion triggers the next one. */
-const BURST = 200;
+const BURST_MAX = 200;
 
 /**
  * Gives each namespace its default ServiceAccount and `kube-root-ca.crt`, and empties those that are being deleted.
@@ -24,8 +29,8 @@ export function namespaceController(rootCa: string): Controller {
   return {
     name: "namespace-controller",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide: (location, view) => {
+    affectedObjects,
+    reconcile: (location, view) => {
       const namespace = view.get(location);
       if (namespace === undefined) return NO_WRITES;
       if (isTerminating(namespace)) return deleteContent(namespace, view);
@@ -34,19 +39,23 @@ export function namespaceController(rootCa: string): Controller {
   };
 }
 
-function concerns({ place: location, kind }: Change, view: ClusterView): readonly ObjectLocation[] {
-  if (isOf(location, NAMESPACES)) return [location];
+function affectedObjects({ location, kind }: Change, view: ClusterView): readonly ObjectLocation[] {
+  if (isInCollection(location, NAMESPACES)) return [location];
   if (location.namespace === "" || kind === "added") return [];
-  const owner: ObjectLocation = { ...NAMESPACES, namespace: "", name: location.namespace };
-  if (kind === "deleted" && isDefaultObject(location)) return [owner];
-  const namespace = view.get(owner);
-  return namespace !== undefined && isTerminating(namespace) ? [owner] : [];
+  const namespaceLocation: ObjectLocation = {
+    ...NAMESPACES,
+    namespace: "",
+    name: location.namespace,
+  };
+  if (kind === "deleted" && isDefaultObject(location)) return [namespaceLocation];
+  const namespace = view.get(namespaceLocation);
+  return namespace !== undefined && isTerminating(namespace) ? [namespaceLocation] : [];
 }
 
 function isDefaultObject(location: ObjectLocation): boolean {
   return (
-    (isOf(location, CONFIG_MAPS) && location.name === ROOT_CA) ||
-    (isOf(location, SERVICE_ACCOUNTS) && location.name === "default")
+    (isInCollection(location, CONFIG_MAPS) && location.name === ROOT_CA) ||
+    (isInCollection(location, SERVICE_ACCOUNTS) && location.name === "default")
   );
 }
 
@@ -78,12 +87,14 @@ function createDefaultObjects(
   ];
 }
 
-function deleteContent(namespace: JsonObject, view: ClusterView): Decision {
+function deleteContent(namespace: JsonObject, view: ClusterView): ReconcileResult {
   const remaining = contentOf(idOf(namespace).name, view);
   const objects = remaining.flatMap((each) => each.objects);
-  const untouched = objects.filter((each) => !isTerminating(each)).slice(0, BURST);
-  if (untouched.length > 0) {
-    return { writes: untouched.map((each) => remove(each, { propagationPolicy: "Background" })) };
+  const objectsToDelete = objects.filter((each) => !isTerminating(each)).slice(0, BURST_MAX);
+  if (objectsToDelete.length > 0) {
+    return {
+      writes: objectsToDelete.map((each) => remove(each, { propagationPolicy: "Background" })),
+    };
   }
   if (objects.length > 0) {
     const conditions = contentConditions(namespace, remaining, view.now);
@@ -97,7 +108,7 @@ function deleteContent(namespace: JsonObject, view: ClusterView): Decision {
   return { writes: [{ kind: "update", object, subresource: "finalize" }] };
 }
 
-function contentOf(namespace: string, view: ClusterView): readonly Remaining[] {
+function contentOf(namespace: string, view: ClusterView): readonly RemainingContent[] {
   return uniqueBy(view.resources(), (each) => `${each.group}/${each.plural}`)
     .filter((each) => each.isNamespaced && each.verbs.includes("delete"))
     .map(({ group, plural }) => ({
@@ -109,7 +120,7 @@ function contentOf(namespace: string, view: ClusterView): readonly Remaining[] {
 }
 
 /** The objects of one kind that are still in a namespace. */
-interface Remaining {
+interface RemainingContent {
   readonly group: string;
   readonly plural: string;
   readonly objects: readonly JsonObject[];
@@ -118,17 +129,17 @@ interface Remaining {
 /** The conditions that report what a terminating namespace still contains. */
 function contentConditions(
   namespace: JsonObject,
-  remaining: readonly Remaining[],
+  remaining: readonly RemainingContent[],
   now: number,
 ): readonly JsonObject[] {
   const updates = [
     HEALTHY_CONDITIONS.discovery,
     HEALTHY_CONDITIONS.versions,
     HEALTHY_CONDITIONS.deletion,
-    someRemain(remaining),
+    contentRemainingCondition(remaining),
     finalizerCondition(remaining),
   ];
-  return conditionsWith(namespace, updates, now);
+  return applyConditionUpdates(namespace, updates, now);
 }
 
 const HEALTHY_CONDITIONS = {
@@ -152,12 +163,12 @@ const HEALTHY_CONDITIONS = {
 
 function healthyCondition(
   type: string,
-  text: { readonly reason: string; readonly message: string },
+  reasonAndMessage: { readonly reason: string; readonly message: string },
 ): ConditionUpdate {
-  return { type, status: "False", ...text };
+  return { type, status: "False", ...reasonAndMessage };
 }
 
-function someRemain(remaining: readonly Remaining[]): ConditionUpdate {
+function contentRemainingCondition(remaining: readonly RemainingContent[]): ConditionUpdate {
   const counts = remaining
     .map((each) => `${each.plural}.${each.group} has ${each.objects.length} resource instances`)
     .toSorted();
@@ -169,7 +180,7 @@ function someRemain(remaining: readonly Remaining[]): ConditionUpdate {
   };
 }
 
-function finalizerCondition(remaining: readonly Remaining[]): ConditionUpdate {
+function finalizerCondition(remaining: readonly RemainingContent[]): ConditionUpdate {
   const counts = new Map<string, number>();
   for (const object of remaining.flatMap((each) => each.objects)) {
     for (const finalizer of listAt(object, "metadata", "finalizers")) {
@@ -177,11 +188,11 @@ function finalizerCondition(remaining: readonly Remaining[]): ConditionUpdate {
     }
   }
   if (counts.size === 0) return HEALTHY_CONDITIONS.finalizers;
-  const texts = [...counts].map(([name, count]) => `${name} in ${count} resource instances`);
+  const descriptions = [...counts].map(([name, count]) => `${name} in ${count} resource instances`);
   return {
     type: "NamespaceFinalizersRemaining",
     status: "True",
     reason: "SomeFinalizersRemain",
-    message: `Some content in the namespace has finalizers remaining: ${texts.toSorted().join(", ")}`,
+    message: `Some content in the namespace has finalizers remaining: ${descriptions.toSorted().join(", ")}`,
   };
 }

@@ -7,25 +7,25 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { conditionsOf, isConditionTrue } from "../../base/conditions.ts";
-import { timeText } from "../../base/time-text.ts";
-import { isOf, NODES } from "../../kinds/model/collections.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
+import { isInCollection, NODES } from "../../kinds/model/collections.ts";
 import { type Controller, NO_WRITES } from "../runtime/controller.ts";
 import { mergePatch, writeStatus } from "../runtime/writes.ts";
 
-const NOT_READY = "node.kubernetes.io/not-ready";
-const UNSCHEDULABLE = "node.kubernetes.io/unschedulable";
+const NOT_READY_TAINT = "node.kubernetes.io/not-ready";
+const UNSCHEDULABLE_TAINT = "node.kubernetes.io/unschedulable";
 
 /** Gives a new node a ready status with ample capacity. */
 export function nodeStatusController(): Controller {
   return {
     name: "kubelet",
     userAgent: "kubelet",
-    concerns: ({ place: location, kind }) =>
-      isOf(location, NODES) && kind === "added" ? [location] : [],
-    decide: (location, view) => {
+    affectedObjects: ({ location, kind }) =>
+      isInCollection(location, NODES) && kind === "added" ? [location] : [],
+    reconcile: (location, view) => {
       const node = view.get(location);
       if (node === undefined || conditionsOf(node).length > 0) return NO_WRITES;
-      return { writes: writeStatus(node, nodeStatus(location.name, timeText(view.now))) };
+      return { writes: writeStatus(node, nodeStatus(location.name, formatTimestamp(view.now))) };
     },
   };
 }
@@ -38,32 +38,34 @@ export function nodeController(): Controller {
   return {
     name: "node-controller",
     userAgent: "kube-controller-manager",
-    concerns: ({ place: location }) => (isOf(location, NODES) ? [location] : []),
-    decide: (location, view) => {
+    affectedObjects: ({ location }) => (isInCollection(location, NODES) ? [location] : []),
+    reconcile: (location, view) => {
       const node = view.get(location);
       if (node === undefined) return NO_WRITES;
       const taints = listAt(node, "spec", "taints");
-      const next = taintsFor(node, timeText(view.now));
+      const next = desiredTaints(node, formatTimestamp(view.now));
       if (isJsonEqual(taints, next)) return NO_WRITES;
       return { writes: [mergePatch(node, { spec: { taints: next.length === 0 ? null : next } })] };
     },
   };
 }
 
-function taintsFor(node: JsonObject, time: string): readonly Json[] {
+function desiredTaints(node: JsonObject, time: string): readonly Json[] {
   const taints = listAt(node, "spec", "taints");
   const isCordoned = valueAt(node, "spec", "unschedulable") === true;
-  const kept = taints.filter((each) => {
+  const remaining = taints.filter((each) => {
     const key = textAt(each, "key");
-    if (key === NOT_READY) return !isConditionTrue(node, "Ready");
-    return key !== UNSCHEDULABLE || isCordoned;
+    if (key === NOT_READY_TAINT) return !isConditionTrue(node, "Ready");
+    return key !== UNSCHEDULABLE_TAINT || isCordoned;
   });
-  const isMarked = kept.some((each) => textAt(each, "key") === UNSCHEDULABLE);
-  if (!isCordoned || isMarked) return kept;
-  return [...kept, { key: UNSCHEDULABLE, effect: "NoSchedule", timeAdded: time }];
+  const hasUnschedulableTaint = remaining.some(
+    (each) => textAt(each, "key") === UNSCHEDULABLE_TAINT,
+  );
+  if (!isCordoned || hasUnschedulableTaint) return remaining;
+  return [...remaining, { key: UNSCHEDULABLE_TAINT, effect: "NoSchedule", timeAdded: time }];
 }
 
-const HEALTHY: readonly (readonly [type: string, reason: string, message: string])[] = [
+const PRESSURE_CONDITIONS: readonly (readonly [type: string, reason: string, message: string])[] = [
   ["MemoryPressure", "KubeletHasSufficientMemory", "kubelet has sufficient memory available"],
   ["DiskPressure", "KubeletHasNoDiskPressure", "kubelet has no disk pressure"],
   ["PIDPressure", "KubeletHasSufficientPID", "kubelet has sufficient PID available"],
@@ -81,7 +83,7 @@ function nodeStatus(name: string, time: string): JsonObject {
     allocatable: capacity,
     capacity,
     conditions: [
-      ...HEALTHY.map(([type, reason, message]) => ({
+      ...PRESSURE_CONDITIONS.map(([type, reason, message]) => ({
         type,
         status: "False",
         reason,

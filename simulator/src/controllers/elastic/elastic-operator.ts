@@ -12,10 +12,10 @@ import {
   labelOf,
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly } from "../../base/fields.ts";
+import { omitUndefined } from "../../base/fields.ts";
 import {
   DEPLOYMENTS,
-  isOf,
+  isInCollection,
   locationIn,
   PODS,
   SERVICES,
@@ -26,10 +26,10 @@ import { hasLabels, isReady } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
-import { controlledBy, selfOrController } from "../runtime/ownership.ts";
+import { newControllerRef, selfOrController } from "../runtime/ownership.ts";
 import {
   create,
   mergePatch,
@@ -41,10 +41,10 @@ import {
 import {
   ELASTIC_PRODUCTS,
   type ElasticProduct,
-  type ElasticSet,
+  type PodSet,
   elasticImage,
   elasticLabels,
-  elasticSetsOf,
+  podSetsOf,
 } from "./elastic-products.ts";
 
 /** A small stand-in for Elastic's operator, with one controller for each supported kind. */
@@ -52,12 +52,12 @@ export function elasticOperator(): readonly Controller[] {
   return ELASTIC_PRODUCTS.map((product) => ({
     name: `${product.type}-controller`,
     userAgent: "elastic-operator",
-    concerns: (change, view) => concerns(change, view, product),
-    decide: (location, view) => {
+    affectedObjects: (change, view) => affectedObjects(change, view, product),
+    reconcile: (location, view) => {
       const object = view.get(location);
       return object === undefined || isTerminating(object)
         ? NO_WRITES
-        : decide(object, product, view);
+        : reconcile(object, product, view);
     },
   }));
 }
@@ -66,14 +66,14 @@ export function elasticOperator(): readonly Controller[] {
  * A resource is reconciled when it, its children, its pods or an Elasticsearch in its namespace
  * change.
  */
-function concerns(
+function affectedObjects(
   change: Change,
   view: ClusterView,
   product: ElasticProduct,
 ): readonly ObjectLocation[] {
-  const { place: location, object } = change;
+  const { location, object } = change;
   const { group, plural, kind, nameLabel } = product;
-  if (isOf(location, PODS)) {
+  if (isInCollection(location, PODS)) {
     const name = labelOf(object, nameLabel);
     return name === undefined ? [] : [{ group, plural, namespace: location.namespace, name }];
   }
@@ -85,10 +85,14 @@ function concerns(
   return selfOrController(change, { collection: { group, plural }, kind });
 }
 
-function decide(object: JsonObject, product: ElasticProduct, view: ClusterView): Decision {
+function reconcile(
+  object: JsonObject,
+  product: ElasticProduct,
+  view: ClusterView,
+): ReconcileResult {
   const { namespace } = idOf(object);
   const collection = product.workload === "StatefulSet" ? STATEFUL_SETS : DEPLOYMENTS;
-  const sets = elasticSetsOf(object, product);
+  const sets = podSetsOf(object, product);
   const workloads = sets.map((set) => view.get({ ...collection, namespace, name: set.name }));
   const isNew = workloads.every((each) => each === undefined);
   const association = associationOf(object, view);
@@ -97,11 +101,11 @@ function decide(object: JsonObject, product: ElasticProduct, view: ClusterView):
   const status = elasticStatus({ object, product, sets, workloads, pods, association });
   if (isNew && association === "Pending") return { writes: writeStatus(object, status) };
   const workloadWrites = [
-    ...services(object, product, view),
+    ...createMissingServices(object, product, view),
     ...sets.flatMap((set, index) =>
       ensureWorkload(workloads[index], elasticWorkload(object, product, set)),
     ),
-    ...superfluous(object, new Set(sets.map((set) => set.name)), view),
+    ...deleteRemovedNodeSets(object, new Set(sets.map((set) => set.name)), view),
   ];
   const events = isNew
     ? [normalEvent(object, "Created", `Created the pods of ${idOf(object).name}`)]
@@ -110,35 +114,35 @@ function decide(object: JsonObject, product: ElasticProduct, view: ClusterView):
 }
 
 /** Creates a workload, or patches its replicas, image and labels if they differ. */
-function ensureWorkload(live: JsonObject | undefined, wanted: JsonObject): readonly Write[] {
-  if (live === undefined) return [create(wanted)];
+function ensureWorkload(live: JsonObject | undefined, desired: JsonObject): readonly Write[] {
+  if (live === undefined) return [create(desired)];
   const isSame =
-    numberAt(live, "spec", "replicas") === numberAt(wanted, "spec", "replicas") &&
-    imageOf(live) === imageOf(wanted) &&
+    numberAt(live, "spec", "replicas") === numberAt(desired, "spec", "replicas") &&
+    imageOf(live) === imageOf(desired) &&
     hasLabels(
       objectAt(live, "spec", "template") ?? {},
-      objectAt(wanted, "spec", "template", "metadata", "labels") ?? {},
+      objectAt(desired, "spec", "template", "metadata", "labels") ?? {},
     );
   if (isSame) return [];
   const [container] = listAt(live, "spec", "template", "spec", "containers").filter(isJsonObject);
-  const containers = [{ ...container, image: imageOf(wanted) }];
-  const metadata = objectAt(wanted, "spec", "template", "metadata") ?? {};
-  const replicas = numberAt(wanted, "spec", "replicas") ?? 1;
+  const containers = [{ ...container, image: imageOf(desired) }];
+  const metadata = objectAt(desired, "spec", "template", "metadata") ?? {};
+  const replicas = numberAt(desired, "spec", "replicas") ?? 1;
   return [mergePatch(live, { spec: { replicas, template: { metadata, spec: { containers } } } })];
 }
 
-function services(
+function createMissingServices(
   object: JsonObject,
   product: ElasticProduct,
   view: ClusterView,
 ): readonly Write[] {
-  return elasticServices(object, product, elasticSetsOf(object, product))
+  return elasticServices(object, product, podSetsOf(object, product))
     .filter((each) => view.get(locationIn(SERVICES, each)) === undefined)
     .map(create);
 }
 
 /** Deletes the StatefulSets of removed node sets. */
-function superfluous(
+function deleteRemovedNodeSets(
   object: JsonObject,
   names: ReadonlySet<string>,
   view: ClusterView,
@@ -155,7 +159,7 @@ function imageOf(workload: JsonObject): string {
 }
 
 /** The workload that runs one set of pods. */
-function elasticWorkload(object: JsonObject, product: ElasticProduct, set: ElasticSet): JsonObject {
+function elasticWorkload(object: JsonObject, product: ElasticProduct, set: PodSet): JsonObject {
   const labels = {
     ...elasticLabels(object, product),
     ...(product.workload === "StatefulSet"
@@ -175,7 +179,7 @@ function elasticWorkload(object: JsonObject, product: ElasticProduct, set: Elast
       name: set.name,
       namespace: idOf(object).namespace,
       labels,
-      ownerReferences: [controlledBy(object)],
+      ownerReferences: [newControllerRef(object)],
     },
     spec: {
       replicas: set.count,
@@ -194,14 +198,14 @@ function elasticWorkload(object: JsonObject, product: ElasticProduct, set: Elast
 function elasticServices(
   object: JsonObject,
   product: ElasticProduct,
-  sets: readonly ElasticSet[],
+  sets: readonly PodSet[],
 ): readonly JsonObject[] {
   const { namespace, name } = idOf(object);
   const selector = elasticLabels(object, product);
-  const headless = product.workload === "StatefulSet" ? sets : [];
-  const wanted = [
+  const headlessSets = product.workload === "StatefulSet" ? sets : [];
+  const desired = [
     { name: `${name}-${product.suffix}-http`, spec: { selector } },
-    ...headless.map((set) => ({
+    ...headlessSets.map((set) => ({
       name: set.name,
       spec: {
         clusterIP: "None",
@@ -209,14 +213,14 @@ function elasticServices(
       },
     })),
   ];
-  return wanted.map((each) => ({
+  return desired.map((each) => ({
     apiVersion: "v1",
     kind: "Service",
     metadata: {
       name: each.name,
       namespace,
       labels: selector,
-      ownerReferences: [controlledBy(object)],
+      ownerReferences: [newControllerRef(object)],
     },
     spec: { ...each.spec, ports: [{ name: "https", port: product.port }] },
   }));
@@ -229,7 +233,7 @@ type Association = "Pending" | "Established" | undefined;
 interface ElasticState {
   readonly object: JsonObject;
   readonly product: ElasticProduct;
-  readonly sets: readonly ElasticSet[];
+  readonly sets: readonly PodSet[];
   /** The workload of each set, or `undefined` where it does not exist yet. */
   readonly workloads: readonly (JsonObject | undefined)[];
   /** Includes terminating pods. */
@@ -259,47 +263,47 @@ function associationOf(object: JsonObject, view: ClusterView): Association {
  */
 function elasticStatus(state: ElasticState): JsonObject {
   const { object, product, sets, pods, association } = state;
-  const wanted = sets.reduce((sum, set) => sum + set.count, 0);
+  const desired = sets.reduce((sum, set) => sum + set.count, 0);
   const ready = pods.filter(isReady).length;
-  const isDone = isRolledOut(state, wanted);
-  const isCluster = product.workload === "StatefulSet";
-  const version = isDone ? lowestVersion(pods, product) : undefined;
-  return definedOnly({
+  const isRolloutComplete = isRolledOut(state, desired);
+  const isElasticsearch = product.workload === "StatefulSet";
+  const version = isRolloutComplete ? lowestVersion(pods, product) : undefined;
+  return omitUndefined({
     ...objectAt(object, "status"),
-    availableNodes: Math.min(ready, wanted),
-    count: isCluster ? undefined : pods.length,
-    health: healthOf({ ready, wanted, isCluster }),
-    phase: isCluster ? phaseOf(isDone) : undefined,
+    availableNodes: Math.min(ready, desired),
+    count: isElasticsearch ? undefined : pods.length,
+    health: healthOf({ ready, desired, isElasticsearch }),
+    phase: isElasticsearch ? phaseOf(isRolloutComplete) : undefined,
     version: version ?? textAt(object, "status", "version"),
     elasticsearchAssociationStatus: association,
     associationStatus: product.type === "kibana" ? association : undefined,
-    selector: isCluster ? undefined : `${product.nameLabel}=${idOf(object).name}`,
+    selector: isElasticsearch ? undefined : `${product.nameLabel}=${idOf(object).name}`,
     observedGeneration: numberAt(object, "metadata", "generation"),
   });
 }
 
-function phaseOf(isDone: boolean): string {
-  return isDone ? "Ready" : "ApplyingChanges";
+function phaseOf(isRolloutComplete: boolean): string {
+  return isRolloutComplete ? "Ready" : "ApplyingChanges";
 }
 
 function healthOf({
   ready,
-  wanted,
-  isCluster,
+  desired,
+  isElasticsearch,
 }: {
   readonly ready: number;
-  readonly wanted: number;
-  readonly isCluster: boolean;
+  readonly desired: number;
+  readonly isElasticsearch: boolean;
 }): string {
   if (ready === 0) return "red";
-  return ready >= wanted || !isCluster ? "green" : "yellow";
+  return ready >= desired || !isElasticsearch ? "green" : "yellow";
 }
 
 /** Whether exactly the desired pods exist, and all are ready and at the declared version. */
-function isRolledOut({ object, product, workloads, pods }: ElasticState, wanted: number): boolean {
+function isRolledOut({ object, product, workloads, pods }: ElasticState, desired: number): boolean {
   const version = textAt(object, "spec", "version");
   return (
-    pods.length === wanted &&
+    pods.length === desired &&
     pods.every((pod) => isReady(pod) && versionOf(pod, product) === version) &&
     workloads.every(
       (each) =>

@@ -59,13 +59,13 @@ export const ELASTIC_PRODUCTS: readonly ElasticProduct[] = [
 ];
 
 /** One workload of an Elastic resource. */
-export interface ElasticSet {
+export interface PodSet {
   readonly name: string;
   readonly count: number;
 }
 
 /** Elasticsearch has one workload for each node set. The other products have exactly one. */
-export function elasticSetsOf(object: JsonObject, product: ElasticProduct): readonly ElasticSet[] {
+export function podSetsOf(object: JsonObject, product: ElasticProduct): readonly PodSet[] {
   const { name } = idOf(object);
   const count = numberAt(object, "spec", "count") ?? 1;
   if (product.workload === "Deployment") {
@@ -92,14 +92,19 @@ export function elasticImage(object: JsonObject, product: ElasticProduct): strin
   return textAt(object, "spec", "image") ?? `${product.image}:${version}`;
 }
 
-const TEXT = { type: "string" };
-const COUNT = { type: "integer", format: "int32", minimum: 0 };
-const GENERATION = { type: "integer", format: "int64" };
-const OPEN = { "x-kubernetes-preserve-unknown-fields": true };
+const STRING_SCHEMA = { type: "string" };
+const COUNT_SCHEMA = { type: "integer", format: "int32", minimum: 0 };
+const GENERATION_SCHEMA = { type: "integer", format: "int64" };
+const PRESERVE_UNKNOWN_FIELDS = { "x-kubernetes-preserve-unknown-fields": true };
 
-const REFERENCE = {
+const REFERENCE_SCHEMA = {
   type: "object",
-  properties: { name: TEXT, namespace: TEXT, secretName: TEXT, serviceName: TEXT },
+  properties: {
+    name: STRING_SCHEMA,
+    namespace: STRING_SCHEMA,
+    secretName: STRING_SCHEMA,
+    serviceName: STRING_SCHEMA,
+  },
 };
 
 /**
@@ -110,7 +115,7 @@ export const ELASTIC_CRDS: readonly JsonObject[] = ELASTIC_PRODUCTS.map(crdOf);
 
 function crdOf(product: ElasticProduct): JsonObject {
   const { group, plural, kind, suffix, workload } = product;
-  const isCluster = workload === "StatefulSet";
+  const isElasticsearch = workload === "StatefulSet";
   const scale = {
     specReplicasPath: ".spec.count",
     statusReplicasPath: ".status.count",
@@ -139,16 +144,16 @@ function crdOf(product: ElasticProduct): JsonObject {
           name: "v1",
           served: true,
           storage: true,
-          subresources: isCluster ? { status: {} } : { status: {}, scale },
-          additionalPrinterColumns: columns(isCluster),
+          subresources: isElasticsearch ? { status: {} } : { status: {}, scale },
+          additionalPrinterColumns: columns(isElasticsearch),
           schema: {
             openAPIV3Schema: {
               type: "object",
               properties: {
-                apiVersion: TEXT,
-                kind: TEXT,
+                apiVersion: STRING_SCHEMA,
+                kind: STRING_SCHEMA,
                 metadata: { type: "object" },
-                spec: specSchema(isCluster),
+                spec: specSchema(isElasticsearch),
                 status: statusSchema(),
               },
             },
@@ -159,36 +164,41 @@ function crdOf(product: ElasticProduct): JsonObject {
   };
 }
 
-function specSchema(isCluster: boolean): JsonObject {
+function specSchema(isElasticsearch: boolean): JsonObject {
   const nodeSet = {
     type: "object",
-    ...OPEN,
+    ...PRESERVE_UNKNOWN_FIELDS,
     required: ["name"],
-    properties: { name: { ...TEXT, minLength: 1, maxLength: 23 }, count: COUNT },
+    properties: { name: { ...STRING_SCHEMA, minLength: 1, maxLength: 23 }, count: COUNT_SCHEMA },
   };
-  const own: JsonObject = isCluster
+  const productProperties: JsonObject = isElasticsearch
     ? { nodeSets: { type: "array", minItems: 1, items: nodeSet } }
-    : { elasticsearchRef: REFERENCE, kibanaRef: REFERENCE };
+    : { elasticsearchRef: REFERENCE_SCHEMA, kibanaRef: REFERENCE_SCHEMA };
   return {
     type: "object",
-    ...OPEN,
+    ...PRESERVE_UNKNOWN_FIELDS,
     required: ["version"],
-    properties: { version: TEXT, image: TEXT, count: COUNT, ...own },
+    properties: {
+      version: STRING_SCHEMA,
+      image: STRING_SCHEMA,
+      count: COUNT_SCHEMA,
+      ...productProperties,
+    },
   };
 }
 
 function statusSchema(): JsonObject {
   return {
     type: "object",
-    ...OPEN,
+    ...PRESERVE_UNKNOWN_FIELDS,
     properties: {
       availableNodes: { type: "integer", format: "int32" },
       count: { type: "integer", format: "int32" },
-      health: TEXT,
-      phase: TEXT,
-      version: TEXT,
-      selector: TEXT,
-      observedGeneration: GENERATION,
+      health: STRING_SCHEMA,
+      phase: STRING_SCHEMA,
+      version: STRING_SCHEMA,
+      selector: STRING_SCHEMA,
+      observedGeneration: GENERATION_SCHEMA,
     },
   };
 }
@@ -197,12 +207,12 @@ function column(name: string, jsonPath: string, type = "string"): JsonObject {
   return { name, type, jsonPath };
 }
 
-function columns(isCluster: boolean): readonly JsonObject[] {
+function columns(isElasticsearch: boolean): readonly JsonObject[] {
   return [
     column("health", ".status.health"),
     column("nodes", ".status.availableNodes", "integer"),
     column("version", ".status.version"),
-    ...(isCluster ? [column("phase", ".status.phase")] : []),
+    ...(isElasticsearch ? [column("phase", ".status.phase")] : []),
     column("age", ".metadata.creationTimestamp", "date"),
   ];
 }

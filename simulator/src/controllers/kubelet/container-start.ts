@@ -8,23 +8,23 @@ import {
 import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { CONFIG_MAPS, SECRETS } from "../../kinds/model/collections.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { backOffAfter } from "../runtime/pace.ts";
+import { backoffDelayMs } from "../runtime/pace.ts";
 import { normalEvent, type Write, warningEvent } from "../runtime/writes.ts";
 import {
   type Container,
-  crashed,
+  crashLoopStatus,
   restartCount,
-  running,
-  terminated,
-  waiting,
+  runningStatus,
+  terminatedStatus,
+  waitingStatus,
 } from "./pod-status.ts";
 
 /** The result of an attempt to start a container. */
-export interface StartedContainer {
+export interface StartResult {
   readonly status: JsonObject;
   readonly events: readonly Write[];
   /** The start failed and must be retried. */
-  readonly isStuck: boolean;
+  readonly needsRetry: boolean;
 }
 
 export interface StartAttempt {
@@ -34,88 +34,92 @@ export interface StartAttempt {
   readonly failures: number;
   readonly backOffMs: number;
   /** Images that the node has already. */
-  readonly pulled: ReadonlySet<string>;
+  readonly pulledImages: ReadonlySet<string>;
 }
 
 /** Starts a container. The tag of its image decides the result; see `imageBehaviour`. */
-export function startContainer(container: Container, attempt: StartAttempt): StartedContainer {
+export function startContainer(container: Container, attempt: StartAttempt): StartResult {
   const { pod, now } = attempt;
   switch (imageBehaviour(container.image)) {
     case "broken":
-      return pullFails(container, attempt);
+      return simulatePullFailure(container, attempt);
     case "fails":
-      return endsWithError(container, attempt);
+      return simulateCrash(container, attempt);
     case "invalid": {
       const message = `Failed to apply default image tag "${container.image}": couldn't parse image name "${container.image}": invalid reference format`;
       return {
-        status: waiting(container, "InvalidImageName", message),
+        status: waitingStatus(container, "InvalidImageName", message),
         events: [
           warningEvent(pod, "InspectFailed", message),
           warningEvent(pod, "Failed", "Error: InvalidImageName"),
         ],
-        isStuck: false,
+        needsRetry: false,
       };
     }
     case "runs":
       return {
-        status: running(container, now),
+        status: runningStatus(container, now),
         events: startedEvents(container, attempt),
-        isStuck: false,
+        needsRetry: false,
       };
   }
 }
 
 /** Alternates between `ErrImagePull` and `ImagePullBackOff`. */
-function pullFails(container: Container, { pod, failures }: StartAttempt): StartedContainer {
+function simulatePullFailure(container: Container, { pod, failures }: StartAttempt): StartResult {
   const { image } = container;
   const cause = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`;
   if (failures % 2 === 0) {
     return {
-      status: waiting(container, "ErrImagePull", `rpc error: code = NotFound desc = ${cause}`),
+      status: waitingStatus(
+        container,
+        "ErrImagePull",
+        `rpc error: code = NotFound desc = ${cause}`,
+      ),
       events: [
         normalEvent(pod, "Pulling", `Pulling image "${image}"`),
         warningEvent(pod, "Failed", `Failed to pull image "${image}": ${cause}`),
         warningEvent(pod, "Failed", "Error: ErrImagePull"),
       ],
-      isStuck: true,
+      needsRetry: true,
     };
   }
   const message = `Back-off pulling image "${image}": ErrImagePull: ${cause}`;
   return {
-    status: waiting(container, "ImagePullBackOff", message),
+    status: waitingStatus(container, "ImagePullBackOff", message),
     events: [
       normalEvent(pod, "BackOff", `Back-off pulling image "${image}"`),
       warningEvent(pod, "Failed", "Error: ImagePullBackOff"),
     ],
-    isStuck: true,
+    needsRetry: true,
   };
 }
 
-function endsWithError(container: Container, attempt: StartAttempt): StartedContainer {
+function simulateCrash(container: Container, attempt: StartAttempt): StartResult {
   const { pod, now, failures, backOffMs } = attempt;
   const events = startedEvents(container, attempt);
   if (textAt(pod, "spec", "restartPolicy") === "Never") {
-    return { status: terminated(container, 1, now), events, isStuck: false };
+    return { status: terminatedStatus(container, 1, now), events, needsRetry: false };
   }
   const { namespace, name } = idOf(pod);
-  const whole = `${name}_${namespace}(${uidOf(pod)})`;
-  const seconds = Math.max(1, Math.round(backOffAfter(failures + 1, backOffMs) / 1000));
-  const message = `back-off ${seconds}s restarting failed container=${container.name} pod=${whole}`;
-  const eventText = `Back-off restarting failed container ${container.name} in pod ${whole}`;
+  const podFullName = `${name}_${namespace}(${uidOf(pod)})`;
+  const seconds = Math.max(1, Math.round(backoffDelayMs(failures + 1, backOffMs) / 1000));
+  const message = `back-off ${seconds}s restarting failed container=${container.name} pod=${podFullName}`;
+  const eventMessage = `Back-off restarting failed container ${container.name} in pod ${podFullName}`;
   return {
-    status: crashed(container, { message, restarts: restartCount(container) + 1, now }),
-    events: [...events, warningEvent(pod, "BackOff", eventText)],
-    isStuck: true,
+    status: crashLoopStatus(container, { message, restarts: restartCount(container) + 1, now }),
+    events: [...events, warningEvent(pod, "BackOff", eventMessage)],
+    needsRetry: true,
   };
 }
 
 function startedEvents({ name, image }: Container, attempt: StartAttempt): readonly Write[] {
-  const { pod, pulled } = attempt;
-  const text = pulled.has(image)
+  const { pod, pulledImages } = attempt;
+  const message = pulledImages.has(image)
     ? `Container image "${image}" already present on machine`
     : `Successfully pulled image "${image}" in 1.2s (1.2s including waiting). Image size: 33554432 bytes.`;
   return [
-    normalEvent(pod, "Pulled", text),
+    normalEvent(pod, "Pulled", message),
     normalEvent(pod, "Created", `Created container: ${name}`),
     normalEvent(pod, "Started", `Started container ${name}`),
   ];
@@ -127,24 +131,24 @@ function startedEvents({ name, image }: Container, attempt: StartAttempt): reado
  */
 type ImageBehaviour = "runs" | "broken" | "fails" | "invalid";
 
-const IMAGE =
+const IMAGE_REFERENCE =
   /^[a-z0-9]([a-z0-9._-]*[a-z0-9])?(:[0-9]+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[\w:+.-]+)?$/;
 
 /**
  * No image is really pulled. Tags that start with `broken-`, `crash-` or `fail-` simulate failures.
  */
 export function imageBehaviour(image: string): ImageBehaviour {
-  if (!IMAGE.test(image)) return "invalid";
+  if (!IMAGE_REFERENCE.test(image)) return "invalid";
   const tag = tagOf(image);
   if (tag.startsWith("broken-")) return "broken";
   return tag.startsWith("crash-") || tag.startsWith("fail-") ? "fails" : "runs";
 }
 
 function tagOf(image: string): string {
-  const [named = ""] = image.split("@");
-  const last = named.slice(named.lastIndexOf("/") + 1);
-  const colon = last.indexOf(":");
-  return colon < 0 ? "latest" : last.slice(colon + 1);
+  const [withoutDigest = ""] = image.split("@");
+  const lastSegment = withoutDigest.slice(withoutDigest.lastIndexOf("/") + 1);
+  const colon = lastSegment.indexOf(":");
+  return colon < 0 ? "latest" : lastSegment.slice(colon + 1);
 }
 
 /** A ConfigMap, Secret or key that a pod needs and that does not exist. */
@@ -152,7 +156,7 @@ export interface MissingReference {
   /** A missing environment source blocks one container. A missing volume blocks the whole pod. */
   readonly kind: "environment" | "volume";
   /** Name of the container or the volume. */
-  readonly of: string;
+  readonly consumerName: string;
   readonly message: string;
 }
 
@@ -166,26 +170,27 @@ export function findMissingReference(
     ...listAt(pod, "spec", "initContainers"),
     ...listAt(pod, "spec", "containers"),
   ];
-  const readers = [
+  const consumers = [
     ...listAt(pod, "spec", "volumes").map((each) => ["volume", each, volumeSources(each)] as const),
     ...containers.map((each) => ["environment", each, environmentSources(each)] as const),
   ];
-  for (const [kind, reader, sources] of readers) {
+  for (const [kind, consumer, sources] of consumers) {
     const message = sources
-      .map((source) => missing(source, namespace, view))
+      .map((source) => missingSourceMessage(source, namespace, view))
       .find((each) => each !== undefined);
-    if (message !== undefined) return { kind, of: textAt(reader, "name") ?? "", message };
+    if (message !== undefined)
+      return { kind, consumerName: textAt(consumer, "name") ?? "", message };
   }
   return undefined;
 }
 
-interface Source {
+interface ConfigSource {
   readonly kind: "configmap" | "secret";
   readonly name: string;
   readonly key: string | undefined;
 }
 
-function volumeSources(volume: Json): readonly Source[] {
+function volumeSources(volume: Json): readonly ConfigSource[] {
   const projected = listAt(volume, "projected", "sources");
   return [volume, ...projected].flatMap((each) => [
     ...sourceOf("configmap", valueAt(each, "configMap"), "name"),
@@ -193,30 +198,30 @@ function volumeSources(volume: Json): readonly Source[] {
   ]);
 }
 
-function environmentSources(container: Json): readonly Source[] {
-  const whole = listAt(container, "envFrom").flatMap((each) => [
+function environmentSources(container: Json): readonly ConfigSource[] {
+  const podFullName = listAt(container, "envFrom").flatMap((each) => [
     ...sourceOf("configmap", valueAt(each, "configMapRef"), "name"),
     ...sourceOf("secret", valueAt(each, "secretRef"), "name"),
   ]);
-  const single = listAt(container, "env").flatMap((each) => [
+  const keySources = listAt(container, "env").flatMap((each) => [
     ...sourceOf("configmap", valueAt(each, "valueFrom", "configMapKeyRef"), "name"),
     ...sourceOf("secret", valueAt(each, "valueFrom", "secretKeyRef"), "name"),
   ]);
-  return [...whole, ...single];
+  return [...podFullName, ...keySources];
 }
 
 function sourceOf(
-  kind: Source["kind"],
+  kind: ConfigSource["kind"],
   reference: Json | undefined,
   nameField: string,
-): readonly Source[] {
+): readonly ConfigSource[] {
   const name = textAt(reference, nameField);
   if (name === undefined || valueAt(reference, "optional") === true) return [];
   return [{ kind, name, key: textAt(reference, "key") }];
 }
 
-function missing(
-  { kind, name, key }: Source,
+function missingSourceMessage(
+  { kind, name, key }: ConfigSource,
   namespace: string,
   view: ClusterView,
 ): string | undefined {
@@ -224,8 +229,8 @@ function missing(
   const object = view.get({ ...collection, namespace, name });
   if (object === undefined) return `${kind} "${name}" not found`;
   if (key === undefined || hasKey(object, key)) return undefined;
-  const word = kind === "configmap" ? "ConfigMap" : "Secret";
-  return `couldn't find key ${key} in ${word} ${namespace}/${name}`;
+  const kindName = kind === "configmap" ? "ConfigMap" : "Secret";
+  return `couldn't find key ${key} in ${kindName} ${namespace}/${name}`;
 }
 
 function hasKey(object: JsonObject, key: string): boolean {

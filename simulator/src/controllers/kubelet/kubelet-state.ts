@@ -9,14 +9,14 @@ export interface PodSync {
   readonly pod: JsonObject;
   readonly view: ClusterView;
   readonly pace: Pace;
-  readonly clock: PodClock;
+  readonly syncState: PodSyncState;
   /** Images that the node has. */
-  readonly pulled: Set<string>;
+  readonly pulledImages: Set<string>;
   readonly hostIp: string;
 }
 
 /** The kubelet's in-memory state for one pod. It is rebuilt after a restart. */
-interface PodClock {
+interface PodSyncState {
   readonly uid: string;
   /** The time of the next attempt to start its containers. */
   nextAttemptMs: number;
@@ -31,35 +31,36 @@ interface PodClock {
 }
 
 /** The kubelet's state for all pods. */
-interface PodClocks {
+interface PodSyncStates {
   /** Returns the state of a pod, and creates it on first use. */
-  of(pod: JsonObject, now: number): PodClock;
+  getOrCreate(pod: JsonObject, now: number): PodSyncState;
   forget(location: { readonly namespace: string; readonly name: string }): void;
 }
 
 /** Creates the per-pod state. Pods of one owner get start times that are `podStartMs` apart. */
-export function openPodClocks(podStartMs: number): PodClocks {
-  const clocks = new Map<string, PodClock>();
+export function createPodSyncStates(podStartMs: number): PodSyncStates {
+  const states = new Map<string, PodSyncState>();
   const lastStartByOwner = new Map<string, number>();
 
-  function nextSlot(pod: JsonObject, now: number): number {
+  function nextStartMs(pod: JsonObject, now: number): number {
     const ownerUid = textAt(controllerOf(pod), "uid") ?? uidOf(pod);
-    const slot = Math.max(now, lastStartByOwner.get(ownerUid) ?? 0) + podStartMs;
-    for (const [other, last] of lastStartByOwner) if (last < now) lastStartByOwner.delete(other);
-    lastStartByOwner.set(ownerUid, slot);
-    return slot;
+    const startMs = Math.max(now, lastStartByOwner.get(ownerUid) ?? 0) + podStartMs;
+    for (const [otherUid, lastStartMs] of lastStartByOwner)
+      if (lastStartMs < now) lastStartByOwner.delete(otherUid);
+    lastStartByOwner.set(ownerUid, startMs);
+    return startMs;
   }
 
   return {
-    of: (pod, now) => {
+    getOrCreate: (pod, now) => {
       const key = keyOf(idOf(pod));
-      const known = clocks.get(key);
-      if (known?.uid === uidOf(pod)) return known;
-      const clock = { uid: uidOf(pod), nextAttemptMs: nextSlot(pod, now), failures: 0 };
-      clocks.set(key, clock);
-      return clock;
+      const existing = states.get(key);
+      if (existing?.uid === uidOf(pod)) return existing;
+      const syncState = { uid: uidOf(pod), nextAttemptMs: nextStartMs(pod, now), failures: 0 };
+      states.set(key, syncState);
+      return syncState;
     },
-    forget: (location) => void clocks.delete(keyOf(location)),
+    forget: (location) => void states.delete(keyOf(location)),
   };
 }
 

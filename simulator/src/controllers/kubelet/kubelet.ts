@@ -1,88 +1,106 @@
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
-import { CONFIG_MAPS, isOf, NODES, PODS, SECRETS } from "../../kinds/model/collections.ts";
+import {
+  CONFIG_MAPS,
+  isInCollection,
+  NODES,
+  PODS,
+  SECRETS,
+} from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
-import { isFinished, nodeOf } from "../pods/pod-state.ts";
+import { isFinished, nodeNameOf } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
 import { normalEvent, writeStatus } from "../runtime/writes.ts";
 import { imageBehaviour } from "./container-start.ts";
-import { openPodClocks, type PodSync } from "./kubelet-state.ts";
-import { isStarted, keepRunning, startPod, stopPod } from "./pod-lifecycle.ts";
-import { containersOf, podStatus, waiting } from "./pod-status.ts";
+import { createPodSyncStates, type PodSync } from "./kubelet-state.ts";
+import { isStarted, syncRunningPod, startPod, stopPod } from "./pod-lifecycle.ts";
+import { containersOf, podStatus, waitingStatus } from "./pod-status.ts";
 
 /**
  * Simulates the pod lifecycle on all nodes. No container really runs.
  * @see https://kubernetes.io/docs/reference/command-line-tools-reference/kubelet/
  */
 export function kubelet(pace: Pace): Controller {
-  const clocks = openPodClocks(pace.podStartMs);
-  const pulled = new Set<string>();
+  const syncStates = createPodSyncStates(pace.podStartMs);
+  const pulledImages = new Set<string>();
   return {
     name: "kubelet",
     userAgent: "kubelet",
-    concerns,
-    decide: (location, view) => {
+    affectedObjects,
+    reconcile: (location, view) => {
       const pod = view.get(location);
       if (pod === undefined) {
-        clocks.forget(location);
+        syncStates.forget(location);
         return NO_WRITES;
       }
-      const clock = clocks.of(pod, view.now);
-      return decidePod({ pod, view, pace, pulled, clock, hostIp: hostIpOf(pod, view) });
+      const syncState = syncStates.getOrCreate(pod, view.now);
+      return syncPod({ pod, view, pace, pulledImages, syncState, hostIp: hostIpOf(pod, view) });
     },
   };
 }
 
-function concerns(
-  { place: location, kind, object }: Change,
+function affectedObjects(
+  { location, kind, object }: Change,
   view: ClusterView,
 ): readonly ObjectLocation[] {
-  if (isOf(location, PODS)) {
-    return nodeOf(object) !== "" || isTerminating(object) || kind === "deleted" ? [location] : [];
+  if (isInCollection(location, PODS)) {
+    return nodeNameOf(object) !== "" || isTerminating(object) || kind === "deleted"
+      ? [location]
+      : [];
   }
-  if (kind === "deleted" || !(isOf(location, CONFIG_MAPS) || isOf(location, SECRETS))) return [];
+  if (
+    kind === "deleted" ||
+    !(isInCollection(location, CONFIG_MAPS) || isInCollection(location, SECRETS))
+  )
+    return [];
   return view
     .list(PODS, location.namespace)
-    .filter((pod) => nodeOf(pod) !== "" && textAt(pod, "status", "phase") === "Pending")
+    .filter((pod) => nodeNameOf(pod) !== "" && textAt(pod, "status", "phase") === "Pending")
     .map((pod) => ({ ...PODS, namespace: location.namespace, name: idOf(pod).name }));
 }
 
-function decidePod(sync: PodSync): Decision {
+function syncPod(sync: PodSync): ReconcileResult {
   const { pod } = sync;
   if (isTerminating(pod)) return stopPod(sync);
-  if (isFinished(pod) || nodeOf(pod) === "") return NO_WRITES;
-  if (textAt(pod, "status", "startTime") === undefined) return admit(sync);
-  return isStarted(pod) ? keepRunning(sync) : startPod(sync);
+  if (isFinished(pod) || nodeNameOf(pod) === "") return NO_WRITES;
+  if (textAt(pod, "status", "startTime") === undefined) return writeInitialStatus(sync);
+  return isStarted(pod) ? syncRunningPod(sync) : startPod(sync);
 }
 
 /** Writes the first status of a newly scheduled pod, with all containers waiting. */
-function admit({ pod, pulled, view, hostIp, clock }: PodSync): Decision {
-  const inits = containersOf(pod, "initContainers");
-  const reason = inits.length === 0 ? "ContainerCreating" : "PodInitializing";
-  const observed = {
-    containers: containersOf(pod, "containers").map((each) => waiting(each, reason)),
-    initContainers: inits.map((each) => waiting(each, "PodInitializing")),
+function writeInitialStatus({
+  pod,
+  pulledImages,
+  view,
+  hostIp,
+  syncState,
+}: PodSync): ReconcileResult {
+  const initSpecs = containersOf(pod, "initContainers");
+  const reason = initSpecs.length === 0 ? "ContainerCreating" : "PodInitializing";
+  const statuses = {
+    containers: containersOf(pod, "containers").map((each) => waitingStatus(each, reason)),
+    initContainers: initSpecs.map((each) => waitingStatus(each, "PodInitializing")),
   };
-  const images = [...inits, ...containersOf(pod, "containers")]
+  const images = [...initSpecs, ...containersOf(pod, "containers")]
     .map((each) => each.image)
-    .filter((image) => imageBehaviour(image) === "runs" && !pulled.has(image));
+    .filter((image) => imageBehaviour(image) === "runs" && !pulledImages.has(image));
   return {
     writes: [
-      ...writeStatus(pod, podStatus(pod, observed, { now: view.now, hostIp })),
+      ...writeStatus(pod, podStatus(pod, statuses, { now: view.now, hostIp })),
       ...images.map((image) => normalEvent(pod, "Pulling", `Pulling image "${image}"`)),
     ],
-    requeueAfterMs: clock.nextAttemptMs - view.now,
+    requeueAfterMs: syncState.nextAttemptMs - view.now,
   };
 }
 
 function hostIpOf(pod: JsonObject, view: ClusterView): string {
-  const node = view.get({ ...NODES, namespace: "", name: nodeOf(pod) });
+  const node = view.get({ ...NODES, namespace: "", name: nodeNameOf(pod) });
   const address = listAt(node, "status", "addresses").find(
     (each) => textAt(each, "type") === "InternalIP",
   );

@@ -5,18 +5,18 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { timeOf } from "../../base/time-text.ts";
+import { parseTimestamp } from "../../base/time-text.ts";
 import { PODS } from "../../kinds/model/collections.ts";
-import { isFinished, nodeOf } from "../pods/pod-state.ts";
-import { type ClusterView, type Decision, NO_WRITES } from "../runtime/controller.ts";
+import { isFinished, nodeNameOf } from "../pods/pod-state.ts";
+import { type ClusterView, type ReconcileResult, NO_WRITES } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
-import { backOffAfter } from "../runtime/pace.ts";
+import { backoffDelayMs } from "../runtime/pace.ts";
 import { normalEvent, remove, type Write, warningEvent, writeStatus } from "../runtime/writes.ts";
 import {
   findMissingReference,
   type MissingReference,
   type StartAttempt,
-  type StartedContainer,
+  type StartResult,
   startContainer,
 } from "./container-start.ts";
 import type { PodSync } from "./kubelet-state.ts";
@@ -28,42 +28,47 @@ import {
   lastStatuses,
   podStatus,
   restartCount,
-  terminated,
-  waiting,
+  terminatedStatus,
+  waitingStatus,
 } from "./pod-status.ts";
 
 /** Whether no container of a pod is waiting to start or restart. */
 export function isStarted(pod: JsonObject): boolean {
-  const inits = containersOf(pod, "initContainers");
+  const initSpecs = containersOf(pod, "initContainers");
   return (
-    inits.every(({ last }) => last !== undefined && isInitialized(last)) &&
+    initSpecs.every(({ lastStatus }) => lastStatus !== undefined && isInitialized(lastStatus)) &&
     containersOf(pod, "containers").every(
-      ({ last }) => last !== undefined && valueAt(last, "state", "waiting") === undefined,
+      ({ lastStatus }) =>
+        lastStatus !== undefined && valueAt(lastStatus, "state", "waiting") === undefined,
     )
   );
 }
 
 /** Starts the init containers and then the others, once the pod is due and its references exist. */
-export function startPod(sync: PodSync): Decision {
-  const { pod, view, clock } = sync;
-  if (containersOf(pod, "containers").some(hasOtherImage)) {
-    clock.failures = 0;
-    clock.nextAttemptMs = Math.min(clock.nextAttemptMs, view.now);
+export function startPod(sync: PodSync): ReconcileResult {
+  const { pod, view, syncState } = sync;
+  if (containersOf(pod, "containers").some(hasImageChanged)) {
+    syncState.failures = 0;
+    syncState.nextAttemptMs = Math.min(syncState.nextAttemptMs, view.now);
   }
-  if (view.now < clock.nextAttemptMs) {
-    return { writes: [], requeueAfterMs: clock.nextAttemptMs - view.now };
+  if (view.now < syncState.nextAttemptMs) {
+    return { writes: [], requeueAfterMs: syncState.nextAttemptMs - view.now };
   }
-  const missing = findMissingReference(pod, view);
-  if (missing !== undefined) return reportMissing(sync, missing);
-  const inits = containersOf(pod, "initContainers");
-  const hasInits = inits.some(({ last }) => last === undefined || !isInitialized(last));
-  return hasInits ? startInits(sync, inits) : startMain(sync);
+  const missingReference = findMissingReference(pod, view);
+  if (missingReference !== undefined) return reportMissingReference(sync, missingReference);
+  const initSpecs = containersOf(pod, "initContainers");
+  const hasPendingInitContainers = initSpecs.some(
+    ({ lastStatus }) => lastStatus === undefined || !isInitialized(lastStatus),
+  );
+  return hasPendingInitContainers
+    ? startInitContainers(sync, initSpecs)
+    : startMainContainers(sync);
 }
 
-function startMain(sync: PodSync): Decision {
+function startMainContainers(sync: PodSync): ReconcileResult {
   const { pod } = sync;
   const started = containersOf(pod, "containers").map((each) =>
-    isWaiting(each) ? startContainer(each, attemptOf(sync)) : unchanged(each),
+    isWaiting(each) ? startContainer(each, attemptOf(sync)) : unchangedResult(each),
   );
   const initContainers = lastStatuses(containersOf(pod, "initContainers"));
   return recordAttempt(sync, started, {
@@ -73,72 +78,79 @@ function startMain(sync: PodSync): Decision {
 }
 
 /** Starts init containers in order. One that fails blocks the rest. */
-function startInits(sync: PodSync, inits: readonly Container[]): Decision {
-  const { pod, view, clock, pace } = sync;
-  const started: StartedContainer[] = [];
-  for (const each of inits) {
+function startInitContainers(sync: PodSync, initSpecs: readonly Container[]): ReconcileResult {
+  const { pod, view, syncState, pace } = sync;
+  const started: StartResult[] = [];
+  for (const each of initSpecs) {
     const isBlocked = started.some(({ status }) => !isInitialized(status));
-    started.push(isBlocked ? waitingStill(each) : startInit(each, sync));
+    started.push(isBlocked ? stillWaitingResult(each) : startInitContainer(each, sync));
   }
-  const isDone = started.every(({ status }) => isInitialized(status));
+  const areAllInitialized = started.every(({ status }) => isInitialized(status));
   const containers = containersOf(pod, "containers").map((each) =>
-    waiting(each, "PodInitializing"),
+    waitingStatus(each, "PodInitializing"),
   );
   const initContainers = started.map((each) => each.status);
   const decision = recordAttempt(sync, started, { containers, initContainers });
-  if (!isDone) return decision;
-  clock.nextAttemptMs = view.now + pace.podStartMs / 2;
+  if (!areAllInitialized) return decision;
+  syncState.nextAttemptMs = view.now + pace.podStartMs / 2;
   return { ...decision, requeueAfterMs: pace.podStartMs / 2 };
 }
 
-function startInit(container: Container, sync: PodSync): StartedContainer {
-  if (container.last !== undefined && isInitialized(container.last)) return unchanged(container);
+function startInitContainer(container: Container, sync: PodSync): StartResult {
+  if (container.lastStatus !== undefined && isInitialized(container.lastStatus))
+    return unchangedResult(container);
   const started = startContainer(container, attemptOf(sync));
   const isSidecar = textAt(container.spec, "restartPolicy") === "Always";
   if (valueAt(started.status, "state", "running") === undefined || isSidecar) return started;
-  const status = { ...terminated(container, 0, sync.view.now), ready: true };
+  const status = { ...terminatedStatus(container, 0, sync.view.now), ready: true };
   return { ...started, status };
 }
 
 /** Writes the result of a start attempt, and schedules a retry if it failed. */
 function recordAttempt(
   sync: PodSync,
-  started: readonly StartedContainer[],
-  observed: ContainerStatuses,
-): Decision {
-  const { pod, view, clock, pace, pulled, hostIp } = sync;
+  started: readonly StartResult[],
+  statuses: ContainerStatuses,
+): ReconcileResult {
+  const { pod, view, syncState, pace, pulledImages, hostIp } = sync;
   const podIp = textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp);
-  const status = podStatus(pod, { ...observed, podIp }, { now: view.now, hostIp });
+  const status = podStatus(pod, { ...statuses, podIp }, { now: view.now, hostIp });
   for (const { status: each } of started) {
-    if (valueAt(each, "state", "running") !== undefined) pulled.add(textAt(each, "image") ?? "");
+    if (valueAt(each, "state", "running") !== undefined)
+      pulledImages.add(textAt(each, "image") ?? "");
   }
   const writes = [...writeStatus(pod, status), ...started.flatMap((each) => each.events)];
-  const stuck = started.find((each) => each.isStuck);
-  if (stuck === undefined) {
-    clock.failures = 0;
+  const failedResult = started.find((each) => each.needsRetry);
+  if (failedResult === undefined) {
+    syncState.failures = 0;
     return { writes };
   }
-  clock.failures += 1;
-  const isPulling = textAt(stuck.status, "state", "waiting", "reason") === "ErrImagePull";
-  const rounds = Math.max(1, Math.ceil(clock.failures / 2));
-  const wait = isPulling ? pace.podStartMs : backOffAfter(rounds, pace.backOffMs);
-  clock.nextAttemptMs = view.now + wait;
-  return { writes, requeueAfterMs: wait };
+  syncState.failures += 1;
+  const isPullError = textAt(failedResult.status, "state", "waiting", "reason") === "ErrImagePull";
+  const backoffStep = Math.max(1, Math.ceil(syncState.failures / 2));
+  const delayMs = isPullError ? pace.podStartMs : backoffDelayMs(backoffStep, pace.backOffMs);
+  syncState.nextAttemptMs = view.now + delayMs;
+  return { writes, requeueAfterMs: delayMs };
 }
 
 /** Reports a missing reference once. Creating the object requeues the pod. */
-function reportMissing(sync: PodSync, { kind, of, message }: MissingReference): Decision {
-  const { pod, view, clock, hostIp } = sync;
-  const isNewMessage = clock.lastMessage !== message;
-  clock.lastMessage = message;
+function reportMissingReference(
+  sync: PodSync,
+  { kind, consumerName, message }: MissingReference,
+): ReconcileResult {
+  const { pod, view, syncState, hostIp } = sync;
+  const isNewMessage = syncState.lastMessage !== message;
+  syncState.lastMessage = message;
   if (kind === "volume") {
-    const text = `MountVolume.SetUp failed for volume "${of}" : ${message}`;
+    const text = `MountVolume.SetUp failed for volume "${consumerName}" : ${message}`;
     return isNewMessage ? { writes: [warningEvent(pod, "FailedMount", text)] } : NO_WRITES;
   }
-  const observed = {
-    containers: containersOf(pod, "containers").map((each) => withConfigError(each, of, message)),
+  const statuses = {
+    containers: containersOf(pod, "containers").map((each) =>
+      withConfigError(each, consumerName, message),
+    ),
     initContainers: containersOf(pod, "initContainers").map((each) =>
-      withConfigError(each, of, message),
+      withConfigError(each, consumerName, message),
     ),
     podIp: textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp),
   };
@@ -146,41 +158,47 @@ function reportMissing(sync: PodSync, { kind, of, message }: MissingReference): 
     ? [warningEvent(pod, "Failed", `Error: ${message}`)]
     : [];
   return {
-    writes: [...writeStatus(pod, podStatus(pod, observed, { now: view.now, hostIp })), ...events],
+    writes: [...writeStatus(pod, podStatus(pod, statuses, { now: view.now, hostIp })), ...events],
   };
 }
 
 /** Sets `CreateContainerConfigError` on the affected container, and on any without a status. */
-function withConfigError(container: Container, of: string, message: string): JsonObject {
-  return container.name === of || container.last === undefined
-    ? waiting(container, "CreateContainerConfigError", message)
-    : container.last;
+function withConfigError(container: Container, consumerName: string, message: string): JsonObject {
+  return container.name === consumerName || container.lastStatus === undefined
+    ? waitingStatus(container, "CreateContainerConfigError", message)
+    : container.lastStatus;
 }
 
-function attemptOf({ pod, view, clock, pace, pulled }: PodSync): StartAttempt {
-  return { pod, now: view.now, failures: clock.failures, backOffMs: pace.backOffMs, pulled };
-}
-
-function isWaiting({ last }: Container): boolean {
-  return last === undefined || valueAt(last, "state", "waiting") !== undefined;
-}
-
-function unchanged(container: Container): StartedContainer {
+function attemptOf({ pod, view, syncState, pace, pulledImages }: PodSync): StartAttempt {
   return {
-    status: container.last ?? waiting(container, "PodInitializing"),
-    events: [],
-    isStuck: false,
+    pod,
+    now: view.now,
+    failures: syncState.failures,
+    backOffMs: pace.backOffMs,
+    pulledImages,
   };
 }
 
-function waitingStill(container: Container): StartedContainer {
-  return { status: waiting(container, "PodInitializing"), events: [], isStuck: false };
+function isWaiting({ lastStatus }: Container): boolean {
+  return lastStatus === undefined || valueAt(lastStatus, "state", "waiting") !== undefined;
+}
+
+function unchangedResult(container: Container): StartResult {
+  return {
+    status: container.lastStatus ?? waitingStatus(container, "PodInitializing"),
+    events: [],
+    needsRetry: false,
+  };
+}
+
+function stillWaitingResult(container: Container): StartResult {
+  return { status: waitingStatus(container, "PodInitializing"), events: [], needsRetry: false };
 }
 
 /** The first free address in 10.244.0.0/16, or the node's address for a `hostNetwork` pod. */
 function choosePodIp(pod: JsonObject, view: ClusterView, hostIp: string): string {
   if (valueAt(pod, "spec", "hostNetwork") === true) return hostIp;
-  const used = new Set(
+  const usedIps = new Set(
     view
       .list(PODS)
       .filter((each) => !isFinished(each))
@@ -188,7 +206,7 @@ function choosePodIp(pod: JsonObject, view: ClusterView, hostIp: string): string
   );
   for (let index = 2; index < 65_534; index += 1) {
     const ip = `10.244.${index >> 8}.${index & 255}`;
-    if (!used.has(ip)) return ip;
+    if (!usedIps.has(ip)) return ip;
   }
   return hostIp;
 }
@@ -197,26 +215,31 @@ function choosePodIp(pod: JsonObject, view: ClusterView, hostIp: string): string
  * Syncs a running pod. It restarts containers whose image changed, and completes the containers of
  * a Job.
  */
-export function keepRunning(sync: PodSync): Decision {
+export function syncRunningPod(sync: PodSync): ReconcileResult {
   const containers = containersOf(sync.pod, "containers");
-  if (containers.some(hasOtherImage)) return restart(sync, containers);
-  return textAt(controllerOf(sync.pod), "kind") === "Job" ? finish(sync, containers) : NO_WRITES;
+  if (containers.some(hasImageChanged)) return restartChangedContainers(sync, containers);
+  return textAt(controllerOf(sync.pod), "kind") === "Job"
+    ? completeJobContainers(sync, containers)
+    : NO_WRITES;
 }
 
-function hasOtherImage({ image, last }: Container): boolean {
-  return last !== undefined && textAt(last, "image") !== image;
+function hasImageChanged({ image, lastStatus }: Container): boolean {
+  return lastStatus !== undefined && textAt(lastStatus, "image") !== image;
 }
 
 /** Sets the changed containers back to waiting. The next sync starts them. */
-function restart(sync: PodSync, containers: readonly Container[]): Decision {
-  const { pod, view, clock } = sync;
-  clock.failures = 0;
-  clock.nextAttemptMs = view.now;
-  const changed = containers.filter(hasOtherImage);
+function restartChangedContainers(
+  sync: PodSync,
+  containers: readonly Container[],
+): ReconcileResult {
+  const { pod, view, syncState } = sync;
+  syncState.failures = 0;
+  syncState.nextAttemptMs = view.now;
+  const changed = containers.filter(hasImageChanged);
   const statuses = containers.map((each) =>
-    hasOtherImage(each)
-      ? { ...waiting(each, "ContainerCreating"), restartCount: restartCount(each) + 1 }
-      : (each.last ?? waiting(each, "ContainerCreating")),
+    hasImageChanged(each)
+      ? { ...waitingStatus(each, "ContainerCreating"), restartCount: restartCount(each) + 1 }
+      : (each.lastStatus ?? waitingStatus(each, "ContainerCreating")),
   );
   const events = changed.map(({ name }) =>
     normalEvent(pod, "Killing", `Container ${name} definition changed, will be restarted`),
@@ -224,18 +247,20 @@ function restart(sync: PodSync, containers: readonly Container[]): Decision {
   return { writes: [...writeContainers(sync, statuses), ...events], requeueAfterMs: 0 };
 }
 
-function finish(sync: PodSync, containers: readonly Container[]): Decision {
-  const { view, clock, pace } = sync;
+function completeJobContainers(sync: PodSync, containers: readonly Container[]): ReconcileResult {
+  const { view, syncState, pace } = sync;
   const started = Math.max(
-    ...containers.map(({ last }) => timeOf(textAt(last, "state", "running", "startedAt")) ?? 0),
+    ...containers.map(
+      ({ lastStatus }) => parseTimestamp(textAt(lastStatus, "state", "running", "startedAt")) ?? 0,
+    ),
   );
-  const finishAt = clock.finishAt ?? Math.max(started, view.now - 1_000) + pace.jobRunMs;
-  clock.finishAt = finishAt;
+  const finishAt = syncState.finishAt ?? Math.max(started, view.now - 1_000) + pace.jobRunMs;
+  syncState.finishAt = finishAt;
   if (view.now < finishAt) return { writes: [], requeueAfterMs: finishAt - view.now };
   const statuses = containers.map((each) =>
-    valueAt(each.last, "state", "terminated") === undefined
-      ? terminated(each, 0, view.now)
-      : (each.last ?? {}),
+    valueAt(each.lastStatus, "state", "terminated") === undefined
+      ? terminatedStatus(each, 0, view.now)
+      : (each.lastStatus ?? {}),
   );
   return { writes: writeContainers(sync, statuses) };
 }
@@ -252,22 +277,23 @@ function writeContainers(
 }
 
 /** Exit code of a container that was killed. */
-const KILLED = 137;
+const KILLED_EXIT_CODE = 137;
 
 /**
  * Stops a terminating pod within its grace period, and then deletes it. A pod with finalizers
  * remains, in the phase `Failed`.
  * @see https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
  */
-export function stopPod(sync: PodSync): Decision {
-  const { pod, view, clock } = sync;
-  const isOver = isFinished(pod) || nodeOf(pod) === "";
-  const events = clock.stopAt === undefined && !isOver ? killing(sync) : [];
-  clock.stopAt ??= view.now + (isOver ? 0 : stopTimeMs(sync));
-  if (view.now < clock.stopAt) return { writes: events, requeueAfterMs: clock.stopAt - view.now };
-  const isHeld = listAt(pod, "metadata", "finalizers").length > 0;
-  if (!isHeld) return { writes: [...events, remove(pod, { gracePeriodSeconds: 0 })] };
-  return isOver ? NO_WRITES : { writes: [...events, ...end(sync)] };
+export function stopPod(sync: PodSync): ReconcileResult {
+  const { pod, view, syncState } = sync;
+  const isNotRunning = isFinished(pod) || nodeNameOf(pod) === "";
+  const events = syncState.stopAt === undefined && !isNotRunning ? killingEvents(sync) : [];
+  syncState.stopAt ??= view.now + (isNotRunning ? 0 : stopTimeMs(sync));
+  if (view.now < syncState.stopAt)
+    return { writes: events, requeueAfterMs: syncState.stopAt - view.now };
+  const hasFinalizers = listAt(pod, "metadata", "finalizers").length > 0;
+  if (!hasFinalizers) return { writes: [...events, remove(pod, { gracePeriodSeconds: 0 })] };
+  return isNotRunning ? NO_WRITES : { writes: [...events, ...writeKilledStatus(sync)] };
 }
 
 function stopTimeMs({ pod, pace }: PodSync): number {
@@ -275,16 +301,16 @@ function stopTimeMs({ pod, pace }: PodSync): number {
   return Math.min(pace.podStopMs, seconds * 1000);
 }
 
-function killing({ pod }: PodSync): readonly Write[] {
+function killingEvents({ pod }: PodSync): readonly Write[] {
   return containersOf(pod, "containers")
-    .filter(({ last }) => last?.["started"] === true)
+    .filter(({ lastStatus }) => lastStatus?.["started"] === true)
     .map(({ name }) => normalEvent(pod, "Killing", `Stopping container ${name}`));
 }
 
-function end(sync: PodSync): readonly Write[] {
+function writeKilledStatus(sync: PodSync): readonly Write[] {
   const { pod, view } = sync;
   const containers = containersOf(pod, "containers").map((each) =>
-    terminated(each, KILLED, view.now),
+    terminatedStatus(each, KILLED_EXIT_CODE, view.now),
   );
   return writeContainers(sync, containers);
 }

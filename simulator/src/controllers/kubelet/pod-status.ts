@@ -10,9 +10,9 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { generationOf } from "../../../../src/core/model/object/live-object.ts";
-import { conditionsOf, findCondition, keepTransition } from "../../base/conditions.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { timeText } from "../../base/time-text.ts";
+import { conditionsOf, findCondition, keepTransitionTime } from "../../base/conditions.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
 
 /** The containers of a pod, each with its last status. */
 export function containersOf(
@@ -22,13 +22,13 @@ export function containersOf(
   const statuses = listAt(pod, "status", statusField(field)).filter(isJsonObject);
   return listAt(pod, "spec", field).map((spec) => {
     const name = textAt(spec, "name") ?? "";
-    const last = statuses.find((each) => textAt(each, "name") === name);
-    return { name, image: textAt(spec, "image") ?? "", spec, last };
+    const lastStatus = statuses.find((each) => textAt(each, "name") === name);
+    return { name, image: textAt(spec, "image") ?? "", spec, lastStatus };
   });
 }
 
 export function lastStatuses(containers: readonly Container[]): readonly JsonObject[] {
-  return containers.map(({ last }) => last).filter((each) => each !== undefined);
+  return containers.map(({ lastStatus }) => lastStatus).filter((each) => each !== undefined);
 }
 
 /** The container statuses of a pod, from which its phase and conditions follow. */
@@ -52,14 +52,14 @@ export function podStatus(
   const ip = podIp ?? textAt(pod, "status", "podIP");
   return {
     ...objectAt(pod, "status"),
-    ...definedOnly({
+    ...omitUndefined({
       observedGeneration: generationOf(pod),
       phase,
       hostIP: hostIp,
       hostIPs: [{ ip: hostIp }],
       podIP: ip,
       podIPs: ip === undefined ? undefined : [{ ip }],
-      startTime: textAt(pod, "status", "startTime") ?? timeText(now),
+      startTime: textAt(pod, "status", "startTime") ?? formatTimestamp(now),
       containerStatuses: containers,
       initContainerStatuses: initContainers.length === 0 ? undefined : initContainers,
     }),
@@ -84,14 +84,16 @@ function phaseOf(
   initContainers: readonly JsonObject[],
 ): string {
   if (!initContainers.every(isInitialized)) {
-    const isOver = initContainers.some(
+    const hasInitFailure = initContainers.some(
       (each) => exitCodeOf(each) !== undefined && exitCodeOf(each) !== 0,
     );
-    return isOver && textAt(pod, "spec", "restartPolicy") === "Never" ? "Failed" : "Pending";
+    return hasInitFailure && textAt(pod, "spec", "restartPolicy") === "Never"
+      ? "Failed"
+      : "Pending";
   }
-  const codes = containers.map(exitCodeOf);
-  if (codes.every((code) => code === 0)) return "Succeeded";
-  if (codes.every((code) => code !== undefined)) return "Failed";
+  const exitCodes = containers.map(exitCodeOf);
+  if (exitCodes.every((code) => code === 0)) return "Succeeded";
+  if (exitCodes.every((code) => code !== undefined)) return "Failed";
   const neverRan = containers.some(
     (each) =>
       valueAt(each, "state", "waiting") !== undefined &&
@@ -114,53 +116,63 @@ function conditionsFor(
   observed: PodObservation,
   now: number,
 ): readonly JsonObject[] {
-  const unready = namesOf(observed.containers.filter((each) => each["ready"] !== true));
-  const incomplete = namesOf(observed.initContainers.filter((each) => !isInitialized(each)));
-  const ready = readiness(observed.phase, unready);
-  const wanted: readonly JsonObject[] = [
+  const unreadyNames = namesOf(observed.containers.filter((each) => each["ready"] !== true));
+  const incompleteNames = namesOf(observed.initContainers.filter((each) => !isInitialized(each)));
+  const ready = readiness(observed.phase, unreadyNames);
+  const desired: readonly JsonObject[] = [
     { type: "PodReadyToStartContainers", status: observed.hasIp ? "True" : "False" },
-    incomplete === ""
+    incompleteNames === ""
       ? { type: "Initialized", status: "True" }
       : {
           type: "Initialized",
           status: "False",
           reason: "ContainersNotInitialized",
-          message: `containers with incomplete status: [${incomplete}]`,
+          message: `containers with incomplete status: [${incompleteNames}]`,
         },
     { type: "Ready", ...ready },
     { type: "ContainersReady", ...ready },
     { type: "PodScheduled", status: "True" },
   ];
-  const old = conditionsOf(pod);
-  const kept = old.filter(
-    (each) => findCondition(wanted, textAt(each, "type") ?? "") === undefined,
+  const oldConditions = conditionsOf(pod);
+  const otherConditions = oldConditions.filter(
+    (each) => findCondition(desired, textAt(each, "type") ?? "") === undefined,
   );
-  return [...kept, ...wanted.map((each) => written(each, { pod, old, now }))];
+  return [
+    ...otherConditions,
+    ...desired.map((each) => completeCondition(each, { pod, oldConditions, now })),
+  ];
 }
 
-function readiness(phase: string, unready: string): JsonObject {
+function readiness(phase: string, unreadyNames: string): JsonObject {
   if (phase === "Succeeded") return { status: "False", reason: "PodCompleted" };
   if (phase === "Failed") return { status: "False", reason: "PodFailed" };
-  if (unready === "") return { status: "True" };
-  const message = `containers with unready status: [${unready}]`;
+  if (unreadyNames === "") return { status: "True" };
+  const message = `containers with unready status: [${unreadyNames}]`;
   return { status: "False", reason: "ContainersNotReady", message };
 }
 
-function written(
+function completeCondition(
   condition: JsonObject,
   {
     pod,
-    old,
+    oldConditions,
     now,
-  }: { readonly pod: JsonObject; readonly old: readonly JsonObject[]; readonly now: number },
+  }: {
+    readonly pod: JsonObject;
+    readonly oldConditions: readonly JsonObject[];
+    readonly now: number;
+  },
 ): JsonObject {
-  const whole = {
+  const completed = {
     ...condition,
     observedGeneration: generationOf(pod) ?? 1,
     lastProbeTime: null,
-    lastTransitionTime: timeText(now),
+    lastTransitionTime: formatTimestamp(now),
   };
-  return keepTransition(findCondition(old, textAt(condition, "type") ?? ""), whole);
+  return keepTransitionTime(
+    findCondition(oldConditions, textAt(condition, "type") ?? ""),
+    completed,
+  );
 }
 
 function namesOf(statuses: readonly JsonObject[]): string {
@@ -176,36 +188,36 @@ export interface Container {
   readonly name: string;
   readonly image: string;
   readonly spec: Json;
-  readonly last: JsonObject | undefined;
+  readonly lastStatus: JsonObject | undefined;
 }
 
 /** The status of a waiting container. Its `lastState` is kept. */
-export function waiting(container: Container, reason: string, message?: string): JsonObject {
-  const text = message === undefined ? { reason } : { message, reason };
-  return { ...common(container), started: false, state: { waiting: text } };
+export function waitingStatus(container: Container, reason: string, message?: string): JsonObject {
+  const waitingState = message === undefined ? { reason } : { message, reason };
+  return { ...baseStatus(container), started: false, state: { waiting: waitingState } };
 }
 
-export function running(container: Container, now: number): JsonObject {
+export function runningStatus(container: Container, now: number): JsonObject {
   return {
-    ...common(container),
-    ...identity(container),
+    ...baseStatus(container),
+    ...containerIds(container),
     ready: true,
     started: true,
-    state: { running: { startedAt: timeText(now) } },
+    state: { running: { startedAt: formatTimestamp(now) } },
   };
 }
 
-export function terminated(container: Container, exitCode: number, now: number): JsonObject {
+export function terminatedStatus(container: Container, exitCode: number, now: number): JsonObject {
   return {
-    ...common(container),
-    ...identity(container),
+    ...baseStatus(container),
+    ...containerIds(container),
     started: false,
-    state: { terminated: ending(container, exitCode, now) },
+    state: { terminated: terminatedState(container, exitCode, now) },
   };
 }
 
 /** The status of a container in `CrashLoopBackOff`. */
-export function crashed(
+export function crashLoopStatus(
   container: Container,
   {
     message,
@@ -214,9 +226,9 @@ export function crashed(
   }: { readonly message: string; readonly restarts: number; readonly now: number },
 ): JsonObject {
   return {
-    ...common(container),
-    ...identity(container),
-    lastState: { terminated: ending(container, 1, now) },
+    ...baseStatus(container),
+    ...containerIds(container),
+    lastState: { terminated: terminatedState(container, 1, now) },
     restartCount: restarts,
     started: false,
     state: { waiting: { message, reason: "CrashLoopBackOff" } },
@@ -224,14 +236,14 @@ export function crashed(
 }
 
 export function restartCount(container: Container): number {
-  return numberAt(container.last, "restartCount") ?? 0;
+  return numberAt(container.lastStatus, "restartCount") ?? 0;
 }
 
-function common(container: Container): JsonObject {
+function baseStatus(container: Container): JsonObject {
   return {
     image: container.image,
     imageID: "",
-    lastState: container.last?.["lastState"] ?? {},
+    lastState: container.lastStatus?.["lastState"] ?? {},
     name: container.name,
     ready: false,
     restartCount: restartCount(container),
@@ -239,7 +251,7 @@ function common(container: Container): JsonObject {
 }
 
 /** Fake ids in containerd's format, derived from the names. */
-function identity(container: Container): JsonObject {
+function containerIds(container: Container): JsonObject {
   const { name, image } = container;
   return {
     containerID: `containerd://${sha256(`${name} ${image} ${restartCount(container)}`)}`,
@@ -247,17 +259,18 @@ function identity(container: Container): JsonObject {
   };
 }
 
-function ending(container: Container, exitCode: number, now: number): JsonObject {
-  const startedAt = textAt(container.last, "state", "running", "startedAt") ?? timeText(now);
+function terminatedState(container: Container, exitCode: number, now: number): JsonObject {
+  const startedAt =
+    textAt(container.lastStatus, "state", "running", "startedAt") ?? formatTimestamp(now);
   return {
     containerID: `containerd://${sha256(`${container.name} ${container.image} ended`)}`,
     exitCode,
-    finishedAt: timeText(now),
+    finishedAt: formatTimestamp(now),
     reason: exitCode === 0 ? "Completed" : "Error",
     startedAt,
   };
 }
 
-function sha256(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
+function sha256(waitingState: string): string {
+  return createHash("sha256").update(waitingState).digest("hex");
 }

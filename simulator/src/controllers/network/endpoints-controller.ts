@@ -16,20 +16,26 @@ import {
   labelOf,
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { timeText } from "../../base/time-text.ts";
-import { ENDPOINT_SLICES, ENDPOINTS, isOf, PODS, SERVICES } from "../../kinds/model/collections.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
+import {
+  ENDPOINT_SLICES,
+  ENDPOINTS,
+  isInCollection,
+  PODS,
+  SERVICES,
+} from "../../kinds/model/collections.ts";
 import { isHeadless } from "../../kinds/network/service-fields.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
-import { hasLabels, isFinished, isReady, nodeOf } from "../pods/pod-state.ts";
+import { hasLabels, isFinished, isReady, nodeNameOf } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   generatedName,
   NO_WRITES,
 } from "../runtime/controller.ts";
-import { controlledBy, selfOrController } from "../runtime/ownership.ts";
+import { newControllerRef, selfOrController } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 const MANAGED_BY = "endpoints.kubernetes.io/managed-by";
@@ -39,8 +45,8 @@ export function endpointsController(): Controller {
   return {
     name: "endpoint-controller",
     userAgent: "kube-controller-manager",
-    concerns: (change, view) => concerns(change, view, ENDPOINTS),
-    decide: decideEndpoints,
+    affectedObjects: (change, view) => affectedObjects(change, view, ENDPOINTS),
+    reconcile: reconcileEndpoints,
   };
 }
 
@@ -49,23 +55,24 @@ export function endpointSliceController(): Controller {
   return {
     name: "endpoint-slice-controller",
     userAgent: "kube-controller-manager",
-    concerns: (change, view) => concerns(change, view, ENDPOINT_SLICES),
-    decide: decideSlices,
+    affectedObjects: (change, view) => affectedObjects(change, view, ENDPOINT_SLICES),
+    reconcile: reconcileEndpointSlices,
   };
 }
 
-function concerns(
+function affectedObjects(
   change: Change,
   view: ClusterView,
-  kept: typeof ENDPOINTS,
+  managedCollection: typeof ENDPOINTS,
 ): readonly ObjectLocation[] {
-  const { place: location, object, before } = change;
-  if (isOf(location, SERVICES)) return [location];
-  if (isOf(location, kept) && isOf(kept, ENDPOINTS)) return [{ ...location, ...SERVICES }];
-  if (isOf(location, kept)) {
+  const { location, object, before } = change;
+  if (isInCollection(location, SERVICES)) return [location];
+  if (isInCollection(location, managedCollection) && isInCollection(managedCollection, ENDPOINTS))
+    return [{ ...location, ...SERVICES }];
+  if (isInCollection(location, managedCollection)) {
     return selfOrController(change, { collection: SERVICES, kind: "Service" });
   }
-  if (!isOf(location, PODS)) return [];
+  if (!isInCollection(location, PODS)) return [];
   return view
     .list(SERVICES, location.namespace)
     .filter((service) => {
@@ -76,22 +83,23 @@ function concerns(
     .map((service) => ({ ...SERVICES, namespace: location.namespace, name: idOf(service).name }));
 }
 
-function decideEndpoints(location: ObjectLocation, view: ClusterView): Decision {
+function reconcileEndpoints(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const service = view.get(location);
   const live = view.get({ ...location, ...ENDPOINTS });
   if (service === undefined) {
-    const isOurs = live !== undefined && labelOf(live, MANAGED_BY) === "endpoint-controller";
-    return isOurs ? { writes: [remove(live)] } : NO_WRITES;
+    const isManagedByController =
+      live !== undefined && labelOf(live, MANAGED_BY) === "endpoint-controller";
+    return isManagedByController ? { writes: [remove(live)] } : NO_WRITES;
   }
   if (!hasSelector(service) || isTerminating(service)) return NO_WRITES;
-  const wanted = endpointsOf(service, podsOfService(service, view), view.now);
-  return { writes: createOrUpdate(live, wanted, ["subsets"]) };
+  const desired = endpointsOf(service, podsOfService(service, view), view.now);
+  return { writes: createOrUpdate(live, desired, ["subsets"]) };
 }
 
-function decideSlices(location: ObjectLocation, view: ClusterView): Decision {
+function reconcileEndpointSlices(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const service = view.get(location);
   if (service === undefined || !hasSelector(service) || isTerminating(service)) return NO_WRITES;
-  const [live, ...others] = view
+  const [live, ...extraSlices] = view
     .ownedBy(uidOf(service))
     .filter(
       (each) =>
@@ -100,11 +108,11 @@ function decideSlices(location: ObjectLocation, view: ClusterView): Decision {
     );
   const pods: readonly ServicePod[] = podsOfService(service, view);
   const name = live === undefined ? generatedName(`${location.name}-`, view) : idOf(live).name;
-  const wanted = endpointSlice(service, pods, { name, now: view.now });
+  const desired = endpointSlice(service, pods, { name, now: view.now });
   return {
     writes: [
-      ...createOrUpdate(live, wanted, ["endpoints", "ports"]),
-      ...others.map((each) => remove(each)),
+      ...createOrUpdate(live, desired, ["endpoints", "ports"]),
+      ...extraSlices.map((each) => remove(each)),
     ],
   };
 }
@@ -112,21 +120,21 @@ function decideSlices(location: ObjectLocation, view: ClusterView): Decision {
 /** Creates the object, or replaces the live one if its labels or one of `fields` differ. */
 function createOrUpdate(
   live: JsonObject | undefined,
-  wanted: JsonObject,
+  desired: JsonObject,
   fields: readonly string[],
 ): readonly Write[] {
-  if (live === undefined) return [create(wanted)];
+  if (live === undefined) return [create(desired)];
   const isSame =
-    isJsonEqual(objectAt(live, "metadata", "labels"), objectAt(wanted, "metadata", "labels")) &&
-    fields.every((field) => isJsonEqual(live[field] ?? null, wanted[field] ?? null));
+    isJsonEqual(objectAt(live, "metadata", "labels"), objectAt(desired, "metadata", "labels")) &&
+    fields.every((field) => isJsonEqual(live[field] ?? null, desired[field] ?? null));
   if (isSame) return [];
-  const { labels, annotations } = objectAt(wanted, "metadata") ?? {};
+  const { labels, annotations } = objectAt(desired, "metadata") ?? {};
   const metadata = {
     ...objectAt(live, "metadata"),
     labels: labels ?? {},
     annotations: annotations ?? {},
   };
-  return [replace({ ...wanted, metadata })];
+  return [replace({ ...desired, metadata })];
 }
 
 /** A pod behind a Service. */
@@ -153,13 +161,13 @@ function hasSelector(service: JsonObject): boolean {
 /** The selected pods that have an IP address, sorted by it. */
 function podsOfService(service: JsonObject, view: ClusterView): readonly ServicePod[] {
   const selector = objectAt(service, "spec", "selector") ?? {};
-  const publishesAll = valueAt(service, "spec", "publishNotReadyAddresses") === true;
+  const publishesNotReady = valueAt(service, "spec", "publishNotReadyAddresses") === true;
   return view
     .list(PODS, idOf(service).namespace)
     .filter((pod) => hasLabels(pod, selector) && !isFinished(pod))
     .flatMap((pod) => {
       const ip = textAt(pod, "status", "podIP");
-      return ip === undefined ? [] : [servicePod(pod, ip, { service, publishesAll })];
+      return ip === undefined ? [] : [servicePod(pod, ip, { service, publishesNotReady })];
     })
     .toSorted((a, b) => (a.ip < b.ip ? -1 : 1));
 }
@@ -167,16 +175,19 @@ function podsOfService(service: JsonObject, view: ClusterView): readonly Service
 function servicePod(
   pod: JsonObject,
   ip: string,
-  { service, publishesAll }: { readonly service: JsonObject; readonly publishesAll: boolean },
+  {
+    service,
+    publishesNotReady,
+  }: { readonly service: JsonObject; readonly publishesNotReady: boolean },
 ): ServicePod {
   const { namespace, name } = idOf(pod);
-  const isNamed = textAt(pod, "spec", "subdomain") === idOf(service).name;
+  const hasDnsName = textAt(pod, "spec", "subdomain") === idOf(service).name;
   return {
     ip,
-    isReady: publishesAll || isReady(pod),
+    isReady: publishesNotReady || isReady(pod),
     isTerminating: isTerminating(pod),
-    nodeName: nodeOf(pod),
-    hostname: isNamed ? textAt(pod, "spec", "hostname") : undefined,
+    nodeName: nodeNameOf(pod),
+    hostname: hasDnsName ? textAt(pod, "spec", "hostname") : undefined,
     targetRef: { kind: "Pod", namespace, name, uid: uidOf(pod) },
     ports: listAt(service, "spec", "ports").flatMap((each) => portOnPod(each, pod)),
   };
@@ -190,7 +201,7 @@ function portOnPod(port: Json, pod: JsonObject): readonly JsonObject[] {
   const number = typeof target === "number" ? target : namedPort(pod, target);
   if (number === undefined) return [];
   return [
-    definedOnly({
+    omitUndefined({
       name: textAt(port, "name"),
       port: number,
       protocol: textAt(port, "protocol") ?? "TCP",
@@ -215,15 +226,15 @@ const ADDRESSES_MAX = 1_000;
  * The Endpoints of a Service, with one subset for each set of ports. Terminating pods are left out.
  */
 function endpointsOf(service: JsonObject, pods: readonly ServicePod[], now: number): JsonObject {
-  const listed = pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX);
-  const groups = groupBy(listed, (pod) => canonicalText(pod.ports));
+  const listedPods = pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX);
+  const groups = groupBy(listedPods, (pod) => canonicalText(pod.ports));
   const subsets = [...groups.values()].map((group) => {
     const ready = group.filter((each) => each.isReady).map(addressOf);
-    const waiting = group.filter((each) => !each.isReady).map(addressOf);
+    const notReady = group.filter((each) => !each.isReady).map(addressOf);
     const ports = group[0]?.ports ?? [];
-    return definedOnly({
+    return omitUndefined({
       addresses: ready.length === 0 ? undefined : ready,
-      notReadyAddresses: waiting.length === 0 ? undefined : waiting,
+      notReadyAddresses: notReady.length === 0 ? undefined : notReady,
       ports: ports.length === 0 ? undefined : ports,
     });
   });
@@ -233,7 +244,7 @@ function endpointsOf(service: JsonObject, pods: readonly ServicePod[], now: numb
     metadata: {
       name: idOf(service).name,
       namespace: idOf(service).namespace,
-      annotations: triggered(now),
+      annotations: triggerTimeAnnotation(now),
       labels: labelsOf(service, { "endpoints.kubernetes.io/managed-by": "endpoint-controller" }),
     },
     ...(subsets.length === 0 ? {} : { subsets }),
@@ -255,12 +266,12 @@ function endpointSlice(
       name,
       generateName: `${id.name}-`,
       namespace: id.namespace,
-      annotations: triggered(now),
+      annotations: triggerTimeAnnotation(now),
       labels: labelsOf(service, {
         "endpointslice.kubernetes.io/managed-by": SLICE_MANAGER,
         "kubernetes.io/service-name": id.name,
       }),
-      ownerReferences: [controlledBy(service)],
+      ownerReferences: [newControllerRef(service)],
     },
     addressType: "IPv4",
     endpoints: pods.length === 0 ? null : pods.slice(0, ADDRESSES_MAX).map(endpointOf),
@@ -268,24 +279,24 @@ function endpointSlice(
   };
 }
 
-function labelsOf(service: JsonObject, own: JsonObject): JsonObject {
+function labelsOf(service: JsonObject, controllerLabels: JsonObject): JsonObject {
   return {
     ...objectAt(service, "metadata", "labels"),
-    ...own,
+    ...controllerLabels,
     ...(isHeadless(service) ? { "service.kubernetes.io/headless": "" } : {}),
   };
 }
 
-function triggered(now: number): JsonObject {
-  return { "endpoints.kubernetes.io/last-change-trigger-time": timeText(now) };
+function triggerTimeAnnotation(now: number): JsonObject {
+  return { "endpoints.kubernetes.io/last-change-trigger-time": formatTimestamp(now) };
 }
 
 function addressOf({ ip, hostname, nodeName, targetRef }: ServicePod): JsonObject {
-  return definedOnly({ ip, hostname, nodeName, targetRef });
+  return omitUndefined({ ip, hostname, nodeName, targetRef });
 }
 
 function endpointOf(pod: ServicePod): JsonObject {
-  return definedOnly({
+  return omitUndefined({
     addresses: [pod.ip],
     conditions: {
       ready: pod.isReady && !pod.isTerminating,

@@ -5,12 +5,12 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
-import { timeOf } from "../../base/time-text.ts";
-import { isOf, SERVICES } from "../../kinds/model/collections.ts";
+import { parseTimestamp } from "../../base/time-text.ts";
+import { isInCollection, SERVICES } from "../../kinds/model/collections.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
@@ -25,17 +25,17 @@ export function serviceController(pace: Pace): Controller {
   return {
     name: "service-controller",
     userAgent: "kube-controller-manager",
-    concerns: ({ place: location }) => (isOf(location, SERVICES) ? [location] : []),
-    decide: (location, view) => {
+    affectedObjects: ({ location }) => (isInCollection(location, SERVICES) ? [location] : []),
+    reconcile: (location, view) => {
       const service = view.get(location);
       return service === undefined || isTerminating(service)
         ? NO_WRITES
-        : decide(service, view, pace);
+        : reconcile(service, view, pace);
     },
   };
 }
 
-function decide(service: JsonObject, view: ClusterView, pace: Pace): Decision {
+function reconcile(service: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
   const hasAddress = addressesOf(service).length > 0;
   const status = objectAt(service, "status") ?? {};
   if (textAt(service, "spec", "type") !== "LoadBalancer") {
@@ -44,12 +44,12 @@ function decide(service: JsonObject, view: ClusterView, pace: Pace): Decision {
       : NO_WRITES;
   }
   if (hasAddress) return NO_WRITES;
-  const created = timeOf(textAt(service, "metadata", "creationTimestamp")) ?? view.now;
-  const wait = created + pace.provisionMs - view.now;
-  if (wait > 0) {
+  const createdMs = parseTimestamp(textAt(service, "metadata", "creationTimestamp")) ?? view.now;
+  const delayMs = createdMs + pace.provisionMs - view.now;
+  if (delayMs > 0) {
     return {
       writes: [normalEvent(service, "EnsuringLoadBalancer", "Ensuring load balancer")],
-      requeueAfterMs: wait,
+      requeueAfterMs: delayMs,
     };
   }
   const ingress = [{ ip: freeAddress(view), ipMode: "VIP" }];
@@ -62,11 +62,11 @@ function decide(service: JsonObject, view: ClusterView, pace: Pace): Decision {
 }
 
 function freeAddress(view: ClusterView): string {
-  const used = new Set(view.list(SERVICES).flatMap(addressesOf));
-  const free = Array.from({ length: 254 }, (_, index) => `203.0.113.${index + 1}`).find(
-    (each) => !used.has(each),
+  const usedAddresses = new Set(view.list(SERVICES).flatMap(addressesOf));
+  const unusedAddress = Array.from({ length: 254 }, (_, index) => `203.0.113.${index + 1}`).find(
+    (each) => !usedAddresses.has(each),
   );
-  return free ?? "203.0.113.254";
+  return unusedAddress ?? "203.0.113.254";
 }
 
 function addressesOf(service: JsonObject): readonly string[] {

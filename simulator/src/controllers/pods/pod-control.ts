@@ -10,10 +10,10 @@ import {
   podTemplateOf,
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly } from "../../base/fields.ts";
+import { omitUndefined } from "../../base/fields.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
-import { type ClusterView, generatedName, type UncontrolledKind } from "../runtime/controller.ts";
-import { controlledBy, controllerOf, isControlledBy, ownersOf } from "../runtime/ownership.ts";
+import { type ClusterView, generatedName, type AdoptableKind } from "../runtime/controller.ts";
+import { newControllerRef, controllerOf, isControlledBy, ownersOf } from "../runtime/ownership.ts";
 import { create, mergePatch, normalEvent, remove, type Write } from "../runtime/writes.ts";
 
 /** The metadata that a pod gets in addition to its template's. */
@@ -36,14 +36,14 @@ export function podFromTemplate(
   return {
     apiVersion: "v1",
     kind: "Pod",
-    metadata: definedOnly({
+    metadata: omitUndefined({
       name: extras.name,
       generateName: extras.generateName,
       namespace: idOf(owner).namespace,
       labels: omitEmpty(labels),
       annotations: omitEmpty(annotations),
       finalizers: finalizers.length === 0 ? undefined : finalizers,
-      ownerReferences: [controlledBy(owner)],
+      ownerReferences: [newControllerRef(owner)],
     }),
     spec: objectAt(template, "spec") ?? {},
   };
@@ -81,23 +81,23 @@ export function createPod(
  */
 export function claimObjects(
   owner: JsonObject,
-  kind: UncontrolledKind,
+  kind: AdoptableKind,
   view: ClusterView,
 ): readonly Write[] {
   const selector = selectorOf(owner);
   if (isTerminating(owner) || selector === undefined) return [];
   const owned = view.ownedBy(uidOf(owner)).filter((each) => idOf(each).kind === kind);
-  const free = view.uncontrolled(kind, idOf(owner).namespace);
-  return [...free, ...owned]
+  const unowned = view.withoutController(kind, idOf(owner).namespace);
+  return [...unowned, ...owned]
     .filter((each) => !isTerminating(each))
     .flatMap((each) => {
-      const selected = isSelected(each, selector);
-      if (selected && controllerOf(each) === undefined) {
-        return [withOwners(each, [...ownersOf(each), controlledBy(owner)])];
+      const matchesSelector = isSelected(each, selector);
+      if (matchesSelector && controllerOf(each) === undefined) {
+        return [patchOwnerReferences(each, [...ownersOf(each), newControllerRef(owner)])];
       }
-      if (!selected && isControlledBy(each, owner)) {
-        const kept = ownersOf(each).filter((other) => textAt(other, "uid") !== uidOf(owner));
-        return [withOwners(each, kept)];
+      if (!matchesSelector && isControlledBy(each, owner)) {
+        const remaining = ownersOf(each).filter((other) => textAt(other, "uid") !== uidOf(owner));
+        return [patchOwnerReferences(each, remaining)];
       }
       return [];
     });
@@ -107,7 +107,7 @@ export function claimObjects(
  * Patches the owner references, with the resourceVersion as a precondition, because a merge patch
  * replaces the whole list.
  */
-function withOwners(object: JsonObject, owners: ReturnType<typeof ownersOf>): Write {
+function patchOwnerReferences(object: JsonObject, owners: ReturnType<typeof ownersOf>): Write {
   const resourceVersion = textAt(object, "metadata", "resourceVersion") ?? "";
   return mergePatch(object, {
     metadata: { resourceVersion, ownerReferences: owners.length === 0 ? null : owners },

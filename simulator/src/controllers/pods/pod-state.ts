@@ -7,7 +7,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, isConditionTrue } from "../../base/conditions.ts";
-import { timeOf } from "../../base/time-text.ts";
+import { parseTimestamp } from "../../base/time-text.ts";
 
 /** Whether a pod counts as a replica: it is neither finished nor terminating. */
 export function isActive(pod: JsonObject): boolean {
@@ -27,25 +27,25 @@ export function isReady(pod: JsonObject): boolean {
 function availableAt(pod: JsonObject, minReadySeconds: number): number | undefined {
   if (!isReady(pod)) return undefined;
   if (minReadySeconds === 0) return 0;
-  const since = textAt(conditionOf(pod, "Ready"), "lastTransitionTime");
-  return (timeOf(since) ?? 0) + minReadySeconds * 1000;
+  const readySince = textAt(conditionOf(pod, "Ready"), "lastTransitionTime");
+  return (parseTimestamp(readySince) ?? 0) + minReadySeconds * 1000;
 }
 
 export function isAvailable(pod: JsonObject, minReadySeconds: number, now: number): boolean {
-  const at = availableAt(pod, minReadySeconds);
-  return at !== undefined && at <= now;
+  const availableAtMs = availableAt(pod, minReadySeconds);
+  return availableAtMs !== undefined && availableAtMs <= now;
 }
 
 /** Requeues for when the next ready pod becomes available, if any is waiting for that. */
-export function untilAvailable(
+export function requeueWhenAvailable(
   pods: readonly JsonObject[],
   minReadySeconds: number,
   now: number,
 ): { readonly requeueAfterMs?: number } {
-  const waits = pods
+  const delaysMs = pods
     .map((pod) => (availableAt(pod, minReadySeconds) ?? 0) - now)
-    .filter((wait) => wait > 0);
-  return waits.length === 0 ? {} : { requeueAfterMs: Math.min(...waits) };
+    .filter((delayMs) => delayMs > 0);
+  return delaysMs.length === 0 ? {} : { requeueAfterMs: Math.min(...delaysMs) };
 }
 
 export function restartsOf(pod: JsonObject): number {
@@ -57,13 +57,13 @@ export function restartsOf(pod: JsonObject): number {
   );
 }
 
-export function nodeOf(pod: JsonObject): string {
+export function nodeNameOf(pod: JsonObject): string {
   return textAt(pod, "spec", "nodeName") ?? "";
 }
 
 /** Whether the object has all the wanted labels. */
-export function hasLabels(object: JsonObject, wanted: JsonObject): boolean {
-  return Object.entries(wanted).every(
+export function hasLabels(object: JsonObject, labels: JsonObject): boolean {
+  return Object.entries(labels).every(
     ([key, value]) => valueAt(object, "metadata", "labels", key) === value,
   );
 }

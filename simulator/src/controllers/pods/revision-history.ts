@@ -7,17 +7,17 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, podTemplateOf } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly } from "../../base/fields.ts";
+import { omitUndefined } from "../../base/fields.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { controlledBy, controlledObjects } from "../runtime/ownership.ts";
+import { newControllerRef, controlledObjects } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 /** The ControllerRevisions of a StatefulSet or DaemonSet. */
 export interface RevisionHistory {
   /** Oldest first. */
-  readonly all: readonly JsonObject[];
+  readonly revisions: readonly JsonObject[];
   /** The revision of the current template. `undefined` until it has been created or renumbered. */
-  readonly present: JsonObject | undefined;
+  readonly updateRevision: JsonObject | undefined;
   /** The writes that create or renumber the current revision. */
   readonly writes: readonly Write[];
 }
@@ -25,7 +25,7 @@ export interface RevisionHistory {
 /**
  * The hash label and annotations of a revision, which differ between StatefulSets and DaemonSets.
  */
-interface RevisionStyle {
+interface RevisionMetadata {
   readonly hashLabel: string;
   readonly annotations?: JsonObject;
 }
@@ -34,33 +34,42 @@ interface RevisionStyle {
  * Finds the revision of the current template. After a rollback, an earlier revision is renumbered.
  * If none matches, a new one is created.
  */
-export function readHistory(
+export function syncRevisionHistory(
   owner: JsonObject,
   view: ClusterView,
-  style: RevisionStyle,
+  revisionMetadata: RevisionMetadata,
 ): RevisionHistory {
-  const all = controlledObjects(owner, "ControllerRevision", view).toSorted(
+  const revisions = controlledObjects(owner, "ControllerRevision", view).toSorted(
     (a, b) => revisionNumber(a) - revisionNumber(b),
   );
   const data = revisionData(owner);
-  const last = all.at(-1);
-  const equal = all.findLast((each) => isJsonEqual(each["data"], data));
-  if (equal !== undefined && equal === last) return { all, present: equal, writes: [] };
-  const next = (last === undefined ? 0 : revisionNumber(last)) + 1;
-  if (equal !== undefined) {
-    return { all, present: undefined, writes: [replace({ ...equal, revision: next })] };
+  const latestRevision = revisions.at(-1);
+  const equalRevision = revisions.findLast((each) => isJsonEqual(each["data"], data));
+  if (equalRevision !== undefined && equalRevision === latestRevision)
+    return { revisions, updateRevision: equalRevision, writes: [] };
+  const nextNumber = (latestRevision === undefined ? 0 : revisionNumber(latestRevision)) + 1;
+  if (equalRevision !== undefined) {
+    return {
+      revisions,
+      updateRevision: undefined,
+      writes: [replace({ ...equalRevision, revision: nextNumber })],
+    };
   }
-  return { all, present: undefined, writes: [create(newRevision(owner, next, style))] };
+  return {
+    revisions,
+    updateRevision: undefined,
+    writes: [create(newRevision(owner, nextNumber, revisionMetadata))],
+  };
 }
 
 /** Removes the oldest revisions beyond the limit, but none that is in use. */
 export function trimHistory(
   owner: JsonObject,
-  { all }: RevisionHistory,
-  inUse: ReadonlySet<string>,
+  { revisions }: RevisionHistory,
+  namesInUse: ReadonlySet<string>,
 ): readonly Write[] {
   const limit = numberAt(owner, "spec", "revisionHistoryLimit") ?? 10;
-  const unused = all.filter((each) => !inUse.has(idOf(each).name));
+  const unused = revisions.filter((each) => !namesInUse.has(idOf(each).name));
   return unused.slice(0, Math.max(0, unused.length - limit)).map((each) => remove(each));
 }
 
@@ -68,8 +77,8 @@ export function trimHistory(
 export function templateOfRevision(revision: JsonObject | undefined): JsonObject | undefined {
   const template = objectAt(revision, "data", "spec", "template");
   if (template === undefined) return undefined;
-  const { $patch: _, ...rest } = template;
-  return rest;
+  const { $patch: _, ...podTemplate } = template;
+  return podTemplate;
 }
 
 function revisionNumber(revision: JsonObject): number {
@@ -81,19 +90,23 @@ function revisionData(owner: JsonObject): JsonObject {
   return { spec: { template: { ...podTemplateOf(owner), $patch: "replace" } } };
 }
 
-function newRevision(owner: JsonObject, revision: number, style: RevisionStyle): JsonObject {
+function newRevision(
+  owner: JsonObject,
+  revision: number,
+  revisionMetadata: RevisionMetadata,
+): JsonObject {
   const { namespace, name } = idOf(owner);
   const template = podTemplateOf(owner) ?? {};
   const hash = templateHash(template, numberAt(owner, "status", "collisionCount") ?? 0);
   return {
     apiVersion: "apps/v1",
     kind: "ControllerRevision",
-    metadata: definedOnly({
+    metadata: omitUndefined({
       name: `${name}-${hash}`,
       namespace,
-      labels: { ...objectAt(template, "metadata", "labels"), [style.hashLabel]: hash },
-      annotations: style.annotations,
-      ownerReferences: [controlledBy(owner)],
+      labels: { ...objectAt(template, "metadata", "labels"), [revisionMetadata.hashLabel]: hash },
+      annotations: revisionMetadata.annotations,
+      ownerReferences: [newControllerRef(owner)],
     }),
     data: revisionData(owner),
     revision,
@@ -101,8 +114,11 @@ function newRevision(owner: JsonObject, revision: number, style: RevisionStyle):
 }
 
 /** The hash label of a revision. */
-export function hashOf(revision: JsonObject | undefined, style: RevisionStyle): string {
-  return textAt(revision, "metadata", "labels", style.hashLabel) ?? "";
+export function hashOf(
+  revision: JsonObject | undefined,
+  revisionMetadata: RevisionMetadata,
+): string {
+  return textAt(revision, "metadata", "labels", revisionMetadata.hashLabel) ?? "";
 }
 
 /**
@@ -116,9 +132,9 @@ const SAFE_DIGITS = "456789bcdf";
  * its value differs, because Kubernetes hashes a dump of its Go structs.
  */
 export function templateHash(template: JsonObject, collisionCount: number): string {
-  const text = canonicalText(template) + (collisionCount === 0 ? "" : `${collisionCount}`);
+  const hashInput = canonicalText(template) + (collisionCount === 0 ? "" : `${collisionCount}`);
   let hash = 0x811c9dc5;
-  for (const byte of Buffer.from(text)) {
+  for (const byte of Buffer.from(hashInput)) {
     hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
   }
   return String(hash).replaceAll(/\d/g, (digit) => SAFE_DIGITS[Number(digit)] ?? "");

@@ -12,59 +12,66 @@ import {
   isTerminating,
 } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, setCondition } from "../../base/conditions.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { timeText } from "../../base/time-text.ts";
-import { isOf, locationIn, NODES, PODS, VOLUME_CLAIMS } from "../../kinds/model/collections.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
+import {
+  isInCollection,
+  locationIn,
+  NODES,
+  PODS,
+  VOLUME_CLAIMS,
+} from "../../kinds/model/collections.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { normalEvent, warningEvent, writeStatus } from "../runtime/writes.ts";
-import { claimNamesOf, hasLabels, isFinished, nodeOf } from "./pod-state.ts";
+import { claimNamesOf, hasLabels, isFinished, nodeNameOf } from "./pod-state.ts";
 
 /**
  * Binds pending pods to nodes.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/kube-scheduler/
  */
 export function scheduler(): Controller {
-  return { name: "default-scheduler", userAgent: "kube-scheduler", concerns, decide };
+  return { name: "default-scheduler", userAgent: "kube-scheduler", affectedObjects, reconcile };
 }
 
 /** A changed node or claim, or a deleted pod, requeues the unscheduled pods. */
-function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
-  const { place: location, kind } = change;
-  if (isOf(location, PODS) && kind !== "deleted") return isWaiting(change.object) ? [location] : [];
-  if (![PODS, NODES, VOLUME_CLAIMS].some((each) => isOf(location, each))) return [];
+function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  const { location, kind } = change;
+  if (isInCollection(location, PODS) && kind !== "deleted")
+    return needsScheduling(change.object) ? [location] : [];
+  if (![PODS, NODES, VOLUME_CLAIMS].some((each) => isInCollection(location, each))) return [];
   return view
-    .list(PODS, isOf(location, VOLUME_CLAIMS) ? location.namespace : "")
-    .filter(isWaiting)
+    .list(PODS, isInCollection(location, VOLUME_CLAIMS) ? location.namespace : "")
+    .filter(needsScheduling)
     .map((pod) => locationIn(PODS, pod));
 }
 
-function decide(location: ObjectLocation, view: ClusterView): Decision {
+function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const pod = view.get(location);
-  if (pod === undefined || !isWaiting(pod)) return NO_WRITES;
-  const found = findNode(pod, view);
-  if (found.kind === "node") {
-    const text = `Successfully assigned ${location.namespace}/${location.name} to ${found.name}`;
+  if (pod === undefined || !needsScheduling(pod)) return NO_WRITES;
+  const result = findNode(pod, view);
+  if (result.kind === "node") {
+    const message = `Successfully assigned ${location.namespace}/${location.name} to ${result.name}`;
     return {
-      writes: [{ kind: "bind", pod, node: found.name }, normalEvent(pod, "Scheduled", text)],
+      writes: [{ kind: "bind", pod, node: result.name }, normalEvent(pod, "Scheduled", message)],
     };
   }
   const condition = conditionOf(pod, "PodScheduled");
-  if (textAt(condition, "message") === found.message) return NO_WRITES;
-  const next = definedOnly({
+  if (textAt(condition, "message") === result.message) return NO_WRITES;
+  const next = omitUndefined({
     type: "PodScheduled",
     observedGeneration: generationOf(pod),
     status: "False",
     lastProbeTime: null,
-    lastTransitionTime: timeText(view.now),
+    lastTransitionTime: formatTimestamp(view.now),
     reason: "Unschedulable",
-    message: found.message,
+    message: result.message,
   });
   return {
     writes: [
@@ -72,14 +79,14 @@ function decide(location: ObjectLocation, view: ClusterView): Decision {
         ...objectAt(pod, "status"),
         conditions: setCondition(conditionsOf(pod), next),
       }),
-      warningEvent(pod, "FailedScheduling", found.message),
+      warningEvent(pod, "FailedScheduling", result.message),
     ],
   };
 }
 
-function isWaiting(pod: JsonObject): boolean {
+function needsScheduling(pod: JsonObject): boolean {
   return (
-    nodeOf(pod) === "" &&
+    nodeNameOf(pod) === "" &&
     !isTerminating(pod) &&
     !isFinished(pod) &&
     (textAt(pod, "spec", "schedulerName") ?? "default-scheduler") === "default-scheduler" &&
@@ -88,29 +95,29 @@ function isWaiting(pod: JsonObject): boolean {
 }
 
 /** The node for a pod, or the scheduler's message if none fits. */
-type FoundNode =
+type ScheduleResult =
   | { readonly kind: "node"; readonly name: string }
   | { readonly kind: "none"; readonly message: string };
 
 /** Checks pod capacity, selectors, taints and volumes, but not CPU or memory. */
-function findNode(pod: JsonObject, view: ClusterView): FoundNode {
+function findNode(pod: JsonObject, view: ClusterView): ScheduleResult {
   const nodes = view.list(NODES);
-  if (nodes.length === 0) return none("no nodes available to schedule pods");
-  const start = `0/${nodes.length} nodes are available:`;
-  const volumes = volumeFailure(pod, view);
-  if (volumes !== undefined) return none(`${start} ${volumes}.`);
+  if (nodes.length === 0) return unschedulable("no nodes available to schedule pods");
+  const messagePrefix = `0/${nodes.length} nodes are available:`;
+  const volumeMessage = volumeFailure(pod, view);
+  if (volumeMessage !== undefined) return unschedulable(`${messagePrefix} ${volumeMessage}.`);
   const failures = new Map<string, number>();
   for (const node of nodes) {
     const failure = nodeFailure(pod, node, view);
     if (failure === undefined) return { kind: "node", name: idOf(node).name };
     failures.set(failure, (failures.get(failure) ?? 0) + 1);
   }
-  const counted = [...failures].map(([failure, count]) => `${count} ${failure}`).toSorted();
+  const failureCounts = [...failures].map(([failure, count]) => `${count} ${failure}`).toSorted();
   const preemption = `preemption: 0/${nodes.length} nodes are available: ${nodes.length} Preemption is not helpful for scheduling.`;
-  return none(`${start} ${counted.join(", ")}. ${preemption}`);
+  return unschedulable(`${messagePrefix} ${failureCounts.join(", ")}. ${preemption}`);
 }
 
-function none(message: string): FoundNode {
+function unschedulable(message: string): ScheduleResult {
   return { kind: "none", message };
 }
 
@@ -132,26 +139,28 @@ function nodeFailure(pod: JsonObject, node: JsonObject, view: ClusterView): stri
     return "node(s) were unschedulable";
   }
   const taint = listAt(node, "spec", "taints").find((each) => !isTolerated(each, pod));
-  if (taint !== undefined) return `node(s) had untolerated taint {${taintText(taint)}}`;
+  if (taint !== undefined) return `node(s) had untolerated taint {${formatTaint(taint)}}`;
   const { name } = idOf(node);
   const capacity = Number(
     textAt(node, "status", "allocatable", "pods")?.replace(/k$/, "000") ?? 110,
   );
-  const used = view.list(PODS).filter((each) => nodeOf(each) === name && !isFinished(each));
-  return used.length < capacity ? undefined : "Too many pods";
+  const podsOnNode = view
+    .list(PODS)
+    .filter((each) => nodeNameOf(each) === name && !isFinished(each));
+  return podsOnNode.length < capacity ? undefined : "Too many pods";
 }
 
 /** Whether a node satisfies the pod's node selector and required node affinity. */
 export function matchesNode(pod: JsonObject, node: JsonObject): boolean {
   if (!hasLabels(node, objectAt(pod, "spec", "nodeSelector") ?? {})) return false;
-  const terms = listAt(pod, ...NODE_TERMS);
+  const terms = listAt(pod, ...NODE_SELECTOR_TERMS_PATH);
   return terms.length === 0 || terms.some((term) => matchesTerm(term, node));
 }
 
 function matchesTerm(term: Json, node: JsonObject): boolean {
-  const names = listAt(term, "matchFields");
+  const fieldRequirements = listAt(term, "matchFields");
   return (
-    names.every((each) => listAt(each, "values").includes(idOf(node).name)) &&
+    fieldRequirements.every((each) => listAt(each, "values").includes(idOf(node).name)) &&
     isSelected(node, { matchExpressions: listAt(term, "matchExpressions") })
   );
 }
@@ -165,24 +174,24 @@ function isTolerated(taint: Json, pod: JsonObject): boolean {
   const effect = textAt(taint, "effect");
   if (effect === "PreferNoSchedule") return true;
   return listAt(pod, "spec", "tolerations").some((each) => {
-    const wanted = textAt(each, "effect") ?? "";
+    const toleratedEffect = textAt(each, "effect") ?? "";
     const key = textAt(each, "key") ?? "";
-    if (wanted !== "" && wanted !== effect) return false;
+    if (toleratedEffect !== "" && toleratedEffect !== effect) return false;
     if (textAt(each, "operator") === "Exists") return key === "" || key === textAt(taint, "key");
-    return key === textAt(taint, "key") && valueText(each) === valueText(taint);
+    return key === textAt(taint, "key") && valueField(each) === valueField(taint);
   });
 }
 
-function taintText(taint: Json): string {
-  return `${textAt(taint, "key") ?? ""}: ${valueText(taint)}`;
+function formatTaint(taint: Json): string {
+  return `${textAt(taint, "key") ?? ""}: ${valueField(taint)}`;
 }
 
-function valueText(value: Json): string {
+function valueField(value: Json): string {
   return textAt(value, "value") ?? "";
 }
 
 /** The path of a pod's required node affinity terms. */
-export const NODE_TERMS: readonly string[] = [
+export const NODE_SELECTOR_TERMS_PATH: readonly string[] = [
   "spec",
   "affinity",
   "nodeAffinity",

@@ -2,14 +2,14 @@ import { StatusError } from "../../base/status-error.ts";
 import { locationIn } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import type { ClusterView, Controller } from "./controller.ts";
-import { type EventRecorder, openEventRecorder } from "./event-recorder.ts";
+import { type EventRecorder, createEventRecorder } from "./event-recorder.ts";
 import { type OwnerIndex, objectsOf, openOwnerIndex } from "./ownership.ts";
-import { backOffAfter } from "./pace.ts";
+import { backoffDelayMs } from "./pace.ts";
 import type { Timers } from "./timers.ts";
 import { type Api, executeWrite, resourceOf } from "./write-executor.ts";
 import type { Write } from "./writes.ts";
 
-interface ControllerRun {
+interface LoopOptions {
   readonly api: Api;
   readonly timers: Timers;
   readonly controllers: readonly Controller[];
@@ -18,34 +18,34 @@ interface ControllerRun {
 }
 
 /** The state that all tasks share. */
-interface LoopContext extends ControllerRun {
+interface LoopContext extends LoopOptions {
   readonly index: OwnerIndex;
   readonly queue: WorkQueue;
   readonly events: EventRecorder;
 }
 
 /** The most tasks per turn of the event loop, so that API requests are not starved. */
-const TASKS_PER_TURN = 50;
+const TASKS_PER_BATCH = 50;
 
 /** Reconciles every object once, and then each object that a change affects, until stopped. */
-export function runControllers(run: ControllerRun): { stop(): void } {
-  const { store } = run.api.context;
+export function runControllers(options: LoopOptions): { stop(): void } {
+  const { store } = options.api.context;
   const index = openOwnerIndex(store);
-  let cancelTurn: (() => void) | undefined;
-  const queue = openWorkQueue(run.timers, wake);
-  const loop: LoopContext = { ...run, index, queue, events: openEventRecorder(run.api) };
+  let cancelBatch: (() => void) | undefined;
+  const queue = createWorkQueue(options.timers, scheduleBatch);
+  const loop: LoopContext = { ...options, index, queue, events: createEventRecorder(options.api) };
 
-  function wake(): void {
-    cancelTurn ??= run.timers.after(0, takeTurn);
+  function scheduleBatch(): void {
+    cancelBatch ??= options.timers.after(0, runBatch);
   }
-  function takeTurn(): void {
-    for (let done = 0; done < TASKS_PER_TURN; done += 1) {
+  function runBatch(): void {
+    for (let taskCount = 0; taskCount < TASKS_PER_BATCH; taskCount += 1) {
       const task = queue.take();
       if (task === undefined) break;
       runTask(task, loop);
     }
-    cancelTurn = undefined;
-    if (queue.size > 0) wake();
+    cancelBatch = undefined;
+    if (queue.size > 0) scheduleBatch();
   }
 
   const unwatch = store.watch((change) => enqueueAffected(change, loop));
@@ -54,7 +54,7 @@ export function runControllers(run: ControllerRun): { stop(): void } {
     stop: () => {
       unwatch();
       index.stop();
-      cancelTurn?.();
+      cancelBatch?.();
       queue.stop();
     },
   };
@@ -66,10 +66,7 @@ function enqueueAll(loop: LoopContext): void {
   for (const { object } of existing) loop.index.add(object);
   for (const { collection, object } of existing) {
     const location = locationIn(collection, object);
-    enqueueAffected(
-      { kind: "added", place: location, object, before: undefined, revision: 0 },
-      loop,
-    );
+    enqueueAffected({ kind: "added", location, object, before: undefined, revision: 0 }, loop);
   }
 }
 
@@ -78,10 +75,10 @@ function enqueueAll(loop: LoopContext): void {
  */
 function enqueueAffected(change: Change, loop: LoopContext): void {
   const view = viewOf(loop);
-  for (const [controller, { concerns }] of loop.controllers.entries()) {
+  for (const [controllerIndex, { affectedObjects }] of loop.controllers.entries()) {
     try {
-      for (const location of concerns(change, view)) {
-        loop.queue.add({ controller, place: location });
+      for (const location of affectedObjects(change, view)) {
+        loop.queue.add({ controllerIndex, location });
       }
     } catch (error) {
       loop.onInternalError(error);
@@ -90,23 +87,23 @@ function enqueueAffected(change: Change, loop: LoopContext): void {
 }
 
 function runTask(task: Task, loop: LoopContext): void {
-  const controller = loop.controllers[task.controller];
+  const controller = loop.controllers[task.controllerIndex];
   if (controller === undefined) return;
   try {
-    const decision = controller.decide(task.place, viewOf(loop));
-    const error = executeWrites(decision.writes, controller, loop);
+    const result = controller.reconcile(task.location, viewOf(loop));
+    const error = executeWrites(result.writes, controller, loop);
     if (error === undefined) {
-      loop.queue.succeeded(task);
-      if (decision.requeueAfterMs !== undefined) loop.queue.addLater(task, decision.requeueAfterMs);
+      loop.queue.forget(task);
+      if (result.requeueAfterMs !== undefined) loop.queue.addAfter(task, result.requeueAfterMs);
       return;
     }
     if (isInvalidRequest(error)) loop.onInternalError(error);
-    const report = controller.reportError?.(task.place, viewOf(loop), error) ?? [];
-    executeWrites(report, controller, loop);
+    const errorWrites = controller.reportError?.(task.location, viewOf(loop), error) ?? [];
+    executeWrites(errorWrites, controller, loop);
   } catch (error) {
     loop.onInternalError(error);
   }
-  loop.queue.addAfterFailure(task);
+  loop.queue.addRateLimited(task);
 }
 
 /** Whether the request itself was invalid, which means that the controller has a bug. */
@@ -126,7 +123,7 @@ function executeWrites(
   try {
     for (const write of writes) {
       if (write.kind === "event") {
-        events.record(write.about, write.event, {
+        events.record(write.involvedObject, write.event, {
           component: controller.name,
           userAgent: controller.userAgent,
         });
@@ -142,24 +139,24 @@ function executeWrites(
 }
 
 function viewOf({ api, index, timers }: LoopContext): ClusterView {
-  const { store, catalogue, randomText } = api.context;
+  const { store, catalogue, randomString } = api.context;
   return {
     now: timers.now(),
     get: (location) => store.get(location),
     list: (collection, namespace) => store.list(collection, namespace).items,
     ownedBy: (uid) => index.ownedBy(uid),
-    uncontrolled: (kind, namespace) => index.uncontrolled(kind, namespace),
-    resourceOf: (of) => resourceOf(catalogue, of),
+    withoutController: (kind, namespace) => index.withoutController(kind, namespace),
+    resourceOf: (typeMeta) => resourceOf(catalogue, typeMeta),
     resources: () => catalogue.resources(),
-    randomText,
+    randomString,
   };
 }
 
 /** One object for one controller to reconcile. */
 interface Task {
   /** Index of the controller. */
-  readonly controller: number;
-  readonly place: ObjectLocation;
+  readonly controllerIndex: number;
+  readonly location: ObjectLocation;
 }
 
 /** A FIFO queue without duplicates. Its size is at most objects times controllers. */
@@ -167,10 +164,10 @@ interface WorkQueue {
   readonly size: number;
   add(task: Task): void;
   /** Adds a task after a delay, replacing any earlier delay for it. */
-  addLater(task: Task, ms: number): void;
+  addAfter(task: Task, ms: number): void;
   /** Adds a task after an exponential backoff. */
-  addAfterFailure(task: Task): void;
-  succeeded(task: Task): void;
+  addRateLimited(task: Task): void;
+  forget(task: Task): void;
   /** The next task. One that has run too often in this second is deferred. */
   take(): Task | undefined;
   stop(): void;
@@ -179,58 +176,58 @@ interface WorkQueue {
 const FIRST_RETRY_MS = 20;
 const RUNS_PER_SECOND_MAX = 200;
 
-/** @param wake Called whenever a task is added. */
-function openWorkQueue(timers: Timers, wake: () => void): WorkQueue {
-  const waiting = new Map<string, Task>();
-  const later = new Map<string, () => void>();
+/** @param scheduleBatch Called whenever a task is added. */
+function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
+  const readyTasks = new Map<string, Task>();
+  const delayedTasks = new Map<string, () => void>();
   const failures = new Map<string, number>();
-  const runs = openRunCounter(timers);
+  const runCounter = createRunCounter(timers);
 
   function add(task: Task): void {
-    waiting.set(keyOf(task), task);
-    wake();
+    readyTasks.set(keyOf(task), task);
+    scheduleBatch();
   }
 
-  function addLater(task: Task, ms: number): void {
+  function addAfter(task: Task, ms: number): void {
     const key = keyOf(task);
-    later.get(key)?.();
+    delayedTasks.get(key)?.();
     const cancel = timers.after(Math.max(ms, 1), () => {
-      later.delete(key);
+      delayedTasks.delete(key);
       add(task);
     });
-    later.set(key, cancel);
+    delayedTasks.set(key, cancel);
   }
 
   return {
     get size() {
-      return waiting.size;
+      return readyTasks.size;
     },
     add,
-    addLater,
-    addAfterFailure: (task) => {
+    addAfter,
+    addRateLimited: (task) => {
       const count = (failures.get(keyOf(task)) ?? 0) + 1;
       failures.set(keyOf(task), count);
-      addLater(task, backOffAfter(count, FIRST_RETRY_MS));
+      addAfter(task, backoffDelayMs(count, FIRST_RETRY_MS));
     },
-    succeeded: (task) => void failures.delete(keyOf(task)),
+    forget: (task) => void failures.delete(keyOf(task)),
     take: () => {
-      for (const [key, task] of waiting) {
-        waiting.delete(key);
-        if (runs.count(key) <= RUNS_PER_SECOND_MAX) return task;
-        addLater(task, 1_000);
+      for (const [key, task] of readyTasks) {
+        readyTasks.delete(key);
+        if (runCounter.count(key) <= RUNS_PER_SECOND_MAX) return task;
+        addAfter(task, 1_000);
       }
       return undefined;
     },
     stop: () => {
-      for (const cancel of later.values()) cancel();
-      later.clear();
-      waiting.clear();
+      for (const cancel of delayedTasks.values()) cancel();
+      delayedTasks.clear();
+      readyTasks.clear();
     },
   };
 }
 
 /** Counts calls per key within the current second. */
-function openRunCounter(timers: Timers): { count(key: string): number } {
+function createRunCounter(timers: Timers): { count(key: string): number } {
   const counts = new Map<string, number>();
   let second = 0;
   return {
@@ -245,6 +242,6 @@ function openRunCounter(timers: Timers): { count(key: string): number } {
   };
 }
 
-function keyOf({ controller, place: location }: Task): string {
-  return `${controller} ${location.group}/${location.plural}/${location.namespace}/${location.name}`;
+function keyOf({ controllerIndex, location }: Task): string {
+  return `${controllerIndex} ${location.group}/${location.plural}/${location.namespace}/${location.name}`;
 }

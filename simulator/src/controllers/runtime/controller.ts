@@ -5,7 +5,7 @@ import type { Change, Collection, ObjectLocation } from "../../store/object-stor
 import type { Write } from "./writes.ts";
 
 /** The kinds that can be adopted when they have no controller. */
-export type UncontrolledKind = "Pod" | "ReplicaSet";
+export type AdoptableKind = "Pod" | "ReplicaSet";
 
 /** A read-only view of the cluster's current state. */
 export interface ClusterView {
@@ -17,24 +17,27 @@ export interface ClusterView {
   /** The objects of any kind with an owner reference to this uid. */
   ownedBy(uid: string): readonly JsonObject[];
   /** The Pods or ReplicaSets in a namespace that have no controller. */
-  uncontrolled(kind: UncontrolledKind, namespace: string): readonly JsonObject[];
+  withoutController(kind: AdoptableKind, namespace: string): readonly JsonObject[];
   /** The API resource of a kind, or `undefined` if it is not served. */
-  resourceOf(of: { readonly apiVersion: string; readonly kind: string }): Resource | undefined;
+  resourceOf(typeMeta: {
+    readonly apiVersion: string;
+    readonly kind: string;
+  }): Resource | undefined;
   /** All kinds that are served, in all versions. */
   resources(): readonly Resource[];
   /** Lower-case letters and digits, as in generated names. */
-  randomText(length: number): string;
+  randomString(length: number): string;
 }
 
 /** The result of one reconcile. */
-export interface Decision {
+export interface ReconcileResult {
   /** Executed in order, until one fails. */
   readonly writes: readonly Write[];
   /** Requeues the object after this delay, even if nothing changes. */
   readonly requeueAfterMs?: number;
 }
 
-export const NO_WRITES: Decision = { writes: [] };
+export const NO_WRITES: ReconcileResult = { writes: [] };
 
 /**
  * Reconciles the objects of one kind. It is level-triggered: `affectedObjects` maps a change to the
@@ -47,12 +50,12 @@ export interface Controller {
   /** The field manager of its writes, which matches the real controller's. */
   readonly userAgent: string;
   /** The objects to reconcile after a change to any object. */
-  readonly concerns: (change: Change, view: ClusterView) => readonly ObjectLocation[];
+  readonly affectedObjects: (change: Change, view: ClusterView) => readonly ObjectLocation[];
   /**
    * Computes the writes for one object. It has no side effects, except on the controller's own
    * timing state.
    */
-  readonly decide: (location: ObjectLocation, view: ClusterView) => Decision;
+  readonly reconcile: (location: ObjectLocation, view: ClusterView) => ReconcileResult;
   /** The writes that report a failed write of the last decision. The task is retried regardless. */
   readonly reportError?: (
     location: ObjectLocation,
@@ -64,9 +67,9 @@ export interface Controller {
 /**
  * The maximum length of a name prefix: the 63 characters of a DNS label, minus the random suffix.
  */
-const BASE_MAX = 58;
+const PREFIX_LENGTH_MAX = 58;
 
 /** Appends a random suffix to `base`, as the API server does for `generateName`. */
-export function generatedName(base: string, view: ClusterView): string {
-  return `${base.slice(0, BASE_MAX)}${view.randomText(5)}`;
+export function generatedName(prefix: string, view: ClusterView): string {
+  return `${prefix.slice(0, PREFIX_LENGTH_MAX)}${view.randomString(5)}`;
 }

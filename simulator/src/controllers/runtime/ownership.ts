@@ -8,13 +8,13 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { groupOf } from "../../../../src/core/model/object/object-id.ts";
-import { isOf } from "../../kinds/model/collections.ts";
+import { isInCollection } from "../../kinds/model/collections.ts";
 import type { Change, Collection, ObjectLocation, ObjectStore } from "../../store/object-store.ts";
 import type { ClusterView } from "./controller.ts";
-import { type UncontrolledKind } from "./controller.ts";
+import { type AdoptableKind } from "./controller.ts";
 
 /** The controller owner reference to `owner`. */
-export function controlledBy(owner: JsonObject): JsonObject {
+export function newControllerRef(owner: JsonObject): JsonObject {
   return {
     apiVersion: textAt(owner, "apiVersion") ?? "",
     kind: textAt(owner, "kind") ?? "",
@@ -48,11 +48,11 @@ interface OwnerKind {
  * controller.
  */
 export function selfOrController(change: Change, owner: OwnerKind): readonly ObjectLocation[] {
-  if (isOf(change.place, owner.collection)) return [change.place];
-  const now = controllerLocation(change.object, change, owner);
-  const before = controllerLocation(change.before, change, owner);
-  if (now === undefined || before === undefined) return [now ?? before ?? []].flat();
-  return now.name === before.name ? [now] : [before, now];
+  if (isInCollection(change.location, owner.collection)) return [change.location];
+  const current = controllerLocation(change.object, change, owner);
+  const previous = controllerLocation(change.before, change, owner);
+  if (current === undefined || previous === undefined) return [current ?? previous ?? []].flat();
+  return current.name === previous.name ? [current] : [previous, current];
 }
 
 function controllerLocation(
@@ -64,7 +64,7 @@ function controllerLocation(
   if (textAt(reference, "kind") !== kind) return undefined;
   if (groupOf(textAt(reference, "apiVersion") ?? "") !== collection.group) return undefined;
   const name = textAt(reference, "name") ?? "";
-  return { ...collection, namespace: change.place.namespace, name };
+  return { ...collection, namespace: change.location.namespace, name };
 }
 
 /** The objects of one kind that `owner` controls. */
@@ -82,21 +82,21 @@ export function controlledObjects(
 export interface OwnerIndex {
   ownedBy(uid: string): readonly JsonObject[];
   /** The Pods or ReplicaSets in a namespace that have no controller. */
-  uncontrolled(kind: UncontrolledKind, namespace: string): readonly JsonObject[];
+  withoutController(kind: AdoptableKind, namespace: string): readonly JsonObject[];
   /** Adds an object that existed before the index was opened. */
   add(object: JsonObject): void;
   stop(): void;
 }
 
-type Objects = Map<string, Map<string, JsonObject>>;
+type ObjectsByKey = Map<string, Map<string, JsonObject>>;
 
 /** Indexes all later changes. The caller must `add` the existing objects. */
 export function openOwnerIndex(store: ObjectStore): OwnerIndex {
-  const objects: Objects = new Map();
+  const objects: ObjectsByKey = new Map();
   function add(object: JsonObject): void {
-    for (const key of keysOf(object)) {
-      const found = objects.get(key) ?? new Map<string, JsonObject>();
-      objects.set(key, found.set(uidOf(object), object));
+    for (const key of indexKeys(object)) {
+      const bucket = objects.get(key) ?? new Map<string, JsonObject>();
+      objects.set(key, bucket.set(uidOf(object), object));
     }
   }
   const stop = store.watch((change) => {
@@ -105,7 +105,9 @@ export function openOwnerIndex(store: ObjectStore): OwnerIndex {
   });
   return {
     ownedBy: (uid) => [...(objects.get(uid)?.values() ?? [])],
-    uncontrolled: (kind, namespace) => [...(objects.get(`${kind} ${namespace}`)?.values() ?? [])],
+    withoutController: (kind, namespace) => [
+      ...(objects.get(`${kind} ${namespace}`)?.values() ?? []),
+    ],
     add,
     stop,
   };
@@ -121,18 +123,18 @@ export function objectsOf(
   );
 }
 
-function remove(objects: Objects, object: JsonObject): void {
-  for (const key of keysOf(object)) {
-    const found = objects.get(key);
-    found?.delete(uidOf(object));
-    if (found?.size === 0) objects.delete(key);
+function remove(objects: ObjectsByKey, object: JsonObject): void {
+  for (const key of indexKeys(object)) {
+    const bucket = objects.get(key);
+    bucket?.delete(uidOf(object));
+    if (bucket?.size === 0) objects.delete(key);
   }
 }
 
 /**
  * The index keys of an object: its owners' uids, plus its kind and namespace if it can be adopted.
  */
-function keysOf(object: JsonObject): readonly string[] {
+function indexKeys(object: JsonObject): readonly string[] {
   const owners = ownersOf(object).map((owner) => textAt(owner, "uid") ?? "");
   const { kind, namespace } = idOf(object);
   const mayBeAdopted = kind === "Pod" || kind === "ReplicaSet";

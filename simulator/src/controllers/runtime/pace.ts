@@ -28,6 +28,6 @@ export const HUMAN_PACE: Pace = {
 const BACK_OFF_MAX_MS = 300_000;
 
 /** The backoff after `failures` consecutive failures, counting from 1. */
-export function backOffAfter(failures: number, firstMs: number): number {
+export function backoffDelayMs(failures: number, firstMs: number): number {
   return Math.min(firstMs * 2 ** Math.min(failures - 1, 20), BACK_OFF_MAX_MS);
 }

@@ -12,12 +12,12 @@ import type { CallResult, ObjectCall } from "../../requests/call/object-call.ts"
 import { MERGE_PATCH } from "../../requests/call/patch-types.ts";
 import type { Write } from "./writes.ts";
 
-type AnswerCall = (call: ObjectCall, context: ClusterContext) => CallResult;
+type CallHandler = (call: ObjectCall, context: ClusterContext) => CallResult;
 
 /** The in-process API that handles the controllers' writes. */
 export interface Api {
   readonly context: ClusterContext;
-  readonly answer: AnswerCall;
+  readonly handleCall: CallHandler;
 }
 
 /** Any write except an Event, which goes through the recorder. */
@@ -44,7 +44,7 @@ export function executeWrite(write: ObjectWrite, userAgent: string, api: Api): J
     query: new URLSearchParams(),
     userAgent,
   };
-  return api.answer(call, api.context).body;
+  return api.handleCall(call, api.context).body;
 }
 
 function targetOf(write: ObjectWrite): JsonObject {
@@ -54,7 +54,7 @@ function targetOf(write: ObjectWrite): JsonObject {
       return write.object;
     case "patch":
     case "delete":
-      return write.of;
+      return write.target;
     case "bind":
       return write.pod;
   }
@@ -94,8 +94,11 @@ function requestOf(write: ObjectWrite): Request {
 }
 
 /** The body of a DELETE. Its uid precondition protects a newer object of the same name. */
-function deleteOptions({ of, options }: Extract<Write, { readonly kind: "delete" }>): JsonObject {
-  const preconditions = { ...objectAt(options, "preconditions"), uid: uidOf(of) };
+function deleteOptions({
+  target,
+  options,
+}: Extract<Write, { readonly kind: "delete" }>): JsonObject {
+  const preconditions = { ...objectAt(options, "preconditions"), uid: uidOf(target) };
   return { apiVersion: "v1", kind: "DeleteOptions", ...options, preconditions };
 }
 

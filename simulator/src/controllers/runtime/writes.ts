@@ -5,9 +5,9 @@ import {
   listAt,
   objectAt,
 } from "../../../../src/core/model/object/json.ts";
-import { definedOnly } from "../../base/fields.ts";
+import { omitUndefined } from "../../base/fields.ts";
 
-export interface EventText {
+export interface EventFields {
   readonly type: "Normal" | "Warning";
   /** One word, such as `ScalingReplicaSet`. */
   readonly reason: string;
@@ -29,14 +29,14 @@ export type Write =
   /** A JSON merge patch. */
   | {
       readonly kind: "patch";
-      readonly of: JsonObject;
+      readonly target: JsonObject;
       readonly patch: JsonObject;
       readonly subresource: "" | "status" | "scale";
     }
   /** `options` is the DeleteOptions body, to which a uid precondition is added. */
-  | { readonly kind: "delete"; readonly of: JsonObject; readonly options: JsonObject }
+  | { readonly kind: "delete"; readonly target: JsonObject; readonly options: JsonObject }
   | { readonly kind: "bind"; readonly pod: JsonObject; readonly node: string }
-  | { readonly kind: "event"; readonly about: JsonObject; readonly event: EventText };
+  | { readonly kind: "event"; readonly involvedObject: JsonObject; readonly event: EventFields };
 
 export function create(object: JsonObject): Write {
   return { kind: "create", object };
@@ -51,25 +51,25 @@ export function writeStatus(
   object: JsonObject,
   status: Readonly<Record<string, JsonObject[string] | undefined>>,
 ): readonly Write[] {
-  const next = definedOnly(status);
+  const next = omitUndefined(status);
   if (isJsonEqual(objectAt(object, "status") ?? {}, next)) return [];
   return [{ kind: "update", object: { ...object, status: next }, subresource: "status" }];
 }
 
-export function mergePatch(of: JsonObject, patch: JsonObject): Write {
-  return { kind: "patch", of, patch, subresource: "" };
+export function mergePatch(target: JsonObject, patch: JsonObject): Write {
+  return { kind: "patch", target, patch, subresource: "" };
 }
 
-export function remove(of: JsonObject, options: JsonObject = {}): Write {
-  return { kind: "delete", of, options };
+export function remove(target: JsonObject, options: JsonObject = {}): Write {
+  return { kind: "delete", target, options };
 }
 
-export function normalEvent(about: JsonObject, reason: string, message: string): Write {
-  return eventWrite(about, { type: "Normal", reason, message });
+export function normalEvent(involvedObject: JsonObject, reason: string, message: string): Write {
+  return eventWrite(involvedObject, { type: "Normal", reason, message });
 }
 
-export function warningEvent(about: JsonObject, reason: string, message: string): Write {
-  return eventWrite(about, { type: "Warning", reason, message });
+export function warningEvent(involvedObject: JsonObject, reason: string, message: string): Write {
+  return eventWrite(involvedObject, { type: "Warning", reason, message });
 }
 
 /** Omits a zero count, like Go's `omitempty`. */
@@ -77,8 +77,8 @@ export function omitZero(count: number): number | undefined {
   return count === 0 ? undefined : count;
 }
 
-function eventWrite(about: JsonObject, event: EventText): Write {
-  return { kind: "event", about, event };
+function eventWrite(involvedObject: JsonObject, event: EventFields): Write {
+  return { kind: "event", involvedObject, event };
 }
 
 /**
@@ -86,6 +86,6 @@ function eventWrite(about: JsonObject, event: EventText): Write {
  * which removes the field.
  */
 export function finalizersWithout(object: JsonObject, finalizer: string): Json {
-  const kept = listAt(object, "metadata", "finalizers").filter((each) => each !== finalizer);
-  return kept.length === 0 ? null : kept;
+  const remaining = listAt(object, "metadata", "finalizers").filter((each) => each !== finalizer);
+  return remaining.length === 0 ? null : remaining;
 }

@@ -10,10 +10,10 @@ import {
   isTerminating,
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
-import { definedOnly } from "../../base/fields.ts";
-import { timeOf } from "../../base/time-text.ts";
+import { omitUndefined } from "../../base/fields.ts";
+import { parseTimestamp } from "../../base/time-text.ts";
 import {
-  isOf,
+  isInCollection,
   locationIn,
   PODS,
   STORAGE_CLASSES,
@@ -26,7 +26,7 @@ import { claimNamesOf, isFinished } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
@@ -40,8 +40,8 @@ import {
   writeStatus,
 } from "../runtime/writes.ts";
 
-const PROTECTION = "kubernetes.io/pvc-protection";
-const DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
+const PROTECTION_FINALIZER = "kubernetes.io/pvc-protection";
+const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
 
 /**
  * Provisions volumes and binds claims to them.
@@ -51,8 +51,8 @@ export function claimController(pace: Pace): Controller {
   return {
     name: "persistentvolume-controller",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide: (location, view) => {
+    affectedObjects,
+    reconcile: (location, view) => {
       const claim = view.get(location);
       if (claim === undefined) return NO_WRITES;
       if (isTerminating(claim)) return { writes: removeProtection(claim, view) };
@@ -62,17 +62,17 @@ export function claimController(pace: Pace): Controller {
   };
 }
 
-function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] {
-  const { place: location, object } = change;
-  if (isOf(location, VOLUME_CLAIMS)) return [location];
-  if (isOf(location, PODS)) {
+function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
+  const { location, object } = change;
+  if (isInCollection(location, VOLUME_CLAIMS)) return [location];
+  if (isInCollection(location, PODS)) {
     return claimNamesOf(object).map((name) => ({
       ...VOLUME_CLAIMS,
       namespace: location.namespace,
       name,
     }));
   }
-  if (!isOf(location, VOLUMES) && !isOf(location, STORAGE_CLASSES)) return [];
+  if (!isInCollection(location, VOLUMES) && !isInCollection(location, STORAGE_CLASSES)) return [];
   return view
     .list(VOLUME_CLAIMS)
     .filter((each) => textAt(each, "status", "phase") !== "Bound")
@@ -82,23 +82,25 @@ function concerns(change: Change, view: ClusterView): readonly ObjectLocation[] 
 /** Removes the finalizer of a terminating claim once no pod uses it. */
 function removeProtection(claim: JsonObject, view: ClusterView): readonly Write[] {
   const finalizers = listAt(claim, "metadata", "finalizers");
-  if (!finalizers.includes(PROTECTION) || isUsed(claim, view)) return [];
-  return [mergePatch(claim, { metadata: { finalizers: finalizersWithout(claim, PROTECTION) } })];
+  if (!finalizers.includes(PROTECTION_FINALIZER) || isUsedByPod(claim, view)) return [];
+  return [
+    mergePatch(claim, { metadata: { finalizers: finalizersWithout(claim, PROTECTION_FINALIZER) } }),
+  ];
 }
 
-function isUsed(claim: JsonObject, view: ClusterView): boolean {
+function isUsedByPod(claim: JsonObject, view: ClusterView): boolean {
   const { namespace, name } = idOf(claim);
   return view
     .list(PODS, namespace)
     .some((pod) => !isFinished(pod) && claimNamesOf(pod).includes(name));
 }
 
-function bind(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
+function bind(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
   const className = classOf(claim);
   if (className === undefined) {
-    const byDefault = defaultClass(view);
-    if (byDefault !== undefined) {
-      return { writes: [mergePatch(claim, { spec: { storageClassName: byDefault } })] };
+    const defaultClassName = defaultClass(view);
+    if (defaultClassName !== undefined) {
+      return { writes: [mergePatch(claim, { spec: { storageClassName: defaultClassName } })] };
     }
   }
   const volume = findVolume(claim, className ?? "", view.list(VOLUMES));
@@ -107,25 +109,25 @@ function bind(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
   return provision(claim, view, pace);
 }
 
-function provision(claim: JsonObject, view: ClusterView, pace: Pace): Decision {
+function provision(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
   const name = classOf(claim) ?? "";
   if (name === "") {
-    const text = "no persistent volumes available for this claim and no storage class is set";
-    return { writes: [normalEvent(claim, "FailedBinding", text)] };
+    const message = "no persistent volumes available for this claim and no storage class is set";
+    return { writes: [normalEvent(claim, "FailedBinding", message)] };
   }
   const storageClass = view.get({ ...STORAGE_CLASSES, namespace: "", name });
   if (storageClass === undefined) {
-    const text = `storageclass.storage.k8s.io "${name}" not found`;
-    return { writes: [warningEvent(claim, "ProvisioningFailed", text)] };
+    const message = `storageclass.storage.k8s.io "${name}" not found`;
+    return { writes: [warningEvent(claim, "ProvisioningFailed", message)] };
   }
-  const waits = textAt(storageClass, "volumeBindingMode") === "WaitForFirstConsumer";
-  if (waits && !isUsed(claim, view)) {
-    const text = "waiting for first consumer to be created before binding";
-    return { writes: [normalEvent(claim, "WaitForFirstConsumer", text)] };
+  const waitsForConsumer = textAt(storageClass, "volumeBindingMode") === "WaitForFirstConsumer";
+  if (waitsForConsumer && !isUsedByPod(claim, view)) {
+    const message = "waiting for first consumer to be created before binding";
+    return { writes: [normalEvent(claim, "WaitForFirstConsumer", message)] };
   }
-  const created = timeOf(textAt(claim, "metadata", "creationTimestamp")) ?? view.now;
-  const wait = created + pace.provisionMs - view.now;
-  if (wait > 0) return { writes: [], requeueAfterMs: wait };
+  const createdMs = parseTimestamp(textAt(claim, "metadata", "creationTimestamp")) ?? view.now;
+  const delayMs = createdMs + pace.provisionMs - view.now;
+  if (delayMs > 0) return { writes: [], requeueAfterMs: delayMs };
   const volume = newVolume(claim, storageClass);
   const text = `Successfully provisioned volume ${idOf(volume).name}`;
   return { writes: [create(volume), normalEvent(claim, "ProvisioningSucceeded", text)] };
@@ -163,10 +165,10 @@ function classOf(claim: JsonObject): string | undefined {
 }
 
 function defaultClass(view: ClusterView): string | undefined {
-  const found = view
+  const storageClass = view
     .list(STORAGE_CLASSES)
-    .find((each) => annotationOf(each, DEFAULT_CLASS) === "true");
-  return found === undefined ? undefined : idOf(found).name;
+    .find((each) => annotationOf(each, DEFAULT_CLASS_ANNOTATION) === "true");
+  return storageClass === undefined ? undefined : idOf(storageClass).name;
 }
 
 /**
@@ -178,18 +180,20 @@ function findVolume(
   className: string,
   volumes: readonly JsonObject[],
 ): JsonObject | undefined {
-  const named = textAt(claim, "spec", "volumeName");
-  const free = volumes.filter((each) => isFreeFor(each, claim));
-  if (named !== undefined) return free.find((each) => idOf(each).name === named);
-  const mine = free.find((each) => textAt(each, "spec", "claimRef", "name") !== undefined);
-  if (mine !== undefined) return mine;
-  const wanted = requestOf(claim);
-  return free
+  const volumeName = textAt(claim, "spec", "volumeName");
+  const freeVolumes = volumes.filter((each) => isFreeFor(each, claim));
+  if (volumeName !== undefined) return freeVolumes.find((each) => idOf(each).name === volumeName);
+  const reservedVolume = freeVolumes.find(
+    (each) => textAt(each, "spec", "claimRef", "name") !== undefined,
+  );
+  if (reservedVolume !== undefined) return reservedVolume;
+  const requestedSize = requestedStorage(claim);
+  return freeVolumes
     .filter(
       (each) =>
         (textAt(each, "spec", "storageClassName") ?? "") === className &&
-        capacityOf(each) >= wanted &&
-        hasModes(each, claim),
+        capacityOf(each) >= requestedSize &&
+        hasAccessModes(each, claim),
     )
     .toSorted((a, b) => (capacityOf(a) < capacityOf(b) ? -1 : 1))[0];
 }
@@ -205,7 +209,7 @@ function newVolume(claim: JsonObject, storageClass: JsonObject): JsonObject {
       name: volumeName,
       annotations: { "pv.kubernetes.io/provisioned-by": provisioner },
     },
-    spec: definedOnly({
+    spec: omitUndefined({
       accessModes: listAt(claim, "spec", "accessModes"),
       capacity: { storage: textAt(claim, "spec", "resources", "requests", "storage") ?? "1Gi" },
       claimRef: referenceTo(claim),
@@ -230,12 +234,12 @@ function isFreeFor(volume: JsonObject, claim: JsonObject): boolean {
   );
 }
 
-function hasModes(volume: JsonObject, claim: JsonObject): boolean {
+function hasAccessModes(volume: JsonObject, claim: JsonObject): boolean {
   const modes = listAt(volume, "spec", "accessModes");
   return listAt(claim, "spec", "accessModes").every((each) => modes.includes(each));
 }
 
-function requestOf(claim: JsonObject): bigint {
+function requestedStorage(claim: JsonObject): bigint {
   return quantityNanos(textAt(claim, "spec", "resources", "requests", "storage") ?? "");
 }
 

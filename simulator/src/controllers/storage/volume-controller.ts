@@ -5,18 +5,18 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { timeText } from "../../base/time-text.ts";
-import { isOf, VOLUME_CLAIMS, VOLUMES } from "../../kinds/model/collections.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
+import { isInCollection, VOLUME_CLAIMS, VOLUMES } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type Decision,
+  type ReconcileResult,
   NO_WRITES,
 } from "../runtime/controller.ts";
 import { finalizersWithout, mergePatch, remove, writeStatus } from "../runtime/writes.ts";
 
-const PROTECTION = "kubernetes.io/pv-protection";
+const PROTECTION_FINALIZER = "kubernetes.io/pv-protection";
 
 /**
  * Updates the phase of volumes, and deletes released ones whose reclaim policy is `Delete`.
@@ -26,25 +26,27 @@ export function volumeController(): Controller {
   return {
     name: "persistentvolume-controller",
     userAgent: "kube-controller-manager",
-    concerns,
-    decide,
+    affectedObjects,
+    reconcile,
   };
 }
 
-function concerns({ place: location, object }: Change): readonly ObjectLocation[] {
-  if (isOf(location, VOLUMES)) return [location];
-  const name = isOf(location, VOLUME_CLAIMS) ? textAt(object, "spec", "volumeName") : undefined;
+function affectedObjects({ location, object }: Change): readonly ObjectLocation[] {
+  if (isInCollection(location, VOLUMES)) return [location];
+  const name = isInCollection(location, VOLUME_CLAIMS)
+    ? textAt(object, "spec", "volumeName")
+    : undefined;
   return name === undefined ? [] : [{ ...VOLUMES, namespace: "", name }];
 }
 
-function decide(location: ObjectLocation, view: ClusterView): Decision {
+function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const volume = view.get(location);
   if (volume === undefined) return NO_WRITES;
   const phase = phaseOf(volume, view);
   if (isTerminating(volume)) {
     const finalizers = listAt(volume, "metadata", "finalizers");
-    if (phase === "Bound" || !finalizers.includes(PROTECTION)) return NO_WRITES;
-    const next = finalizersWithout(volume, PROTECTION);
+    if (phase === "Bound" || !finalizers.includes(PROTECTION_FINALIZER)) return NO_WRITES;
+    const next = finalizersWithout(volume, PROTECTION_FINALIZER);
     return { writes: [mergePatch(volume, { metadata: { finalizers: next } })] };
   }
   if (textAt(volume, "status", "phase") !== phase) {
@@ -52,7 +54,7 @@ function decide(location: ObjectLocation, view: ClusterView): Decision {
       writes: writeStatus(volume, {
         ...objectAt(volume, "status"),
         phase,
-        lastPhaseTransitionTime: timeText(view.now),
+        lastPhaseTransitionTime: formatTimestamp(view.now),
       }),
     };
   }

@@ -5,21 +5,21 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/model/object/json.ts";
-import { labelName } from "../../base/name-syntax.ts";
+import { dnsLabelErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import type { Strategy } from "../model/resource.ts";
 import { podWarnings } from "./pod-warnings.ts";
 
-type Warn = NonNullable<Strategy["warn"]>;
+type WarningsFunction = NonNullable<Strategy["warnings"]>;
 
-const UNIT = 1_000_000_000n;
+const NANOS_PER_UNIT = 1_000_000_000n;
 const TRACKED_COMPLETIONS_MAX = 100_000;
 const TRACKED_PARALLELISM_MAX = 10_000;
-const OLD_CLASS = "volume.beta.kubernetes.io/storage-class";
+const DEPRECATED_CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";
 
-const WARNINGS: ReadonlyMap<string, Warn> = new Map<string, Warn>([
-  ["CronJob.batch", (next, live) => templateWarnings(next, live, JOB_TEMPLATE)],
-  ["DaemonSet.apps", (next, live) => templateWarnings(next, live, TEMPLATE)],
+const WARNINGS: ReadonlyMap<string, WarningsFunction> = new Map<string, WarningsFunction>([
+  ["CronJob.batch", (next, live) => templateWarnings(next, live, JOB_TEMPLATE_PATH)],
+  ["DaemonSet.apps", (next, live) => templateWarnings(next, live, TEMPLATE_PATH)],
   ["Deployment.apps", deploymentWarnings],
   ["Ingress.networking.k8s.io", ingressWarnings],
   ["Job.batch", jobWarnings],
@@ -28,19 +28,19 @@ const WARNINGS: ReadonlyMap<string, Warn> = new Map<string, Warn>([
   ["PersistentVolumeClaim", claimWarnings],
   ["Pod", podObjectWarnings],
   ["PodTemplate", (next) => podWarnings(objectAt(next, "template", "spec") ?? {}, "template.spec")],
-  ["ReplicaSet.apps", namedWarnings],
-  ["ReplicationController", namedWarnings],
+  ["ReplicaSet.apps", nameAndTemplateWarnings],
+  ["ReplicationController", nameAndTemplateWarnings],
   ["Service", serviceWarnings],
   ["StatefulSet.apps", statefulSetWarnings],
 ]);
 
-const TEMPLATE = ["spec", "template"];
-const JOB_TEMPLATE = ["spec", "jobTemplate", "spec", "template"];
+const TEMPLATE_PATH = ["spec", "template"];
+const JOB_TEMPLATE_PATH = ["spec", "jobTemplate", "spec", "template"];
 
 /**
  * The function that returns the warnings for a write of a built-in kind, such as `Deployment.apps`.
  */
-export function warningsOf(kind: string): Warn {
+export function warningsOf(kind: string): WarningsFunction {
   return WARNINGS.get(kind) ?? (() => []);
 }
 
@@ -57,10 +57,13 @@ function templateWarnings(
   );
 }
 
-function namedWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
+function nameAndTemplateWarnings(
+  next: JsonObject,
+  live: JsonObject | undefined,
+): readonly string[] {
   return [
     ...(live === undefined ? nameWarnings(next) : []),
-    ...templateWarnings(next, live, TEMPLATE),
+    ...templateWarnings(next, live, TEMPLATE_PATH),
   ];
 }
 
@@ -69,25 +72,25 @@ function namedWarnings(next: JsonObject, live: JsonObject | undefined): readonly
  * to the ReplicaSets.
  */
 function deploymentWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
-  const isSame =
+  const isUnchanged =
     live !== undefined &&
     isJsonEqual(
       objectAt(next, "metadata", "annotations"),
       objectAt(live, "metadata", "annotations"),
     );
-  return isSame
-    ? namedWarnings(next, live)
+  return isUnchanged
+    ? nameAndTemplateWarnings(next, live)
     : [
         ...(live === undefined ? nameWarnings(next) : []),
-        ...templateWarnings(next, undefined, TEMPLATE),
+        ...templateWarnings(next, undefined, TEMPLATE_PATH),
       ];
 }
 
 function statefulSetWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
-  const kept = numberAt(objectAt(next, "spec"), "revisionHistoryLimit") ?? 0;
+  const historyLimit = numberAt(objectAt(next, "spec"), "revisionHistoryLimit") ?? 0;
   return [
-    ...templateWarnings(next, live, TEMPLATE),
-    ...(kept < 0
+    ...templateWarnings(next, live, TEMPLATE_PATH),
+    ...(historyLimit < 0
       ? [
           "spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended",
         ]
@@ -97,28 +100,28 @@ function statefulSetWarnings(next: JsonObject, live: JsonObject | undefined): re
 
 function jobWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
   const spec = objectAt(next, "spec") ?? {};
-  const isHuge =
+  const exceedsIndexTracking =
     spec["completionMode"] === "Indexed" &&
     (numberAt(spec, "completions") ?? 0) > TRACKED_COMPLETIONS_MAX &&
     (numberAt(spec, "parallelism") ?? 0) > TRACKED_PARALLELISM_MAX;
   return [
     ...(live === undefined ? nameWarnings(next) : []),
-    ...(isHuge
+    ...(exceedsIndexTracking
       ? [
           "spec: In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail",
         ]
       : []),
-    ...templateWarnings(next, live, TEMPLATE),
+    ...templateWarnings(next, live, TEMPLATE_PATH),
   ];
 }
 
 /** Warns if the name is not a DNS label, because it becomes part of pod names and hostnames. */
-function nameWarnings(object: JsonObject, use = "Pod names and hostnames"): readonly string[] {
-  const errors = labelName(textAt(object, "metadata", "name") ?? "");
+function nameWarnings(object: JsonObject, usage = "Pod names and hostnames"): readonly string[] {
+  const errors = dnsLabelErrors(textAt(object, "metadata", "name") ?? "");
   return errors.length === 0
     ? []
     : [
-        `metadata.name: this is used in ${use}, which can result in surprising behavior; a DNS label is recommended: [${errors.join(" ")}]`,
+        `metadata.name: this is used in ${usage}, which can result in surprising behavior; a DNS label is recommended: [${errors.join(" ")}]`,
       ];
 }
 
@@ -169,12 +172,12 @@ function volumeWarnings(next: JsonObject): readonly string[] {
 function claimWarnings(next: JsonObject): readonly string[] {
   const requested = textAt(next, "spec", "resources", "requests", "storage");
   return [
-    ...(textAt(next, "metadata", "annotations", OLD_CLASS) === undefined
+    ...(textAt(next, "metadata", "annotations", DEPRECATED_CLASS_ANNOTATION) === undefined
       ? []
       : [
-          `metadata.annotations[${OLD_CLASS}]: deprecated since v1.8; use "storageClassName" attribute instead`,
+          `metadata.annotations[${DEPRECATED_CLASS_ANNOTATION}]: deprecated since v1.8; use "storageClassName" attribute instead`,
         ]),
-    ...(requested === undefined || quantityNanos(requested) % UNIT === 0n
+    ...(requested === undefined || quantityNanos(requested) % NANOS_PER_UNIT === 0n
       ? []
       : [
           `spec.resources.requests[storage]: fractional byte value ${JSON.stringify(requested)} is invalid, must be an integer`,

@@ -9,7 +9,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { withoutStatus } from "../../base/fields.ts";
 import { forbidden } from "../../base/status-error.ts";
-import { timeText } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
 import { PODS } from "../model/collections.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import type { ClusterContext } from "../model/resource.ts";
@@ -23,9 +23,13 @@ const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
  * @see https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/
  */
 export function admitPod(pod: JsonObject, context: ClusterContext): JsonObject {
-  const rest = withoutStatus(pod);
-  const spec = { ...objectAt(rest, "spec"), ...graceOf(rest), ...podPriority(rest, context) };
-  const withAccount = addServiceAccount({ ...rest, spec }, context);
+  const bareObject = withoutStatus(pod);
+  const spec = {
+    ...objectAt(bareObject, "spec"),
+    ...gracePeriodOverride(bareObject),
+    ...podPriority(bareObject, context),
+  };
+  const withAccount = addServiceAccount({ ...bareObject, spec }, context);
   const specWithTolerations = addTolerations(objectAt(withAccount, "spec") ?? {});
   checkRuntimeClass(withAccount, context);
   return {
@@ -39,15 +43,15 @@ export function admitPod(pod: JsonObject, context: ClusterContext): JsonObject {
 export function admitPodUpdate(next: JsonObject, live: JsonObject): JsonObject {
   const spec = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
-  const kept = ["priority", "preemptionPolicy"].flatMap((field): [string, Json][] => {
+  const restoredFields = ["priority", "preemptionPolicy"].flatMap((field): [string, Json][] => {
     const value = previous[field];
     return value === undefined || spec[field] !== undefined ? [] : [[field, value]];
   });
-  return { ...next, spec: addTolerations({ ...spec, ...Object.fromEntries(kept) }) };
+  return { ...next, spec: addTolerations({ ...spec, ...Object.fromEntries(restoredFields) }) };
 }
 
 /** A negative grace period becomes one second. */
-function graceOf(pod: JsonObject): JsonObject {
+function gracePeriodOverride(pod: JsonObject): JsonObject {
   const seconds = numberAt(objectAt(pod, "spec"), "terminationGracePeriodSeconds") ?? 0;
   return seconds < 0 ? { terminationGracePeriodSeconds: 1 } : {};
 }
@@ -74,7 +78,7 @@ function gatedCondition(now: number): JsonObject {
     type: "PodScheduled",
     status: "False",
     lastProbeTime: null,
-    lastTransitionTime: timeText(now),
+    lastTransitionTime: formatTimestamp(now),
     reason: "SchedulingGated",
     message: GATED_MESSAGE,
   };
@@ -83,12 +87,14 @@ function gatedCondition(now: number): JsonObject {
 /** How long a pod tolerates a node that is not ready or unreachable. */
 const TOLERATION_SECONDS = 300;
 
-const TAINTS = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+const DEFAULT_TOLERATED_TAINTS = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
 /** Like the DefaultTolerationSeconds admission plugin, adds the tolerations that the pod lacks. */
 function addTolerations(spec: JsonObject): JsonObject {
   const tolerations = listAt(spec, "tolerations").filter(isJsonObject);
-  const missing = TAINTS.filter((key) => !tolerations.some((each) => covers(each, key)));
+  const missing = DEFAULT_TOLERATED_TAINTS.filter(
+    (key) => !tolerations.some((each) => toleratesNoExecute(each, key)),
+  );
   if (missing.length === 0) return spec;
   const added = missing.map((key) => ({
     key,
@@ -99,12 +105,14 @@ function addTolerations(spec: JsonObject): JsonObject {
   return { ...spec, tolerations: [...tolerations, ...added] };
 }
 
-function covers(toleration: JsonObject, key: string): boolean {
-  const { key: ownKey = "", effect = "" } = toleration;
-  return (ownKey === key || ownKey === "") && (effect === "NoExecute" || effect === "");
+function toleratesNoExecute(toleration: JsonObject, key: string): boolean {
+  const { key: tolerationKey = "", effect = "" } = toleration;
+  return (
+    (tolerationKey === key || tolerationKey === "") && (effect === "NoExecute" || effect === "")
+  );
 }
 
-const CLASSES = { group: "scheduling.k8s.io", plural: "priorityclasses" };
+const PRIORITY_CLASSES = { group: "scheduling.k8s.io", plural: "priorityclasses" };
 
 /** Built-in priority classes. */
 const SYSTEM_CLASSES: ReadonlyMap<string, number> = new Map([
@@ -150,7 +158,7 @@ function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
 function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
   const name = textAt(pod, "spec", "priorityClassName") ?? "";
   if (name === "") return globalDefault(context);
-  const stored = context.store.get({ ...CLASSES, namespace: "", name });
+  const stored = context.store.get({ ...PRIORITY_CLASSES, namespace: "", name });
   if (stored !== undefined) return priorityOfClass(stored);
   const value = SYSTEM_CLASSES.get(name);
   if (value === undefined) {
@@ -162,7 +170,7 @@ function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
 /** The default priority class. If there are several, the lowest wins. */
 function globalDefault(context: ClusterContext): Priority {
   const classes = context.store
-    .list(CLASSES)
+    .list(PRIORITY_CLASSES)
     .items.filter((each) => each["globalDefault"] === true)
     .map(priorityOfClass)
     .toSorted((a, b) => a.value - b.value);
@@ -177,24 +185,26 @@ function priorityOfClass(object: JsonObject): Priority {
   };
 }
 
-function admissionError(pod: JsonObject, why: string): Error {
+function admissionError(pod: JsonObject, detail: string): Error {
   const name = textAt(pod, "metadata", "name") ?? "";
-  return forbidden(PODS, { name, why });
+  return forbidden(PODS, { name, detail });
 }
 
 const QOS_RESOURCES = ["cpu", "memory"];
 
 /** @see https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
 function qosClass(spec: JsonObject): "Guaranteed" | "Burstable" | "BestEffort" {
-  const ofPod = objectAt(spec, "resources");
-  const all =
-    ofPod === undefined
+  const podResources = objectAt(spec, "resources");
+  const resourceRequirements =
+    podResources === undefined
       ? [...listAt(spec, "containers"), ...listAt(spec, "initContainers")].map(
           (each) => objectAt(each, "resources") ?? {},
         )
-      : [ofPod];
-  if (!all.some((each) => hasRequestsOrLimits(each))) return "BestEffort";
-  return all.every((each) => QOS_RESOURCES.every((name) => isExact(each, name)))
+      : [podResources];
+  if (!resourceRequirements.some((each) => hasRequestsOrLimits(each))) return "BestEffort";
+  return resourceRequirements.every((each) =>
+    QOS_RESOURCES.every((name) => requestEqualsLimit(each, name)),
+  )
     ? "Guaranteed"
     : "Burstable";
 }
@@ -205,16 +215,16 @@ function hasRequestsOrLimits(resources: JsonObject): boolean {
   );
 }
 
-function isExact(resources: JsonObject, name: string): boolean {
+function requestEqualsLimit(resources: JsonObject, name: string): boolean {
   const limit = amountOf(resources, "limits", name);
   return limit > 0n && amountOf(resources, "requests", name) === limit;
 }
 
-function amountOf(resources: JsonObject, side: string, name: string): bigint {
-  return quantityNanos(textAt(resources, side, name) ?? "0");
+function amountOf(resources: JsonObject, listName: string, name: string): bigint {
+  return quantityNanos(textAt(resources, listName, name) ?? "0");
 }
 
-const MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
+const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /**
  * The lifetime of an injected token. The real server recognizes its own tokens by this exact value.
@@ -231,16 +241,16 @@ const SUFFIX_LENGTH = 5;
  * @see https://kubernetes.io/docs/tasks/configure-pod-container/configure-service-account/
  */
 function addServiceAccount(pod: JsonObject, context: ClusterContext): JsonObject {
-  const written = objectAt(pod, "spec") ?? {};
-  const name = textAt(written, "serviceAccountName") ?? "default";
+  const declaredSpec = objectAt(pod, "spec") ?? {};
+  const name = textAt(declaredSpec, "serviceAccountName") ?? "default";
   const account = accountOf(pod, { name, context });
   const spec = {
-    ...written,
+    ...declaredSpec,
     serviceAccountName: name,
     serviceAccount: name,
-    ...pullSecrets(written, account),
+    ...pullSecrets(declaredSpec, account),
   };
-  return { ...pod, spec: isMounted(spec, account) ? withToken(spec, context) : spec };
+  return { ...pod, spec: shouldMountToken(spec, account) ? withToken(spec, context) : spec };
 }
 
 function accountOf(
@@ -253,17 +263,17 @@ function accountOf(
   if (name === "default") return {};
   throw forbidden(PODS, {
     name: textAt(pod, "metadata", "name") ?? "",
-    why: `error looking up service account ${namespace}/${name}: serviceaccount "${name}" not found`,
+    detail: `error looking up service account ${namespace}/${name}: serviceaccount "${name}" not found`,
   });
 }
 
 function pullSecrets(spec: JsonObject, account: JsonObject): JsonObject {
   const secrets = listAt(account, "imagePullSecrets");
-  const hasOwn = listAt(spec, "imagePullSecrets").length > 0;
-  return hasOwn || secrets.length === 0 ? {} : { imagePullSecrets: secrets };
+  const hasPullSecrets = listAt(spec, "imagePullSecrets").length > 0;
+  return hasPullSecrets || secrets.length === 0 ? {} : { imagePullSecrets: secrets };
 }
 
-function isMounted(spec: JsonObject, account: JsonObject): boolean {
+function shouldMountToken(spec: JsonObject, account: JsonObject): boolean {
   return (
     (spec["automountServiceAccountToken"] ?? account["automountServiceAccountToken"]) !== false
   );
@@ -271,8 +281,8 @@ function isMounted(spec: JsonObject, account: JsonObject): boolean {
 
 function withToken(spec: JsonObject, context: ClusterContext): JsonObject {
   const containers = [...listAt(spec, "containers"), ...listAt(spec, "initContainers")];
-  if (containers.every(hasMount)) return spec;
-  const name = `kube-api-access-${context.randomText(SUFFIX_LENGTH)}`;
+  if (containers.every(hasTokenMount)) return spec;
+  const name = `kube-api-access-${context.randomString(SUFFIX_LENGTH)}`;
   return {
     ...spec,
     volumes: [...listAt(spec, "volumes"), tokenVolume(name)],
@@ -283,16 +293,18 @@ function withToken(spec: JsonObject, context: ClusterContext): JsonObject {
 
 function withMounts(spec: JsonObject, field: string, name: string): JsonObject {
   if (spec[field] === undefined) return {};
-  const mount = { name, readOnly: true, mountPath: MOUNT_PATH };
+  const mount = { name, readOnly: true, mountPath: TOKEN_MOUNT_PATH };
   const containers = listAt(spec, field).map((each): Json => {
-    if (!isJsonObject(each) || hasMount(each)) return each;
+    if (!isJsonObject(each) || hasTokenMount(each)) return each;
     return { ...each, volumeMounts: [...listAt(each, "volumeMounts"), mount] };
   });
   return { [field]: containers };
 }
 
-function hasMount(container: Json): boolean {
-  return listAt(container, "volumeMounts").some((each) => textAt(each, "mountPath") === MOUNT_PATH);
+function hasTokenMount(container: Json): boolean {
+  return listAt(container, "volumeMounts").some(
+    (each) => textAt(each, "mountPath") === TOKEN_MOUNT_PATH,
+  );
 }
 
 function tokenVolume(name: string): JsonObject {

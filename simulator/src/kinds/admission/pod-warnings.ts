@@ -9,7 +9,7 @@ import {
 import { quantityNanos } from "../model/quantity.ts";
 
 /** Deprecated node labels and their warnings. */
-const OLD_LABELS: ReadonlyMap<string, string> = new Map([
+const DEPRECATED_NODE_LABELS: ReadonlyMap<string, string> = new Map([
   ["beta.kubernetes.io/arch", 'deprecated since v1.14; use "kubernetes.io/arch" instead'],
   ["beta.kubernetes.io/os", 'deprecated since v1.14; use "kubernetes.io/os" instead'],
   [
@@ -26,131 +26,143 @@ const OLD_LABELS: ReadonlyMap<string, string> = new Map([
   ],
 ]);
 
-const NO_SELECTOR = "a null labelSelector results in matching no pod";
-const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
-const PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution";
+const NULL_SELECTOR_WARNING = "a null labelSelector results in matching no pod";
+const REQUIRED_FIELD = "requiredDuringSchedulingIgnoredDuringExecution";
+const PREFERRED_FIELD = "preferredDuringSchedulingIgnoredDuringExecution";
 
 /**
  * The warnings for a pod spec.
  * @param fieldPath Such as `spec.template.spec`.
  */
-export function podWarnings(spec: JsonObject, at: string): readonly string[] {
+export function podWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
   return [
-    ...labelWarnings(spec, at),
-    ...nodeAffinityWarnings(objectAt(spec, "affinity", "nodeAffinity"), at),
-    ...spreadWarnings(spec, at),
-    ...volumeWarnings(spec, at),
-    ...hostWarnings(spec, at),
-    ...itemsOf(spec, "imagePullSecrets").flatMap((secret, index) =>
+    ...labelWarnings(spec, fieldPath),
+    ...nodeAffinityWarnings(objectAt(spec, "affinity", "nodeAffinity"), fieldPath),
+    ...spreadWarnings(spec, fieldPath),
+    ...volumeWarnings(spec, fieldPath),
+    ...hostAliasWarnings(spec, fieldPath),
+    ...objectsAt(spec, "imagePullSecrets").flatMap((secret, index) =>
       (textAt(secret, "name") ?? "") === ""
-        ? [`${at}.imagePullSecrets[${index}].name: invalid empty name ""`]
+        ? [`${fieldPath}.imagePullSecrets[${index}].name: invalid empty name ""`]
         : [],
     ),
-    ...containerWarnings(spec, at),
+    ...containerWarnings(spec, fieldPath),
     ...((numberAt(spec, "terminationGracePeriodSeconds") ?? 0) < 0
       ? [
-          `${at}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
+          `${fieldPath}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
         ]
       : []),
-    ...podAffinityWarnings(spec, at),
+    ...podAffinityWarnings(spec, fieldPath),
   ];
 }
 
-function itemsOf(value: JsonObject | undefined, field: string): readonly JsonObject[] {
+function objectsAt(value: JsonObject | undefined, field: string): readonly JsonObject[] {
   return listAt(value, field).filter(isJsonObject);
 }
 
-function labelWarnings(spec: JsonObject, at: string): readonly string[] {
+function labelWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
   return Object.keys(objectAt(spec, "nodeSelector") ?? {}).flatMap((key) => {
-    const old = OLD_LABELS.get(key);
-    return old === undefined ? [] : [`${at}.nodeSelector[${key}]: ${old}`];
+    const deprecation = DEPRECATED_NODE_LABELS.get(key);
+    return deprecation === undefined ? [] : [`${fieldPath}.nodeSelector[${key}]: ${deprecation}`];
   });
 }
 
-function nodeAffinityWarnings(affinity: JsonObject | undefined, at: string): readonly string[] {
-  const path = `${at}.affinity.nodeAffinity`;
-  const required = itemsOf(objectAt(affinity, REQUIRED), "nodeSelectorTerms").flatMap(
-    (term, index) => termWarnings(term, `${path}.${REQUIRED}.nodeSelectorTerms[${index}]`),
+function nodeAffinityWarnings(
+  affinity: JsonObject | undefined,
+  fieldPath: string,
+): readonly string[] {
+  const path = `${fieldPath}.affinity.nodeAffinity`;
+  const required = objectsAt(objectAt(affinity, REQUIRED_FIELD), "nodeSelectorTerms").flatMap(
+    (term, index) => termWarnings(term, `${path}.${REQUIRED_FIELD}.nodeSelectorTerms[${index}]`),
   );
-  const preferred = itemsOf(affinity, PREFERRED).flatMap((each, index) =>
-    termWarnings(objectAt(each, "preference") ?? {}, `${path}.${PREFERRED}[${index}].preference`),
+  const preferred = objectsAt(affinity, PREFERRED_FIELD).flatMap((each, index) =>
+    termWarnings(
+      objectAt(each, "preference") ?? {},
+      `${path}.${PREFERRED_FIELD}[${index}].preference`,
+    ),
   );
   return [...required, ...preferred];
 }
 
-function termWarnings(term: JsonObject, at: string): readonly string[] {
-  return itemsOf(term, "matchExpressions").flatMap((each, index) => {
+function termWarnings(term: JsonObject, fieldPath: string): readonly string[] {
+  return objectsAt(term, "matchExpressions").flatMap((each, index) => {
     const key = textAt(each, "key") ?? "";
-    const old = OLD_LABELS.get(key);
-    return old === undefined ? [] : [`${at}.matchExpressions[${index}].key: ${key} is ${old}`];
+    const deprecation = DEPRECATED_NODE_LABELS.get(key);
+    return deprecation === undefined
+      ? []
+      : [`${fieldPath}.matchExpressions[${index}].key: ${key} is ${deprecation}`];
   });
 }
 
-function spreadWarnings(spec: JsonObject, at: string): readonly string[] {
-  return itemsOf(spec, "topologySpreadConstraints").flatMap((each, index) => {
-    const path = `${at}.topologySpreadConstraints[${index}]`;
+function spreadWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
+  return objectsAt(spec, "topologySpreadConstraints").flatMap((each, index) => {
+    const path = `${fieldPath}.topologySpreadConstraints[${index}]`;
     const key = textAt(each, "topologyKey") ?? "";
-    const old = OLD_LABELS.get(key);
+    const deprecation = DEPRECATED_NODE_LABELS.get(key);
     return [
-      ...(old === undefined ? [] : [`${path}.topologyKey: ${key} is ${old}`]),
+      ...(deprecation === undefined ? [] : [`${path}.topologyKey: ${key} is ${deprecation}`]),
       ...selectorWarnings(each, path),
     ];
   });
 }
 
-function selectorWarnings(term: JsonObject, at: string): readonly string[] {
+function selectorWarnings(term: JsonObject, fieldPath: string): readonly string[] {
   return objectAt(term, "labelSelector") === undefined
-    ? [`${at}.labelSelector: ${NO_SELECTOR}`]
+    ? [`${fieldPath}.labelSelector: ${NULL_SELECTOR_WARNING}`]
     : [];
 }
 
-function volumeWarnings(spec: JsonObject, at: string): readonly string[] {
-  return itemsOf(spec, "volumes").flatMap((volume, index) =>
+function volumeWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
+  return objectsAt(spec, "volumes").flatMap((volume, index) =>
     objectAt(volume, "gitRepo") === undefined
       ? []
-      : [`${at}.volumes[${index}].gitRepo: deprecated in v1.11, and disabled by default in v1.33+`],
+      : [
+          `${fieldPath}.volumes[${index}].gitRepo: deprecated in v1.11, and disabled by default in v1.33+`,
+        ],
   );
 }
 
-function hostWarnings(spec: JsonObject, at: string): readonly string[] {
+function hostAliasWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
   const seen = new Set<string>();
-  return itemsOf(spec, "hostAliases").flatMap((alias, index) => {
+  return objectsAt(spec, "hostAliases").flatMap((alias, index) => {
     const ip = textAt(alias, "ip") ?? "";
-    const isKnown = seen.has(ip);
+    const isDuplicate = seen.has(ip);
     seen.add(ip);
-    return isKnown ? [`${at}.hostAliases[${index}].ip: duplicate ip ${JSON.stringify(ip)}`] : [];
+    return isDuplicate
+      ? [`${fieldPath}.hostAliases[${index}].ip: duplicate ip ${JSON.stringify(ip)}`]
+      : [];
   });
 }
 
-function podAffinityWarnings(spec: JsonObject, at: string): readonly string[] {
+function podAffinityWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
   return ["podAffinity", "podAntiAffinity"].flatMap((field) => {
     const affinity = objectAt(spec, "affinity", field);
-    const path = `${at}.affinity.${field}`;
+    const path = `${fieldPath}.affinity.${field}`;
     return [
-      ...itemsOf(affinity, REQUIRED).flatMap((term, index) =>
-        selectorWarnings(term, `${path}.${REQUIRED}[${index}]`),
+      ...objectsAt(affinity, REQUIRED_FIELD).flatMap((term, index) =>
+        selectorWarnings(term, `${path}.${REQUIRED_FIELD}[${index}]`),
       ),
-      ...itemsOf(affinity, PREFERRED).flatMap((each, index) =>
+      ...objectsAt(affinity, PREFERRED_FIELD).flatMap((each, index) =>
         selectorWarnings(
           objectAt(each, "podAffinityTerm") ?? {},
-          `${path}.${PREFERRED}[${index}].podAffinityTerm`,
+          `${path}.${PREFERRED_FIELD}[${index}].podAffinityTerm`,
         ),
       ),
     ];
   });
 }
 
-const UNIT = 1_000_000_000n;
+const NANOS_PER_UNIT = 1_000_000_000n;
 /** Resources that are counted in bytes. */
-const IN_BYTES = ["memory", "ephemeral-storage"];
+const BYTE_RESOURCES = ["memory", "ephemeral-storage"];
 
-function containerWarnings(spec: JsonObject, at: string): readonly string[] {
+function containerWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
   const ports = new Map<string, readonly string[]>();
-  return ["initContainers", "containers"].flatMap((list) =>
-    itemsOf(spec, list).flatMap((container, index) => {
-      const path = `${at}.${list}[${index}]`;
+  return ["initContainers", "containers"].flatMap((listName) =>
+    objectsAt(spec, listName).flatMap((container, index) => {
+      const path = `${fieldPath}.${listName}[${index}]`;
       return [
-        ...byteWarnings(container, `${path}.resources`),
+        ...fractionalByteWarnings(container, `${path}.resources`),
         ...environmentWarnings(container, path),
         ...portWarnings(container, path, ports),
       ];
@@ -158,28 +170,28 @@ function containerWarnings(spec: JsonObject, at: string): readonly string[] {
   );
 }
 
-function byteWarnings(container: JsonObject, at: string): readonly string[] {
-  return ["limits", "requests"].flatMap((list) =>
-    IN_BYTES.flatMap((name) => {
-      const amount = textAt(container, "resources", list, name);
-      if (amount === undefined || quantityNanos(amount) % UNIT === 0n) return [];
+function fractionalByteWarnings(container: JsonObject, fieldPath: string): readonly string[] {
+  return ["limits", "requests"].flatMap((listName) =>
+    BYTE_RESOURCES.flatMap((name) => {
+      const amount = textAt(container, "resources", listName, name);
+      if (amount === undefined || quantityNanos(amount) % NANOS_PER_UNIT === 0n) return [];
       const quoted = JSON.stringify(amount);
       return [
-        `${at}.${list}[${name}]: fractional byte value ${quoted} is invalid, must be an integer`,
+        `${fieldPath}.${listName}[${name}]: fractional byte value ${quoted} is invalid, must be an integer`,
       ];
     }),
   );
 }
 
-function environmentWarnings(container: JsonObject, at: string): readonly string[] {
+function environmentWarnings(container: JsonObject, fieldPath: string): readonly string[] {
   const seen = new Set<string>();
   return listAt(container, "env").flatMap((variable, index) => {
     const name = textAt(variable, "name") ?? "";
-    const isKnown = seen.has(name);
+    const isDuplicate = seen.has(name);
     seen.add(name);
-    return isKnown
+    return isDuplicate
       ? [
-          `${at}.env[${index}]: hides previous definition of ${JSON.stringify(name)}, which may be dropped when using apply`,
+          `${fieldPath}.env[${index}]: hides previous definition of ${JSON.stringify(name)}, which may be dropped when using apply`,
         ]
       : [];
   });
@@ -188,15 +200,15 @@ function environmentWarnings(container: JsonObject, at: string): readonly string
 /** @param ports The field paths at which each port has been seen so far. Updated in place. */
 function portWarnings(
   container: JsonObject,
-  at: string,
+  fieldPath: string,
   ports: Map<string, readonly string[]>,
 ): readonly string[] {
   return listAt(container, "ports").flatMap((port, index) => {
     const number = numberAt(objectAt(port), "containerPort") ?? 0;
     const key = `${number}/${textAt(port, "protocol") ?? "TCP"}`;
-    const path = `${at}.ports[${index}]`;
-    const others = ports.get(key) ?? [];
-    ports.set(key, [...others, path]);
-    return others.map((other) => `${path}: duplicate port definition with ${other}`);
+    const path = `${fieldPath}.ports[${index}]`;
+    const earlierPaths = ports.get(key) ?? [];
+    ports.set(key, [...earlierPaths, path]);
+    return earlierPaths.map((other) => `${path}: duplicate port definition with ${other}`);
   });
 }

@@ -11,13 +11,18 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { pathSegment } from "../../base/name-syntax.ts";
+import { pathSegmentErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
-import { enumErrors, itemErrors, objectErrors, requiredErrors } from "../syntax/field-checks.ts";
+import {
+  enumErrors,
+  itemErrors,
+  objectErrors,
+  requiredStringErrors,
+} from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
 
 /** Each metric type, with the field that it requires. */
-const SOURCES: readonly (readonly [string, string])[] = [
+const METRIC_SOURCES: readonly (readonly [string, string])[] = [
   ["ContainerResource", "containerResource"],
   ["External", "external"],
   ["Object", "object"],
@@ -25,26 +30,26 @@ const SOURCES: readonly (readonly [string, string])[] = [
   ["Resource", "resource"],
 ];
 
-const WINDOW_MAX = 3600;
+const STABILIZATION_SECONDS_MAX = 3600;
 
-const PERIOD_MAX = 1800;
+const PERIOD_SECONDS_MAX = 1800;
 
 /** @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/ */
 export function autoscalerErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const behavior = objectAt(spec, "behavior") ?? {};
   return [
-    ...countErrors(spec),
+    ...replicaBoundsErrors(spec),
     ...referenceErrors(objectAt(spec, "scaleTargetRef") ?? {}, "spec.scaleTargetRef"),
     ...apiVersionErrors(spec),
     ...itemErrors(spec, "spec.metrics", metricErrors),
-    ...zeroErrors(spec),
-    ...objectErrors(behavior, "spec.behavior.scaleUp", rulesErrors),
-    ...objectErrors(behavior, "spec.behavior.scaleDown", rulesErrors),
+    ...scaleToZeroErrors(spec),
+    ...objectErrors(behavior, "spec.behavior.scaleUp", scalingRulesErrors),
+    ...objectErrors(behavior, "spec.behavior.scaleDown", scalingRulesErrors),
   ];
 }
 
-function countErrors(spec: JsonObject): readonly FieldError[] {
+function replicaBoundsErrors(spec: JsonObject): readonly FieldError[] {
   const min = numberAt(spec, "minReplicas");
   const max = numberAt(spec, "maxReplicas") ?? 0;
   return [
@@ -58,9 +63,9 @@ function countErrors(spec: JsonObject): readonly FieldError[] {
   ];
 }
 
-function referenceErrors(reference: JsonObject, at: string): readonly FieldError[] {
+function referenceErrors(reference: JsonObject, fieldPath: string): readonly FieldError[] {
   return ["kind", "name"].flatMap((field) =>
-    requiredErrors(reference, `${at}.${field}`, pathSegment),
+    requiredStringErrors(reference, `${fieldPath}.${field}`, pathSegmentErrors),
   );
 }
 
@@ -73,126 +78,134 @@ function apiVersionErrors(spec: JsonObject): readonly FieldError[] {
   return [invalid(field, version, "apiVersion must specify API group")];
 }
 
-function zeroErrors(spec: JsonObject): readonly FieldError[] {
+function scaleToZeroErrors(spec: JsonObject): readonly FieldError[] {
   if (numberAt(spec, "minReplicas") !== 0) return [];
-  const text =
+  const detail =
     "must specify at least one Object or External metric to support scaling to zero replicas";
-  return [forbidden("spec.metrics", text)];
+  return [forbidden("spec.metrics", detail)];
 }
 
-function metricErrors(metric: JsonObject, at: string): readonly FieldError[] {
+function metricErrors(metric: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(metric, "type") ?? "";
-  const field = SOURCES.find(([name]) => name === type)?.[1];
-  if (type === "") return [required(`${at}.type`, "must specify a metric source type")];
+  const field = METRIC_SOURCES.find(([name]) => name === type)?.[1];
+  if (type === "") return [required(`${fieldPath}.type`, "must specify a metric source type")];
   if (field === undefined) {
     return [
       notSupported(
-        `${at}.type`,
+        `${fieldPath}.type`,
         type,
-        SOURCES.map(([name]) => name),
+        METRIC_SOURCES.map(([name]) => name),
       ),
     ];
   }
   const source = objectAt(metric, field);
-  const others = SOURCES.map(([, name]) => name).filter(
+  const otherSources = METRIC_SOURCES.map(([, name]) => name).filter(
     (name) => name !== field && objectAt(metric, name) !== undefined,
   );
   return [
     ...(source === undefined
-      ? [required(`${at}.${field}`, "must populate information for the given metric source")]
-      : sourceErrors(source, `${at}.${field}`, field)),
-    ...others.map((name) =>
-      forbidden(`${at}.${name}`, "must populate the given metric source only"),
+      ? [required(`${fieldPath}.${field}`, "must populate information for the given metric source")]
+      : sourceErrors(source, `${fieldPath}.${field}`, field)),
+    ...otherSources.map((name) =>
+      forbidden(`${fieldPath}.${name}`, "must populate the given metric source only"),
     ),
   ];
 }
 
-function sourceErrors(source: JsonObject, at: string, field: string): readonly FieldError[] {
+function sourceErrors(source: JsonObject, fieldPath: string, field: string): readonly FieldError[] {
   const target = objectAt(source, "target") ?? {};
-  const targetAt = `${at}.target`;
-  const described = objectAt(source, "describedObject") ?? {};
-  const isOfResource = field === "resource" || field === "containerResource";
+  const targetPath = `${fieldPath}.target`;
+  const describedObject = objectAt(source, "describedObject") ?? {};
+  const isResourceMetric = field === "resource" || field === "containerResource";
   return [
-    ...(field === "object" ? referenceErrors(described, `${at}.describedObject`) : []),
-    ...(isOfResource ? resourceNameErrors(source, at, field) : namedErrors(source, at)),
-    ...targetErrors(target, targetAt),
-    ...(TARGETS.get(field) ?? utilizationErrors)(target, targetAt),
+    ...(field === "object" ? referenceErrors(describedObject, `${fieldPath}.describedObject`) : []),
+    ...(isResourceMetric
+      ? resourceNameErrors(source, fieldPath, field)
+      : metricIdentifierErrors(source, fieldPath)),
+    ...targetErrors(target, targetPath),
+    ...(TARGET_CHECKS.get(field) ?? utilizationErrors)(target, targetPath),
   ];
 }
 
-function resourceNameErrors(source: JsonObject, at: string, field: string): readonly FieldError[] {
+function resourceNameErrors(
+  source: JsonObject,
+  fieldPath: string,
+  field: string,
+): readonly FieldError[] {
   const isContainerMissing =
     field === "containerResource" && (textAt(source, "container") ?? "") === "";
   return [
     ...((textAt(source, "name") ?? "") === ""
-      ? [required(`${at}.name`, "must specify a resource name")]
+      ? [required(`${fieldPath}.name`, "must specify a resource name")]
       : []),
-    ...(isContainerMissing ? [required(`${at}.container`, "must specify a container")] : []),
+    ...(isContainerMissing ? [required(`${fieldPath}.container`, "must specify a container")] : []),
   ];
 }
 
 /** Additional validation of the target, by metric source. */
-const TARGETS: ReadonlyMap<string, (target: JsonObject, at: string) => readonly FieldError[]> =
-  new Map([
-    ["external", externalErrors],
-    ["object", objectTargetErrors],
-    ["pods", averageErrors],
-  ]);
+const TARGET_CHECKS: ReadonlyMap<
+  string,
+  (target: JsonObject, fieldPath: string) => readonly FieldError[]
+> = new Map([
+  ["external", externalTargetErrors],
+  ["object", objectTargetErrors],
+  ["pods", podsTargetErrors],
+]);
 
-function averageErrors(target: JsonObject, at: string): readonly FieldError[] {
+function podsTargetErrors(target: JsonObject, fieldPath: string): readonly FieldError[] {
   const isPositive = quantityNanos(textAt(target, "averageValue") ?? "0") > 0n;
-  const text = "must specify a positive target averageValue";
-  return isPositive ? [] : [required(`${at}.averageValue`, text)];
+  const detail = "must specify a positive target averageValue";
+  return isPositive ? [] : [required(`${fieldPath}.averageValue`, detail)];
 }
 
-function namedErrors(source: JsonObject, at: string): readonly FieldError[] {
+function metricIdentifierErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   const name = textAt(source, "metric", "name") ?? "";
   const selector = objectAt(source, "metric", "selector");
   return [
     ...(name === ""
-      ? [required(`${at}.metric.name`, "must specify a metric name")]
-      : pathSegment(name).map((each) => invalid(`${at}.metric.name`, name, each))),
-    ...(selector === undefined ? [] : selectorErrors(selector, `${at}.metric.selector`)),
+      ? [required(`${fieldPath}.metric.name`, "must specify a metric name")]
+      : pathSegmentErrors(name).map((each) => invalid(`${fieldPath}.metric.name`, name, each))),
+    ...(selector === undefined ? [] : selectorErrors(selector, `${fieldPath}.metric.selector`)),
   ];
 }
 
-function targetErrors(target: JsonObject, at: string): readonly FieldError[] {
+function targetErrors(target: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(target, "type") ?? "";
   const utilization = numberAt(target, "averageUtilization");
   const isKnown = ["Utilization", "Value", "AverageValue"].includes(type);
   return [
-    ...(type === "" ? [required(`${at}.type`, "must specify a metric target type")] : []),
+    ...(type === "" ? [required(`${fieldPath}.type`, "must specify a metric target type")] : []),
     ...(type !== "" && !isKnown
-      ? [invalid(`${at}.type`, type, "must be either Utilization, Value, or AverageValue")]
+      ? [invalid(`${fieldPath}.type`, type, "must be either Utilization, Value, or AverageValue")]
       : []),
     ...["value", "averageValue"].flatMap((field) => {
       const value = textAt(target, field);
       return value === undefined || quantityNanos(value) > 0n
         ? []
-        : [invalid(`${at}.${field}`, value, "must be positive")];
+        : [invalid(`${fieldPath}.${field}`, value, "must be positive")];
     }),
     ...(utilization !== undefined && utilization < 1
-      ? [invalid(`${at}.averageUtilization`, utilization, "must be greater than 0")]
+      ? [invalid(`${fieldPath}.averageUtilization`, utilization, "must be greater than 0")]
       : []),
   ];
 }
 
-function utilizationErrors(target: JsonObject, at: string): readonly FieldError[] {
-  const hasShare = numberAt(target, "averageUtilization") !== undefined;
+function utilizationErrors(target: JsonObject, fieldPath: string): readonly FieldError[] {
+  const hasUtilization = numberAt(target, "averageUtilization") !== undefined;
   const hasValue = textAt(target, "averageValue") !== undefined;
   return [
-    ...(!hasShare && !hasValue
+    ...(!hasUtilization && !hasValue
       ? [
           required(
-            `${at}.averageUtilization`,
+            `${fieldPath}.averageUtilization`,
             "must set either a target raw value or a target utilization",
           ),
         ]
       : []),
-    ...(hasShare && hasValue
+    ...(hasUtilization && hasValue
       ? [
           forbidden(
-            `${at}.averageValue`,
+            `${fieldPath}.averageValue`,
             "may not set both a target raw value and a target utilization",
           ),
         ]
@@ -200,47 +213,55 @@ function utilizationErrors(target: JsonObject, at: string): readonly FieldError[
   ];
 }
 
-function objectTargetErrors(target: JsonObject, at: string): readonly FieldError[] {
+function objectTargetErrors(target: JsonObject, fieldPath: string): readonly FieldError[] {
   const isSet =
     textAt(target, "value") !== undefined || textAt(target, "averageValue") !== undefined;
   return isSet
     ? []
-    : [required(`${at}.averageValue`, "must set either a target value or averageValue")];
+    : [required(`${fieldPath}.averageValue`, "must set either a target value or averageValue")];
 }
 
-function externalErrors(target: JsonObject, at: string): readonly FieldError[] {
+function externalTargetErrors(target: JsonObject, fieldPath: string): readonly FieldError[] {
   const hasValue = textAt(target, "value") !== undefined;
   const hasAverage = textAt(target, "averageValue") !== undefined;
   if (hasValue && hasAverage) {
-    const text = "may not set both a target value for metric and a per-pod target";
-    return [forbidden(`${at}.value`, text)];
+    const detail = "may not set both a target value for metric and a per-pod target";
+    return [forbidden(`${fieldPath}.value`, detail)];
   }
   const text = "must set either a target value for metric or a per-pod target";
-  return hasValue || hasAverage ? [] : [required(`${at}.averageValue`, text)];
+  return hasValue || hasAverage ? [] : [required(`${fieldPath}.averageValue`, text)];
 }
 
-function rulesErrors(rules: JsonObject, at: string): readonly FieldError[] {
+function scalingRulesErrors(rules: JsonObject, fieldPath: string): readonly FieldError[] {
   const window = numberAt(rules, "stabilizationWindowSeconds") ?? 0;
-  const windowAt = `${at}.stabilizationWindowSeconds`;
+  const windowPath = `${fieldPath}.stabilizationWindowSeconds`;
   return [
-    ...(window < 0 ? [invalid(windowAt, window, "must be greater than or equal to zero")] : []),
-    ...(window > WINDOW_MAX
-      ? [invalid(windowAt, window, `must be less than or equal to ${WINDOW_MAX}`)]
+    ...(window < 0 ? [invalid(windowPath, window, "must be greater than or equal to zero")] : []),
+    ...(window > STABILIZATION_SECONDS_MAX
+      ? [invalid(windowPath, window, `must be less than or equal to ${STABILIZATION_SECONDS_MAX}`)]
       : []),
-    ...enumErrors(rules, `${at}.selectPolicy`, ["Disabled", "Max", "Min"]),
-    ...itemErrors(rules, `${at}.policies`, policyErrors),
+    ...enumErrors(rules, `${fieldPath}.selectPolicy`, ["Disabled", "Max", "Min"]),
+    ...itemErrors(rules, `${fieldPath}.policies`, policyErrors),
   ];
 }
 
-function policyErrors(policy: JsonObject, at: string): readonly FieldError[] {
+function policyErrors(policy: JsonObject, fieldPath: string): readonly FieldError[] {
   const value = numberAt(policy, "value") ?? 0;
   const period = numberAt(policy, "periodSeconds") ?? 0;
   return [
-    ...enumErrors(policy, `${at}.type`, ["Percent", "Pods"]),
-    ...(value <= 0 ? [invalid(`${at}.value`, value, "must be greater than zero")] : []),
-    ...(period <= 0 ? [invalid(`${at}.periodSeconds`, period, "must be greater than zero")] : []),
-    ...(period > PERIOD_MAX
-      ? [invalid(`${at}.periodSeconds`, period, `must be less than or equal to ${PERIOD_MAX}`)]
+    ...enumErrors(policy, `${fieldPath}.type`, ["Percent", "Pods"]),
+    ...(value <= 0 ? [invalid(`${fieldPath}.value`, value, "must be greater than zero")] : []),
+    ...(period <= 0
+      ? [invalid(`${fieldPath}.periodSeconds`, period, "must be greater than zero")]
+      : []),
+    ...(period > PERIOD_SECONDS_MAX
+      ? [
+          invalid(
+            `${fieldPath}.periodSeconds`,
+            period,
+            `must be less than or equal to ${PERIOD_SECONDS_MAX}`,
+          ),
+        ]
       : []),
   ];
 }

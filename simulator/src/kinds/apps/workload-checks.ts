@@ -11,7 +11,7 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { labelName } from "../../base/name-syntax.ts";
+import { dnsLabelErrors } from "../../base/name-syntax.ts";
 import {
   longRunningPodErrors,
   selectorMismatchErrors,
@@ -25,18 +25,18 @@ import {
   isZeroOrInvalid,
   itemErrors,
   negativeErrors,
-  optionalErrors,
-  overLimitErrors,
+  optionalStringErrors,
+  over100PercentErrors,
 } from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
 
-const TEMPLATE = "spec.template";
+const TEMPLATE_PATH = "spec.template";
 
 export function deploymentErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   return [
     ...negativeErrors(spec, "spec.replicas"),
-    ...selectedErrors(spec),
+    ...selectorAndTemplateErrors(spec),
     ...deploymentStrategyErrors(objectAt(spec, "strategy") ?? {}, "spec.strategy"),
     ...negativeErrors(spec, "spec.minReadySeconds"),
     ...negativeErrors(spec, "spec.revisionHistoryLimit"),
@@ -50,7 +50,7 @@ export function replicaSetErrors(object: JsonObject): readonly FieldError[] {
   return [
     ...negativeErrors(spec, "spec.replicas"),
     ...negativeErrors(spec, "spec.minReadySeconds"),
-    ...selectedErrors(spec),
+    ...selectorAndTemplateErrors(spec),
   ];
 }
 
@@ -61,10 +61,10 @@ export function daemonSetErrors(object: JsonObject): readonly FieldError[] {
   const errors = selectorErrors(selector ?? {}, "spec.selector");
   return [
     ...errors,
-    ...(errors.length > 0 ? [] : selectorMismatchErrors(selector, template, TEMPLATE)),
-    ...emptyErrors(selector, "daemonset"),
-    ...templateErrors(template, TEMPLATE),
-    ...longRunningPodErrors(template, TEMPLATE, "DaemonSet"),
+    ...(errors.length > 0 ? [] : selectorMismatchErrors(selector, template, TEMPLATE_PATH)),
+    ...emptySelectorErrors(selector, "daemonset"),
+    ...templateErrors(template, TEMPLATE_PATH),
+    ...longRunningPodErrors(template, TEMPLATE_PATH, "DaemonSet"),
     ...negativeErrors(spec, "spec.minReadySeconds"),
     ...daemonStrategyErrors(objectAt(spec, "updateStrategy") ?? {}, "spec.updateStrategy"),
     ...negativeErrors(spec, "spec.revisionHistoryLimit"),
@@ -75,18 +75,18 @@ export function statefulSetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const policy = textAt(spec, "podManagementPolicy") ?? "";
   const retention = objectAt(spec, "persistentVolumeClaimRetentionPolicy") ?? {};
-  const retained = "spec.persistentVolumeClaimRetentionPolicy";
+  const retentionPath = "spec.persistentVolumeClaimRetentionPolicy";
   return [
     ...(policy === "OrderedReady" || policy === "Parallel"
       ? []
       : [invalid("spec.podManagementPolicy", policy, "must be 'OrderedReady' or 'Parallel'")]),
     ...statefulStrategyErrors(objectAt(spec, "updateStrategy") ?? {}, "spec.updateStrategy"),
-    ...enumErrors(retention, `${retained}.whenDeleted`, ["Retain", "Delete"]),
-    ...enumErrors(retention, `${retained}.whenScaled`, ["Retain", "Delete"]),
+    ...enumErrors(retention, `${retentionPath}.whenDeleted`, ["Retain", "Delete"]),
+    ...enumErrors(retention, `${retentionPath}.whenScaled`, ["Retain", "Delete"]),
     ...negativeErrors(spec, "spec.replicas"),
     ...negativeErrors(spec, "spec.minReadySeconds"),
     ...negativeErrors(objectAt(spec, "ordinals") ?? {}, "spec.ordinals.start"),
-    ...optionalErrors(spec, "spec.serviceName", labelName),
+    ...optionalStringErrors(spec, "spec.serviceName", dnsLabelErrors),
     ...statefulTemplateErrors(spec),
   ];
 }
@@ -108,31 +108,31 @@ export function replicationControllerErrors(object: JsonObject): readonly FieldE
     ...(hasSelector ? [] : [required("spec.selector")]),
     ...negativeErrors(spec, "spec.replicas"),
     ...(template === undefined
-      ? [required(TEMPLATE)]
+      ? [required(TEMPLATE_PATH)]
       : [
           ...(hasSelector
-            ? selectorMismatchErrors({ matchLabels: selector }, template, TEMPLATE)
+            ? selectorMismatchErrors({ matchLabels: selector }, template, TEMPLATE_PATH)
             : []),
-          ...templateErrors(template, TEMPLATE),
-          ...longRunningPodErrors(template, TEMPLATE, "ReplicationController"),
+          ...templateErrors(template, TEMPLATE_PATH),
+          ...longRunningPodErrors(template, TEMPLATE_PATH, "ReplicationController"),
         ]),
   ];
 }
 
 /** Validates the selector and the template, and that they match. */
-function selectedErrors(spec: JsonObject): readonly FieldError[] {
+function selectorAndTemplateErrors(spec: JsonObject): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   const template = objectAt(spec, "template") ?? {};
   const errors = selectorErrors(selector ?? {}, "spec.selector");
   return [
     ...(selector === undefined ? [required("spec.selector")] : errors),
-    ...emptyErrors(selector, "deployment"),
+    ...emptySelectorErrors(selector, "deployment"),
     ...(errors.length > 0
       ? [invalid("spec.selector", selector ?? null, "invalid label selector")]
       : [
-          ...selectorMismatchErrors(selector, template, TEMPLATE),
-          ...templateErrors(template, TEMPLATE),
-          ...longRunningPodErrors(template, TEMPLATE, "ReplicaSet"),
+          ...selectorMismatchErrors(selector, template, TEMPLATE_PATH),
+          ...templateErrors(template, TEMPLATE_PATH),
+          ...longRunningPodErrors(template, TEMPLATE_PATH, "ReplicaSet"),
         ]),
   ];
 }
@@ -143,20 +143,23 @@ function statefulTemplateErrors(spec: JsonObject): readonly FieldError[] {
   const errors = selectorErrors(selector ?? {}, "spec.selector");
   return [
     ...(selector === undefined ? [required("spec.selector")] : errors),
-    ...emptyErrors(selector, "statefulset"),
+    ...emptySelectorErrors(selector, "statefulset"),
     ...(errors.length > 0
       ? [invalid("spec.selector", selector ?? null, "")]
       : [
-          ...selectorMismatchErrors(selector, template, TEMPLATE),
-          ...templateErrors(template, TEMPLATE),
+          ...selectorMismatchErrors(selector, template, TEMPLATE_PATH),
+          ...templateErrors(template, TEMPLATE_PATH),
         ]),
     // The real server validates the labels twice, and reports their errors twice.
-    ...templateMetadataErrors(template, TEMPLATE),
-    ...longRunningPodErrors(template, TEMPLATE, "StatefulSet"),
+    ...templateMetadataErrors(template, TEMPLATE_PATH),
+    ...longRunningPodErrors(template, TEMPLATE_PATH, "StatefulSet"),
   ];
 }
 
-function emptyErrors(selector: JsonObject | undefined, kind: string): readonly FieldError[] {
+function emptySelectorErrors(
+  selector: JsonObject | undefined,
+  kind: string,
+): readonly FieldError[] {
   const isEmpty = selector !== undefined && Object.keys(selector).length === 0;
   return isEmpty
     ? [invalid("spec.selector", selector, `empty selector is invalid for ${kind}`)]
@@ -165,8 +168,13 @@ function emptyErrors(selector: JsonObject | undefined, kind: string): readonly F
 
 function deadlineErrors(spec: JsonObject): readonly FieldError[] {
   const deadline = spec["progressDeadlineSeconds"];
-  const ready = spec["minReadySeconds"] ?? 0;
-  if (typeof deadline !== "number" || typeof ready !== "number" || deadline > ready) return [];
+  const minReadySeconds = spec["minReadySeconds"] ?? 0;
+  if (
+    typeof deadline !== "number" ||
+    typeof minReadySeconds !== "number" ||
+    deadline > minReadySeconds
+  )
+    return [];
   return [
     invalid("spec.progressDeadlineSeconds", deadline, "must be greater than minReadySeconds"),
   ];
@@ -181,92 +189,110 @@ function withClaimVolumes(spec: JsonObject): JsonObject {
   });
   if (claims.length === 0) return template;
   const names = new Set(claims.map((each) => each.name));
-  const own = listAt(template, "spec", "volumes").filter(
+  const otherVolumes = listAt(template, "spec", "volumes").filter(
     (each) => !names.has(textAt(each, "name") ?? ""),
   );
-  return { ...template, spec: { ...objectAt(template, "spec"), volumes: [...claims, ...own] } };
+  return {
+    ...template,
+    spec: { ...objectAt(template, "spec"), volumes: [...claims, ...otherVolumes] },
+  };
 }
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#strategy */
-function deploymentStrategyErrors(strategy: JsonObject, at: string): readonly FieldError[] {
-  const rolling = objectAt(strategy, "rollingUpdate");
-  const path = `${at}.rollingUpdate`;
+function deploymentStrategyErrors(strategy: JsonObject, fieldPath: string): readonly FieldError[] {
+  const rollingUpdate = objectAt(strategy, "rollingUpdate");
+  const path = `${fieldPath}.rollingUpdate`;
   switch (textAt(strategy, "type") ?? "") {
     case "Recreate":
-      return rolling === undefined
+      return rollingUpdate === undefined
         ? []
         : [forbidden(path, "may not be specified when strategy `type` is 'Recreate'")];
     case "RollingUpdate":
-      return rolling === undefined
+      return rollingUpdate === undefined
         ? [required(path, "this should be defaulted and never be nil")]
-        : deploymentRollingErrors(rolling, path);
+        : deploymentRollingErrors(rollingUpdate, path);
     default:
-      return [notSupported(at, goStrategy(strategy), ["Recreate", "RollingUpdate"])];
+      return [notSupported(fieldPath, goStrategy(strategy), ["Recreate", "RollingUpdate"])];
   }
 }
 
-function deploymentRollingErrors(rolling: JsonObject, at: string): readonly FieldError[] {
-  const down = rolling["maxUnavailable"] ?? 0;
-  const up = rolling["maxSurge"] ?? 0;
+function deploymentRollingErrors(
+  rollingUpdate: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
+  const maxUnavailable = rollingUpdate["maxUnavailable"] ?? 0;
+  const maxSurge = rollingUpdate["maxSurge"] ?? 0;
   return [
-    ...intOrPercentErrors(`${at}.maxUnavailable`, down),
-    ...intOrPercentErrors(`${at}.maxSurge`, up),
-    ...(isZeroOrInvalid(down) && isZeroOrInvalid(up)
-      ? [invalid(`${at}.maxUnavailable`, down, "may not be 0 when `maxSurge` is 0")]
+    ...intOrPercentErrors(`${fieldPath}.maxUnavailable`, maxUnavailable),
+    ...intOrPercentErrors(`${fieldPath}.maxSurge`, maxSurge),
+    ...(isZeroOrInvalid(maxUnavailable) && isZeroOrInvalid(maxSurge)
+      ? [
+          invalid(
+            `${fieldPath}.maxUnavailable`,
+            maxUnavailable,
+            "may not be 0 when `maxSurge` is 0",
+          ),
+        ]
       : []),
-    ...overLimitErrors(`${at}.maxUnavailable`, down),
+    ...over100PercentErrors(`${fieldPath}.maxUnavailable`, maxUnavailable),
   ];
 }
 
-function daemonStrategyErrors(strategy: JsonObject, at: string): readonly FieldError[] {
-  const rolling = objectAt(strategy, "rollingUpdate");
+function daemonStrategyErrors(strategy: JsonObject, fieldPath: string): readonly FieldError[] {
+  const rollingUpdate = objectAt(strategy, "rollingUpdate");
   switch (textAt(strategy, "type") ?? "") {
     case "OnDelete":
       return [];
     case "RollingUpdate":
-      return rolling === undefined
-        ? [required(`${at}.rollingUpdate`)]
-        : daemonRollingErrors(rolling, `${at}.rollingUpdate`);
+      return rollingUpdate === undefined
+        ? [required(`${fieldPath}.rollingUpdate`)]
+        : daemonRollingErrors(rollingUpdate, `${fieldPath}.rollingUpdate`);
     default:
-      return [notSupported(at, goStrategy(strategy), ["RollingUpdate", "OnDelete"])];
+      return [notSupported(fieldPath, goStrategy(strategy), ["RollingUpdate", "OnDelete"])];
   }
 }
 
-function daemonRollingErrors(rolling: JsonObject, at: string): readonly FieldError[] {
-  const down = rolling["maxUnavailable"] ?? 0;
-  const up = rolling["maxSurge"] ?? 0;
-  const isNoSurge = isZeroOrInvalid(up);
+function daemonRollingErrors(rollingUpdate: JsonObject, fieldPath: string): readonly FieldError[] {
+  const maxUnavailable = rollingUpdate["maxUnavailable"] ?? 0;
+  const maxSurge = rollingUpdate["maxSurge"] ?? 0;
+  const isNoSurge = isZeroOrInvalid(maxSurge);
   return [
-    ...intOrPercentErrors(`${at}.maxUnavailable`, down),
-    ...intOrPercentErrors(`${at}.maxSurge`, up),
-    ...overLimitErrors(`${at}.maxUnavailable`, down),
-    ...overLimitErrors(`${at}.maxSurge`, up),
-    ...(!isZeroOrInvalid(down) && !isNoSurge
-      ? [invalid(`${at}.maxSurge`, up, "may not be set when maxUnavailable is non-zero")]
+    ...intOrPercentErrors(`${fieldPath}.maxUnavailable`, maxUnavailable),
+    ...intOrPercentErrors(`${fieldPath}.maxSurge`, maxSurge),
+    ...over100PercentErrors(`${fieldPath}.maxUnavailable`, maxUnavailable),
+    ...over100PercentErrors(`${fieldPath}.maxSurge`, maxSurge),
+    ...(!isZeroOrInvalid(maxUnavailable) && !isNoSurge
+      ? [
+          invalid(
+            `${fieldPath}.maxSurge`,
+            maxSurge,
+            "may not be set when maxUnavailable is non-zero",
+          ),
+        ]
       : []),
-    ...(isZeroOrInvalid(down) && isNoSurge
-      ? [required(`${at}.maxUnavailable`, "cannot be 0 when maxSurge is 0")]
+    ...(isZeroOrInvalid(maxUnavailable) && isNoSurge
+      ? [required(`${fieldPath}.maxUnavailable`, "cannot be 0 when maxSurge is 0")]
       : []),
   ];
 }
 
-function statefulStrategyErrors(strategy: JsonObject, at: string): readonly FieldError[] {
-  const rolling = objectAt(strategy, "rollingUpdate");
+function statefulStrategyErrors(strategy: JsonObject, fieldPath: string): readonly FieldError[] {
+  const rollingUpdate = objectAt(strategy, "rollingUpdate");
   switch (textAt(strategy, "type") ?? "") {
     case "OnDelete":
-      return rolling === undefined
+      return rollingUpdate === undefined
         ? []
         : [
             invalid(
-              `${at}.rollingUpdate`,
-              { Partition: rolling["partition"] ?? 0, MaxUnavailable: null },
+              `${fieldPath}.rollingUpdate`,
+              { Partition: rollingUpdate["partition"] ?? 0, MaxUnavailable: null },
               "only allowed for updateStrategy 'RollingUpdate'",
             ),
           ];
     case "RollingUpdate":
-      return negativeErrors(rolling ?? {}, `${at}.rollingUpdate.partition`);
+      return negativeErrors(rollingUpdate ?? {}, `${fieldPath}.rollingUpdate.partition`);
     default:
-      return [invalid(at, goStrategy(strategy), "must be 'RollingUpdate' or 'OnDelete'")];
+      return [invalid(fieldPath, goStrategy(strategy), "must be 'RollingUpdate' or 'OnDelete'")];
   }
 }
 

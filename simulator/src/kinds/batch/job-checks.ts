@@ -41,11 +41,11 @@ const UID_LABEL = "batch.kubernetes.io/controller-uid";
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/ */
 export function jobErrors(object: JsonObject): readonly FieldError[] {
-  return [...generatedErrors(object), ...jobTaskErrors(object)];
+  return [...generatedSelectorErrors(object), ...jobSpecAndSelectorErrors(object)];
 }
 
 /** Validates a Job's spec and its selector, whether generated or manual. */
-export function jobTaskErrors(object: JsonObject): readonly FieldError[] {
+export function jobSpecAndSelectorErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const selector = objectAt(spec, "selector");
   return [
@@ -74,38 +74,40 @@ export function cronJobErrors(object: JsonObject): readonly FieldError[] {
   ];
 }
 
-function zoneErrors(zone: JsonObject[string] | undefined): readonly FieldError[] {
+function timeZoneErrors(zone: JsonObject[string] | undefined): readonly FieldError[] {
   if (typeof zone !== "string") return [];
   const field = "spec.timeZone";
   if (zone === "") return [invalid(field, zone, "timeZone must be nil or non-empty string")];
   if (zone.toLowerCase() === "local") {
-    const text =
+    const detail =
       "timeZone must be an explicit time zone as defined in https://www.iana.org/time-zones";
-    return [invalid(field, zone, text)];
+    return [invalid(field, zone, detail)];
   }
-  return isZone(zone) ? [] : [invalid(field, zone, `unknown time zone ${zone}`)];
+  return isTimeZone(zone) ? [] : [invalid(field, zone, `unknown time zone ${zone}`)];
 }
 
 function scheduleErrors(spec: JsonObject): readonly FieldError[] {
   const schedule = textAt(spec, "schedule") ?? "";
-  if (schedule === "") return [required("spec.schedule"), ...zoneErrors(spec["timeZone"])];
+  if (schedule === "") return [required("spec.schedule"), ...timeZoneErrors(spec["timeZone"])];
   if (schedule.includes("TZ")) {
-    const text = "cannot use TZ or CRON_TZ in schedule, use timeZone field instead";
-    return [invalid("spec.schedule", schedule, text), ...zoneErrors(spec["timeZone"])];
+    const detail = "cannot use TZ or CRON_TZ in schedule, use timeZone field instead";
+    return [invalid("spec.schedule", schedule, detail), ...timeZoneErrors(spec["timeZone"])];
   }
   const error = scheduleError(schedule);
   return [
     ...(error === undefined ? [] : [invalid("spec.schedule", schedule, error)]),
-    ...zoneErrors(spec["timeZone"]),
+    ...timeZoneErrors(spec["timeZone"]),
   ];
 }
 
-function isZone(zone: string): boolean {
-  return zone === "UTC" || Intl.supportedValuesOf("timeZone").includes(zone) || isOldZone(zone);
+function isTimeZone(zone: string): boolean {
+  return (
+    zone === "UTC" || Intl.supportedValuesOf("timeZone").includes(zone) || isAcceptedByIntl(zone)
+  );
 }
 
 /** Whether `Intl` accepts the time zone, which includes aliases and former names. */
-function isOldZone(zone: string): boolean {
+function isAcceptedByIntl(zone: string): boolean {
   try {
     return new Intl.DateTimeFormat("en", { timeZone: zone }).resolvedOptions().timeZone !== "";
   } catch (error) {
@@ -114,21 +116,21 @@ function isOldZone(zone: string): boolean {
   }
 }
 
-function jobTemplateErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function jobTemplateErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   return [
-    ...jobSpecErrors(spec, at),
+    ...jobSpecErrors(spec, fieldPath),
     ...(selector === undefined
       ? []
-      : [invalid(`${at}.selector`, selector, "`selector` will be auto-generated")]),
+      : [invalid(`${fieldPath}.selector`, selector, "`selector` will be auto-generated")]),
     ...(spec["manualSelector"] === true
-      ? [notSupported(`${at}.manualSelector`, true, ["nil", "false"])]
+      ? [notSupported(`${fieldPath}.manualSelector`, true, ["nil", "false"])]
       : []),
   ];
 }
 
 /** Without `manualSelector`, the selector and labels must be those that the server generates. */
-function generatedErrors(object: JsonObject): readonly FieldError[] {
+function generatedSelectorErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const selector = objectAt(spec, "selector");
   if (spec["manualSelector"] === true || selector === undefined) return [];
@@ -157,51 +159,57 @@ function generatedErrors(object: JsonObject): readonly FieldError[] {
  * Validates a Job's spec, except for its selector.
  * @param fieldPath Such as `spec.jobTemplate.spec`.
  */
-function jobSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function jobSpecErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...NUMERIC_FIELDS.flatMap((field) => negativeErrors(spec, `${at}.${field}`)),
-    ...modeErrors(spec, at),
-    ...podFailureErrors(spec, at),
+    ...NUMERIC_FIELDS.flatMap((field) => negativeErrors(spec, `${fieldPath}.${field}`)),
+    ...completionModeErrors(spec, fieldPath),
+    ...podFailureErrors(spec, fieldPath),
     ...enumErrors(
       spec,
-      `${at}.podReplacementPolicy`,
+      `${fieldPath}.podReplacementPolicy`,
       spec["podFailurePolicy"] === undefined ? ["Failed", "TerminatingOrFailed"] : ["Failed"],
     ),
-    ...templateErrors(objectAt(spec, "template") ?? {}, `${at}.template`),
-    ...runToCompletionErrors(spec, `${at}.template.spec.restartPolicy`),
+    ...templateErrors(objectAt(spec, "template") ?? {}, `${fieldPath}.template`),
+    ...restartPolicyErrors(spec, `${fieldPath}.template.spec.restartPolicy`),
   ];
 }
 
-function modeErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function completionModeErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const mode = textAt(spec, "completionMode");
   const isIndexed = mode === "Indexed";
-  const perIndex = numberAt(spec, "backoffLimitPerIndex");
-  const failed = numberAt(spec, "maxFailedIndexes");
+  const backoffLimitPerIndex = numberAt(spec, "backoffLimitPerIndex");
+  const maxFailedIndexes = numberAt(spec, "maxFailedIndexes");
   const parallelism = numberAt(spec, "parallelism") ?? 0;
   return [
-    ...enumErrors(spec, `${at}.completionMode`, ["NonIndexed", "Indexed"]),
+    ...enumErrors(spec, `${fieldPath}.completionMode`, ["NonIndexed", "Indexed"]),
     ...(isIndexed && numberAt(spec, "completions") === undefined
-      ? [required(`${at}.completions`, "when completion mode is Indexed")]
+      ? [required(`${fieldPath}.completions`, "when completion mode is Indexed")]
       : []),
     ...(isIndexed && parallelism > PARALLELISM_MAX
       ? [
           invalid(
-            `${at}.parallelism`,
+            `${fieldPath}.parallelism`,
             parallelism,
             `must be less than or equal to ${PARALLELISM_MAX} when completion mode is Indexed`,
           ),
         ]
       : []),
-    ...(!isIndexed && perIndex !== undefined
-      ? [invalid(`${at}.backoffLimitPerIndex`, perIndex, "requires indexed completion mode")]
+    ...(!isIndexed && backoffLimitPerIndex !== undefined
+      ? [
+          invalid(
+            `${fieldPath}.backoffLimitPerIndex`,
+            backoffLimitPerIndex,
+            "requires indexed completion mode",
+          ),
+        ]
       : []),
-    ...(failed !== undefined && perIndex === undefined
-      ? [required(`${at}.backoffLimitPerIndex`, "when maxFailedIndexes is specified")]
+    ...(maxFailedIndexes !== undefined && backoffLimitPerIndex === undefined
+      ? [required(`${fieldPath}.backoffLimitPerIndex`, "when maxFailedIndexes is specified")]
       : []),
   ];
 }
 
-function runToCompletionErrors(spec: JsonObject, field: string): readonly FieldError[] {
+function restartPolicyErrors(spec: JsonObject, field: string): readonly FieldError[] {
   const policy = textAt(spec, "template", "spec", "restartPolicy") ?? "";
   if (policy === "Always") return [required(field, 'valid values: "OnFailure", "Never"')];
   if (policy !== "OnFailure" && policy !== "Never") {
@@ -215,28 +223,30 @@ function runToCompletionErrors(spec: JsonObject, field: string): readonly FieldE
 
 const ACTIONS = ["Count", "FailIndex", "FailJob", "Ignore"];
 
-const ONE_OF = "specifying one of OnExitCodes and OnPodConditions is required";
+const ONE_OF_MESSAGE = "specifying one of OnExitCodes and OnPodConditions is required";
 
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#pod-failure-policy */
-function podFailureErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function podFailureErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const policy = objectAt(spec, "podFailurePolicy");
   if (policy === undefined) return [];
-  return itemErrors(policy, `${at}.podFailurePolicy.rules`, (rule, path) => {
+  return itemErrors(policy, `${fieldPath}.podFailurePolicy.rules`, (rule, path) => {
     const action = textAt(rule, "action") ?? "";
     const codes = objectAt(rule, "onExitCodes");
     const isSet = codes !== undefined || listAt(rule, "onPodConditions").length > 0;
     return [
       ...(ACTIONS.includes(action) ? [] : [notSupported(`${path}.action`, action, ACTIONS)]),
       ...objectErrors(rule, `${path}.onExitCodes`, exitCodeErrors),
-      ...(isSet ? [] : [invalid(path, null, ONE_OF)]),
+      ...(isSet ? [] : [invalid(path, null, ONE_OF_MESSAGE)]),
     ];
   });
 }
 
-function exitCodeErrors(codes: JsonObject, at: string): readonly FieldError[] {
+function exitCodeErrors(codes: JsonObject, fieldPath: string): readonly FieldError[] {
   if (textAt(codes, "operator") !== "In") return [];
   return listAt(codes, "values").flatMap((value, index) =>
-    value === 0 ? [invalid(`${at}.values[${index}]`, 0, "must not be 0 for the In operator")] : [],
+    value === 0
+      ? [invalid(`${fieldPath}.values[${index}]`, 0, "must not be 0 for the In operator")]
+      : [],
   );
 }
 
@@ -257,7 +267,9 @@ const SCHEDULING_FIELDS = ["nodeSelector", "affinity", "tolerations", "schedulin
 /** @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#mutable-scheduling-directives */
 export function jobUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   return IMMUTABLE_FIELDS.flatMap((field) =>
-    field === "template" ? templateUpdateErrors(next, live) : fieldErrors(next, live, field),
+    field === "template"
+      ? templateUpdateErrors(next, live)
+      : immutableFieldErrors(next, live, field),
   );
 }
 
@@ -265,7 +277,11 @@ export function jobUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
  * Rejects a change to an immutable field. An Indexed Job may change `completions` together with
  * `parallelism`.
  */
-function fieldErrors(next: JsonObject, live: JsonObject, field: string): readonly FieldError[] {
+function immutableFieldErrors(
+  next: JsonObject,
+  live: JsonObject,
+  field: string,
+): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
   const isElastic =
     field === "completions" &&
@@ -277,20 +293,20 @@ function fieldErrors(next: JsonObject, live: JsonObject, field: string): readonl
 function templateUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const template = objectAt(next, "spec", "template") ?? {};
   const previous = objectAt(live, "spec", "template") ?? {};
-  const isWaiting =
+  const isSuspendedBeforeStart =
     objectAt(live, "spec")?.["suspend"] === true &&
     textAt(live, "status", "startTime") === undefined;
-  const isSame = isWaiting
-    ? isJsonEqual(withoutPlacement(template), withoutPlacement(previous))
+  const isUnchanged = isSuspendedBeforeStart
+    ? isJsonEqual(withoutSchedulingFields(template), withoutSchedulingFields(previous))
     : isJsonEqual(template, previous);
-  return isSame ? [] : [invalid("spec.template", template, "field is immutable")];
+  return isUnchanged ? [] : [invalid("spec.template", template, "field is immutable")];
 }
 
-function withoutPlacement(template: JsonObject): JsonObject {
+function withoutSchedulingFields(template: JsonObject): JsonObject {
   const spec = Object.entries(objectAt(template, "spec") ?? {});
-  const { metadata: _, ...rest } = template;
+  const { metadata: _, ...otherFields } = template;
   return {
-    ...rest,
+    ...otherFields,
     spec: Object.fromEntries(spec.filter(([field]) => !SCHEDULING_FIELDS.includes(field))),
   };
 }

@@ -1,12 +1,12 @@
 /** One field of a cron schedule. */
-interface Field {
+interface CronField {
   readonly min: number;
   readonly max: number;
   /** The names of the values, starting at `min`. */
   readonly names: readonly string[];
 }
 
-const FIELDS: readonly Field[] = [
+const CRON_FIELDS: readonly CronField[] = [
   { min: 0, max: 59, names: [] },
   { min: 0, max: 23, names: [] },
   { min: 1, max: 31, names: [] },
@@ -28,7 +28,7 @@ const DESCRIPTORS = new Set([
   "@hourly",
 ]);
 
-const EVERY = "@every ";
+const EVERY_PREFIX = "@every ";
 
 /** A Go duration. The pattern is unambiguous, so that a long input cannot cause backtracking. */
 const DURATION = /^[+-]?(?:0|(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
@@ -40,87 +40,98 @@ const DURATION = /^[+-]?(?:0|(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
  */
 export function scheduleError(schedule: string): string | undefined {
   if (schedule.startsWith("@")) return descriptorError(schedule);
-  const texts = schedule.split(/\s+/).filter((each) => each !== "");
-  if (texts.length !== FIELDS.length) {
-    return `expected exactly ${FIELDS.length} fields, found ${texts.length}: [${texts.join(" ")}]`;
+  const expressions = schedule.split(/\s+/).filter((each) => each !== "");
+  if (expressions.length !== CRON_FIELDS.length) {
+    return `expected exactly ${CRON_FIELDS.length} fields, found ${expressions.length}: [${expressions.join(" ")}]`;
   }
-  for (const [index, field] of FIELDS.entries()) {
-    const error = firstError((texts[index] ?? "").split(","), (each) => rangeError(each, field));
+  for (const [index, field] of CRON_FIELDS.entries()) {
+    const error = firstError((expressions[index] ?? "").split(","), (each) =>
+      rangeError(each, field),
+    );
     if (error !== undefined) return error;
   }
   return undefined;
 }
 
 function firstError(
-  texts: readonly string[],
-  check: (text: string) => string | undefined,
+  expressions: readonly string[],
+  check: (expression: string) => string | undefined,
 ): string | undefined {
-  for (const text of texts) {
-    const error = text === "" ? undefined : check(text);
+  for (const expression of expressions) {
+    const error = expression === "" ? undefined : check(expression);
     if (error !== undefined) return error;
   }
   return undefined;
 }
 
-function descriptorError(text: string): string | undefined {
-  if (DESCRIPTORS.has(text)) return undefined;
-  if (!text.startsWith(EVERY)) return `unrecognized descriptor: ${text}`;
-  const duration = text.slice(EVERY.length);
+function descriptorError(expression: string): string | undefined {
+  if (DESCRIPTORS.has(expression)) return undefined;
+  if (!expression.startsWith(EVERY_PREFIX)) return `unrecognized descriptor: ${expression}`;
+  const duration = expression.slice(EVERY_PREFIX.length);
   if (DURATION.test(duration)) return undefined;
-  return `failed to parse duration ${text}: time: invalid duration ${JSON.stringify(duration)}`;
+  return `failed to parse duration ${expression}: time: invalid duration ${JSON.stringify(duration)}`;
 }
 
 /** Validates `*`, `5` or `1-5`, with an optional step. Returns the first error. */
-function rangeError(text: string, field: Field): string | undefined {
-  const [range = "", step, ...more] = text.split("/");
-  const ends = endsOf(range, field);
-  if (typeof ends === "string") return ends === "" ? `too many hyphens: ${text}` : ends;
-  if (more.length > 0) return `too many slashes: ${text}`;
-  const size = step === undefined ? 1 : countOf(step);
-  if (typeof size === "string") return size;
-  const isOpen = step !== undefined && !range.includes("-");
-  return boundsError(text, { ...ends, end: isOpen ? field.max : ends.end, size }, field);
+function rangeError(expression: string, field: CronField): string | undefined {
+  const [range = "", step, ...extra] = expression.split("/");
+  const bounds = parseBounds(range, field);
+  if (typeof bounds === "string") return bounds === "" ? `too many hyphens: ${expression}` : bounds;
+  if (extra.length > 0) return `too many slashes: ${expression}`;
+  const stepSize = step === undefined ? 1 : parseNonNegativeInt(step);
+  if (typeof stepSize === "string") return stepSize;
+  const isOpenEnded = step !== undefined && !range.includes("-");
+  return boundsError(
+    expression,
+    { ...bounds, end: isOpenEnded ? field.max : bounds.end, stepSize },
+    field,
+  );
 }
 
 /** The bounds of a range, or an error message. An empty message means too many hyphens. */
-function endsOf(
+function parseBounds(
   range: string,
-  field: Field,
+  field: CronField,
 ): { readonly start: number; readonly end: number } | string {
-  const [low = "", high, ...hyphens] = range.split("-");
+  const [low = "", high, ...extraParts] = range.split("-");
   if (low === "*" || low === "?") {
-    return hyphens.length > 0 ? "" : { start: field.min, end: field.max };
+    return extraParts.length > 0 ? "" : { start: field.min, end: field.max };
   }
-  const start = numberOf(low, field);
+  const start = parseIntOrName(low, field);
   if (typeof start === "string") return start;
-  if (hyphens.length > 0) return "";
-  const end = high === undefined ? start : numberOf(high, field);
+  if (extraParts.length > 0) return "";
+  const end = high === undefined ? start : parseIntOrName(high, field);
   return typeof end === "string" ? end : { start, end };
 }
 
 function boundsError(
-  text: string,
-  { start, end, size }: { readonly start: number; readonly end: number; readonly size: number },
-  field: Field,
+  expression: string,
+  {
+    start,
+    end,
+    stepSize,
+  }: { readonly start: number; readonly end: number; readonly stepSize: number },
+  field: CronField,
 ): string | undefined {
   if (start < field.min) {
-    return `beginning of range (${start}) below minimum (${field.min}): ${text}`;
+    return `beginning of range (${start}) below minimum (${field.min}): ${expression}`;
   }
-  if (end > field.max) return `end of range (${end}) above maximum (${field.max}): ${text}`;
-  if (start > end) return `beginning of range (${start}) beyond end of range (${end}): ${text}`;
-  return size === 0 ? `step of range should be a positive number: ${text}` : undefined;
+  if (end > field.max) return `end of range (${end}) above maximum (${field.max}): ${expression}`;
+  if (start > end)
+    return `beginning of range (${start}) beyond end of range (${end}): ${expression}`;
+  return stepSize === 0 ? `step of range should be a positive number: ${expression}` : undefined;
 }
 
 /** Parses a number or a name. Returns an error message if it is neither. */
-function numberOf(text: string, field: Field): number | string {
-  const index = field.names.indexOf(text.toLowerCase());
-  return index === -1 ? countOf(text) : index + field.min;
+function parseIntOrName(expression: string, field: CronField): number | string {
+  const index = field.names.indexOf(expression.toLowerCase());
+  return index === -1 ? parseNonNegativeInt(expression) : index + field.min;
 }
 
-function countOf(text: string): number | string {
-  if (!/^[+-]?\d+$/.test(text)) {
-    return `failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`;
+function parseNonNegativeInt(expression: string): number | string {
+  if (!/^[+-]?\d+$/.test(expression)) {
+    return `failed to parse int from ${expression}: strconv.Atoi: parsing ${JSON.stringify(expression)}: invalid syntax`;
   }
-  const count = Number(text);
-  return count < 0 ? `negative number (${count}) not allowed: ${text}` : count;
+  const count = Number(expression);
+  return count < 0 ? `negative number (${count}) not allowed: ${expression}` : count;
 }

@@ -1,25 +1,25 @@
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, required, tooManyBytes } from "../../base/field-error.ts";
-import { configKey } from "../../base/name-syntax.ts";
+import { configMapKeyErrors } from "../../base/name-syntax.ts";
 
 /** The maximum total size of a ConfigMap's or Secret's values, in bytes. */
 const SIZE_MAX = 1_048_576;
 
-const ACCOUNT_NAME = "kubernetes.io/service-account.name";
+const ACCOUNT_NAME_ANNOTATION = "kubernetes.io/service-account.name";
 
 export function configMapErrors(object: JsonObject): readonly FieldError[] {
   const data = objectAt(object, "data") ?? {};
   const binaryData = objectAt(object, "binaryData") ?? {};
   const size = sizeOf(data, "utf8") + sizeOf(binaryData, "base64");
   return [
-    ...inOrder(data).flatMap((key) => [
-      ...configKey(key).map((each) => invalid(`data[${key}]`, key, each)),
+    ...sortedKeys(data).flatMap((key) => [
+      ...configMapKeyErrors(key).map((each) => invalid(`data[${key}]`, key, each)),
       ...(Object.hasOwn(binaryData, key)
         ? [invalid(`data[${key}]`, key, "duplicate of key present in binaryData")]
         : []),
     ]),
-    ...inOrder(binaryData).flatMap((key) =>
-      configKey(key).map((each) => invalid(`binaryData[${key}]`, key, each)),
+    ...sortedKeys(binaryData).flatMap((key) =>
+      configMapKeyErrors(key).map((each) => invalid(`binaryData[${key}]`, key, each)),
     ),
     ...sizeErrors(size, "[]"),
   ];
@@ -29,48 +29,48 @@ export function configMapErrors(object: JsonObject): readonly FieldError[] {
 export function secretErrors(object: JsonObject): readonly FieldError[] {
   const data = objectAt(object, "data") ?? {};
   return [
-    ...inOrder(data).flatMap((key) =>
-      configKey(key).map((each) => invalid(`data[${key}]`, key, each)),
+    ...sortedKeys(data).flatMap((key) =>
+      configMapKeyErrors(key).map((each) => invalid(`data[${key}]`, key, each)),
     ),
     ...sizeErrors(sizeOf(data, "base64"), "data"),
-    ...typeErrors(object, data),
+    ...secretTypeErrors(object, data),
   ];
 }
 
 type TypeCheck = (data: JsonObject, object: JsonObject) => readonly FieldError[];
 
-const TYPES: ReadonlyMap<string, TypeCheck> = new Map<string, TypeCheck>([
-  ["kubernetes.io/service-account-token", accountErrors],
+const SECRET_TYPE_CHECKS: ReadonlyMap<string, TypeCheck> = new Map<string, TypeCheck>([
+  ["kubernetes.io/service-account-token", serviceAccountTokenErrors],
   ["kubernetes.io/dockercfg", (data) => jsonErrors(data, ".dockercfg")],
   ["kubernetes.io/dockerconfigjson", (data) => jsonErrors(data, ".dockerconfigjson")],
-  ["kubernetes.io/basic-auth", basicErrors],
-  ["kubernetes.io/ssh-auth", keyErrors],
+  ["kubernetes.io/basic-auth", basicAuthErrors],
+  ["kubernetes.io/ssh-auth", sshAuthErrors],
   [
     "kubernetes.io/tls",
-    (data) => ["tls.crt", "tls.key"].flatMap((key) => missingErrors(data, key)),
+    (data) => ["tls.crt", "tls.key"].flatMap((key) => requiredKeyErrors(data, key)),
   ],
 ]);
 
-function typeErrors(object: JsonObject, data: JsonObject): readonly FieldError[] {
-  return TYPES.get(textAt(object, "type") ?? "")?.(data, object) ?? [];
+function secretTypeErrors(object: JsonObject, data: JsonObject): readonly FieldError[] {
+  return SECRET_TYPE_CHECKS.get(textAt(object, "type") ?? "")?.(data, object) ?? [];
 }
 
-function accountErrors(_data: JsonObject, object: JsonObject): readonly FieldError[] {
-  const name = textAt(object, "metadata", "annotations", ACCOUNT_NAME) ?? "";
-  return name === "" ? [required(`metadata.annotations[${ACCOUNT_NAME}]`)] : [];
+function serviceAccountTokenErrors(_data: JsonObject, object: JsonObject): readonly FieldError[] {
+  const name = textAt(object, "metadata", "annotations", ACCOUNT_NAME_ANNOTATION) ?? "";
+  return name === "" ? [required(`metadata.annotations[${ACCOUNT_NAME_ANNOTATION}]`)] : [];
 }
 
-function basicErrors(data: JsonObject): readonly FieldError[] {
+function basicAuthErrors(data: JsonObject): readonly FieldError[] {
   const isSet = Object.hasOwn(data, "username") || Object.hasOwn(data, "password");
   return isSet ? [] : [required("data[username]"), required("data[password]")];
 }
 
-function keyErrors(data: JsonObject): readonly FieldError[] {
+function sshAuthErrors(data: JsonObject): readonly FieldError[] {
   const key = textAt(data, "ssh-privatekey") ?? "";
   return key === "" ? [required("data[ssh-privatekey]")] : [];
 }
 
-function missingErrors(data: JsonObject, key: string): readonly FieldError[] {
+function requiredKeyErrors(data: JsonObject, key: string): readonly FieldError[] {
   return Object.hasOwn(data, key) ? [] : [required(`data[${key}]`)];
 }
 
@@ -81,13 +81,13 @@ function jsonErrors(data: JsonObject, key: string): readonly FieldError[] {
   return error === undefined ? [] : [invalid(`data[${key}]`, "<secret contents redacted>", error)];
 }
 
-function jsonError(text: string): string | undefined {
+function jsonError(json: string): string | undefined {
   try {
-    JSON.parse(text);
+    JSON.parse(json);
     return undefined;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    const first = text.trim().slice(0, 1);
+    const first = json.trim().slice(0, 1);
     if (first === "") return "unexpected end of JSON input";
     return /[[{"\d-]/.test(first)
       ? "invalid JSON"
@@ -105,6 +105,6 @@ function sizeErrors(size: number, field: string): readonly FieldError[] {
   return size <= SIZE_MAX ? [] : [tooManyBytes(field, SIZE_MAX)];
 }
 
-function inOrder(data: JsonObject): readonly string[] {
+function sortedKeys(data: JsonObject): readonly string[] {
   return Object.keys(data).toSorted();
 }

@@ -5,13 +5,13 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
-import { pathSegment, subdomainName } from "../../base/name-syntax.ts";
-import { itemErrors, optionalErrors, requiredErrors } from "../syntax/field-checks.ts";
+import { pathSegmentErrors, dnsSubdomainErrors } from "../../base/name-syntax.ts";
+import { itemErrors, optionalStringErrors, requiredStringErrors } from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
 
-const GROUP = "rbac.authorization.k8s.io";
+const RBAC_GROUP = "rbac.authorization.k8s.io";
 
-const SUBJECTS = ["ServiceAccount", "User", "Group"];
+const SUBJECT_KINDS = ["ServiceAccount", "User", "Group"];
 
 /** @see https://kubernetes.io/docs/reference/access-authn-authz/rbac/ */
 export function roleErrors(object: JsonObject): readonly FieldError[] {
@@ -38,24 +38,26 @@ export function clusterRoleBindingErrors(object: JsonObject): readonly FieldErro
 
 function ruleErrors(
   rule: JsonObject,
-  at: string,
+  fieldPath: string,
   { isNamespaced }: { readonly isNamespaced: boolean },
 ): readonly FieldError[] {
   const hasVerbs = listAt(rule, "verbs").length > 0;
-  const paths = listAt(rule, "nonResourceURLs");
+  const nonResourceUrls = listAt(rule, "nonResourceURLs");
   const groups = listAt(rule, "apiGroups");
   const resources = listAt(rule, "resources");
   const names = listAt(rule, "resourceNames");
-  const verbs = hasVerbs ? [] : [required(`${at}.verbs`, "verbs must contain at least one value")];
-  if (paths.length > 0) {
+  const verbErrors = hasVerbs
+    ? []
+    : [required(`${fieldPath}.verbs`, "verbs must contain at least one value")];
+  if (nonResourceUrls.length > 0) {
     const isMixed = groups.length + resources.length + names.length > 0;
     return [
-      ...verbs,
+      ...verbErrors,
       ...(isNamespaced
         ? [
             invalid(
-              `${at}.nonResourceURLs`,
-              paths,
+              `${fieldPath}.nonResourceURLs`,
+              nonResourceUrls,
               "namespaced rules cannot apply to non-resource URLs",
             ),
           ]
@@ -63,8 +65,8 @@ function ruleErrors(
       ...(isMixed
         ? [
             invalid(
-              `${at}.nonResourceURLs`,
-              paths,
+              `${fieldPath}.nonResourceURLs`,
+              nonResourceUrls,
               "rules cannot apply to both regular resources and non-resource URLs",
             ),
           ]
@@ -72,76 +74,81 @@ function ruleErrors(
     ];
   }
   return [
-    ...verbs,
+    ...verbErrors,
     ...(groups.length === 0
-      ? [required(`${at}.apiGroups`, "resource rules must supply at least one api group")]
+      ? [required(`${fieldPath}.apiGroups`, "resource rules must supply at least one api group")]
       : []),
     ...(resources.length === 0
-      ? [required(`${at}.resources`, "resource rules must supply at least one resource")]
+      ? [required(`${fieldPath}.resources`, "resource rules must supply at least one resource")]
       : []),
   ];
 }
 
 function aggregationErrors(aggregation: JsonObject): readonly FieldError[] {
-  const at = "aggregationRule.clusterRoleSelectors";
+  const fieldPath = "aggregationRule.clusterRoleSelectors";
   if (listAt(aggregation, "clusterRoleSelectors").length === 0) {
-    const text = "at least one clusterRoleSelector required if aggregationRule is non-nil";
-    return [required(at, text)];
+    const detail = "at least one clusterRoleSelector required if aggregationRule is non-nil";
+    return [required(fieldPath, detail)];
   }
-  return itemErrors(aggregation, at, (selector, path) => {
+  return itemErrors(aggregation, fieldPath, (selector, path) => {
     const errors = selectorErrors(selector, path);
-    const text = "invalid label selector.";
+    const detail = "invalid label selector.";
     return errors.length === 0
       ? []
-      : [...errors, { kind: "invalid" as const, field: path, detail: text }];
+      : [...errors, { kind: "invalid" as const, field: path, detail }];
   });
 }
 
-function bindingErrors(object: JsonObject, kinds: readonly string[]): readonly FieldError[] {
+function bindingErrors(object: JsonObject, roleKinds: readonly string[]): readonly FieldError[] {
   const reference = objectAt(object, "roleRef") ?? {};
   const group = textAt(reference, "apiGroup") ?? "";
   const kind = textAt(reference, "kind") ?? "";
   return [
-    ...(group === GROUP ? [] : [notSupported("roleRef.apiGroup", group, [GROUP])]),
-    ...(kinds.includes(kind) ? [] : [notSupported("roleRef.kind", kind, kinds)]),
-    ...requiredErrors(reference, "roleRef.name", pathSegment),
+    ...(group === RBAC_GROUP ? [] : [notSupported("roleRef.apiGroup", group, [RBAC_GROUP])]),
+    ...(roleKinds.includes(kind) ? [] : [notSupported("roleRef.kind", kind, roleKinds)]),
+    ...requiredStringErrors(reference, "roleRef.name", pathSegmentErrors),
     ...itemErrors(object, "subjects", (subject, path) =>
-      subjectErrors(subject, path, { isNamespaced: kinds.includes("Role") }),
+      subjectErrors(subject, path, { isNamespaced: roleKinds.includes("Role") }),
     ),
   ];
 }
 
 function subjectErrors(
   subject: JsonObject,
-  at: string,
+  fieldPath: string,
   { isNamespaced }: { readonly isNamespaced: boolean },
 ): readonly FieldError[] {
   const name = textAt(subject, "name") ?? "";
   const kind = textAt(subject, "kind") ?? "";
   return [
-    ...(name === "" ? [required(`${at}.name`)] : []),
+    ...(name === "" ? [required(`${fieldPath}.name`)] : []),
     ...(kind === "ServiceAccount"
-      ? accountErrors(subject, at, isNamespaced)
-      : userOrGroupErrors(subject, at, kind)),
+      ? accountErrors(subject, fieldPath, isNamespaced)
+      : userOrGroupErrors(subject, fieldPath, kind)),
   ];
 }
 
 function accountErrors(
   subject: JsonObject,
-  at: string,
+  fieldPath: string,
   isNamespaced: boolean,
 ): readonly FieldError[] {
   const group = textAt(subject, "apiGroup") ?? "";
   const hasNamespace = (textAt(subject, "namespace") ?? "") !== "";
   return [
-    ...optionalErrors(subject, `${at}.name`, subdomainName),
-    ...(group === "" ? [] : [notSupported(`${at}.apiGroup`, group, [""])]),
-    ...(isNamespaced || hasNamespace ? [] : [required(`${at}.namespace`)]),
+    ...optionalStringErrors(subject, `${fieldPath}.name`, dnsSubdomainErrors),
+    ...(group === "" ? [] : [notSupported(`${fieldPath}.apiGroup`, group, [""])]),
+    ...(isNamespaced || hasNamespace ? [] : [required(`${fieldPath}.namespace`)]),
   ];
 }
 
-function userOrGroupErrors(subject: JsonObject, at: string, kind: string): readonly FieldError[] {
-  if (!SUBJECTS.includes(kind)) return [notSupported(`${at}.kind`, kind, SUBJECTS)];
+function userOrGroupErrors(
+  subject: JsonObject,
+  fieldPath: string,
+  kind: string,
+): readonly FieldError[] {
+  if (!SUBJECT_KINDS.includes(kind))
+    return [notSupported(`${fieldPath}.kind`, kind, SUBJECT_KINDS)];
   const group = textAt(subject, "apiGroup") ?? "";
-  return group === GROUP ? [] : [notSupported(`${at}.apiGroup`, group, [GROUP])];
+  return group === RBAC_GROUP ? [] : [notSupported(`${fieldPath}.apiGroup`, group, [RBAC_GROUP])];
 }

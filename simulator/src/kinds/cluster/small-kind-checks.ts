@@ -11,7 +11,7 @@ import {
   invalid,
   required,
 } from "../../base/field-error.ts";
-import { addressRange, labelKeyErrors } from "../../base/name-syntax.ts";
+import { cidrErrors, labelKeyErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import {
   enumErrors,
@@ -19,10 +19,10 @@ import {
   itemErrors,
   negativeErrors,
   objectErrors,
-  overLimitErrors,
-  textErrors,
+  over100PercentErrors,
+  stringListErrors,
 } from "../syntax/field-checks.ts";
-import { EFFECTS } from "../syntax/scheduling-checks.ts";
+import { TAINT_EFFECTS } from "../syntax/scheduling-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
 
 const LIMIT_TYPES = ["Pod", "Container", "PersistentVolumeClaim"];
@@ -35,7 +35,7 @@ const VERSION_PRIORITY_MAX = 1000;
 export function disruptionBudgetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const { minAvailable, maxUnavailable } = spec;
-  const both = {
+  const goSpec = {
     MinAvailable: minAvailable ?? null,
     Selector: spec["selector"] ?? null,
     MaxUnavailable: maxUnavailable ?? null,
@@ -43,14 +43,14 @@ export function disruptionBudgetErrors(object: JsonObject): readonly FieldError[
   };
   return [
     ...(minAvailable !== undefined && maxUnavailable !== undefined
-      ? [invalid("spec", both, "minAvailable and maxUnavailable cannot be both set")]
+      ? [invalid("spec", goSpec, "minAvailable and maxUnavailable cannot be both set")]
       : []),
     ...["minAvailable", "maxUnavailable"].flatMap((field) => {
       const intOrPercent = spec[field];
       if (intOrPercent === undefined) return [];
       return [
         ...intOrPercentErrors(`spec.${field}`, intOrPercent),
-        ...overLimitErrors(`spec.${field}`, intOrPercent),
+        ...over100PercentErrors(`spec.${field}`, intOrPercent),
       ];
     }),
     ...enumErrors(spec, "spec.unhealthyPodEvictionPolicy", ["AlwaysAllow", "IfHealthyBudget"]),
@@ -99,9 +99,9 @@ export function resourceQuotaErrors(object: JsonObject): readonly FieldError[] {
     .toSorted()
     .flatMap((name) => {
       const amount = textAt(hard, name) ?? "0";
-      const at = `spec.hard[${name}]`;
+      const fieldPath = `spec.hard[${name}]`;
       return quantityNanos(amount) < 0n
-        ? [invalid(at, amount, "must be greater than or equal to 0")]
+        ? [invalid(fieldPath, amount, "must be greater than or equal to 0")]
         : [];
     });
 }
@@ -119,22 +119,22 @@ export function nodeErrors(object: JsonObject): readonly FieldError[] {
         ...labelKeyErrors(key).map((each) => invalid(`${path}.key`, key, each)),
         ...(effect === ""
           ? [required(`${path}.effect`)]
-          : enumErrors(taint, `${path}.effect`, EFFECTS)),
+          : enumErrors(taint, `${path}.effect`, TAINT_EFFECTS)),
         ...(isDuplicate ? [duplicateTaint(taint, path)] : []),
       ];
     }),
-    ...textErrors(spec, "spec.podCIDRs", addressRange),
+    ...stringListErrors(spec, "spec.podCIDRs", cidrErrors),
   ];
 }
 
 /** An Event must be in the namespace of its involved object. */
 export function eventErrors(object: JsonObject): readonly FieldError[] {
   const namespace = textAt(object, "metadata", "namespace") ?? "";
-  const about = textAt(object, "involvedObject", "namespace") ?? "";
-  const isOfCluster = about === "" && namespace === "default";
-  return about === namespace || isOfCluster
+  const involvedNamespace = textAt(object, "involvedObject", "namespace") ?? "";
+  const isClusterScopedEvent = involvedNamespace === "" && namespace === "default";
+  return involvedNamespace === namespace || isClusterScopedEvent
     ? []
-    : [invalid("involvedObject.namespace", about, "does not match event.namespace")];
+    : [invalid("involvedObject.namespace", involvedNamespace, "does not match event.namespace")];
 }
 
 export function apiServiceErrors(object: JsonObject): readonly FieldError[] {
@@ -156,33 +156,35 @@ export function apiServiceErrors(object: JsonObject): readonly FieldError[] {
   ];
 }
 
-function duplicateTaint(taint: JsonObject, at: string): FieldError {
+function duplicateTaint(taint: JsonObject, fieldPath: string): FieldError {
   const value = {
     Key: taint["key"] ?? "",
     Value: taint["value"] ?? "",
     Effect: taint["effect"] ?? "",
     TimeAdded: null,
   };
-  return { ...duplicate(at, value), detail: "taints must be unique by key and effect pair" };
+  return { ...duplicate(fieldPath, value), detail: "taints must be unique by key and effect pair" };
 }
 
-function limitTypeErrors(type: string, at: string): readonly FieldError[] {
-  const errors = labelKeyErrors(type).map((each) => invalid(at, type, each));
+function limitTypeErrors(type: string, fieldPath: string): readonly FieldError[] {
+  const errors = labelKeyErrors(type).map((each) => invalid(fieldPath, type, each));
   if (errors.length > 0 || type.includes("/") || LIMIT_TYPES.includes(type)) return errors;
-  return [invalid(at, type, "must be a standard limit type or fully qualified")];
+  return [invalid(fieldPath, type, "must be a standard limit type or fully qualified")];
 }
 
-function podLimitErrors(item: JsonObject, at: string): readonly FieldError[] {
+function podLimitErrors(item: JsonObject, fieldPath: string): readonly FieldError[] {
   return ["default", "defaultRequest"]
     .filter((field) => Object.keys(objectAt(item, field) ?? {}).length > 0)
-    .map((field) => forbidden(`${at}.${field}`, "may not be specified when `type` is 'Pod'"));
+    .map((field) =>
+      forbidden(`${fieldPath}.${field}`, "may not be specified when `type` is 'Pod'"),
+    );
 }
 
-function claimLimitErrors(item: JsonObject, at: string): readonly FieldError[] {
-  const hasStorage = ["min", "max"].some((side) => textAt(item, side, "storage") !== undefined);
+function claimLimitErrors(item: JsonObject, fieldPath: string): readonly FieldError[] {
+  const hasStorage = ["min", "max"].some((bound) => textAt(item, bound, "storage") !== undefined);
   if (hasStorage) return [];
-  const text = "either minimum or maximum storage value is required, but neither was provided";
-  return [required(`${at}.limits`, text)];
+  const detail = "either minimum or maximum storage value is required, but neither was provided";
+  return [required(`${fieldPath}.limits`, detail)];
 }
 
 function priorityErrors(spec: JsonObject, field: string, max: number): readonly FieldError[] {
@@ -192,9 +194,9 @@ function priorityErrors(spec: JsonObject, field: string, max: number): readonly 
     : [invalid(`spec.${field}`, value, `must be positive and less than ${max}`)];
 }
 
-const PREFIX = "pod-security.kubernetes.io/";
-const LEVELS = ["privileged", "baseline", "restricted"];
-const VERSION = /^(latest|v1\.\d+)$/;
+const POD_SECURITY_PREFIX = "pod-security.kubernetes.io/";
+const POD_SECURITY_LEVELS = ["privileged", "baseline", "restricted"];
+const POD_SECURITY_VERSION = /^(latest|v1\.\d+)$/;
 
 /**
  * Validates a namespace's Pod Security labels. The standards themselves are not enforced.
@@ -204,12 +206,12 @@ const VERSION = /^(latest|v1\.\d+)$/;
 export function namespaceErrors(object: JsonObject): readonly FieldError[] {
   const labels = objectAt(object, "metadata", "labels") ?? {};
   return ["enforce", "audit", "warn"].flatMap((mode) => [
-    ...labelError(labels, `${PREFIX}${mode}`, {
-      isGood: (level) => LEVELS.includes(level),
-      detail: `must be one of ${LEVELS.join(", ")}`,
+    ...labelError(labels, `${POD_SECURITY_PREFIX}${mode}`, {
+      isValid: (level) => POD_SECURITY_LEVELS.includes(level),
+      detail: `must be one of ${POD_SECURITY_LEVELS.join(", ")}`,
     }),
-    ...labelError(labels, `${PREFIX}${mode}-version`, {
-      isGood: (version) => VERSION.test(version),
+    ...labelError(labels, `${POD_SECURITY_PREFIX}${mode}-version`, {
+      isValid: (version) => POD_SECURITY_VERSION.test(version),
       detail: 'must be "latest" or "v1.x"',
     }),
   ]);
@@ -218,9 +220,9 @@ export function namespaceErrors(object: JsonObject): readonly FieldError[] {
 function labelError(
   labels: JsonObject,
   key: string,
-  rule: { readonly isGood: (value: string) => boolean; readonly detail: string },
+  rule: { readonly isValid: (value: string) => boolean; readonly detail: string },
 ): readonly FieldError[] {
   const value = labels[key];
-  if (typeof value !== "string" || rule.isGood(value)) return [];
+  if (typeof value !== "string" || rule.isValid(value)) return [];
   return [invalid(`metadata.labels[${key}]`, value, rule.detail)];
 }

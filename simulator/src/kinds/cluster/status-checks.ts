@@ -12,12 +12,12 @@ import { negativeErrors } from "../syntax/field-checks.ts";
 interface StatusCounts {
   readonly fields: readonly string[];
   /** The counters that cannot exceed `replicas`. */
-  readonly parts: readonly string[];
+  readonly boundedByReplicas: readonly string[];
   /** How the error message for `availableReplicas` names `readyReplicas`. */
-  readonly ready: string;
+  readonly readyFieldName: string;
 }
 
-const NUMERIC_FIELDS: ReadonlyMap<string, StatusCounts> = new Map<string, StatusCounts>([
+const STATUS_COUNTS: ReadonlyMap<string, StatusCounts> = new Map<string, StatusCounts>([
   [
     "Deployment.apps",
     {
@@ -30,8 +30,8 @@ const NUMERIC_FIELDS: ReadonlyMap<string, StatusCounts> = new Map<string, Status
         "unavailableReplicas",
         "collisionCount",
       ],
-      parts: ["updatedReplicas", "readyReplicas", "availableReplicas"],
-      ready: "readyReplicas",
+      boundedByReplicas: ["updatedReplicas", "readyReplicas", "availableReplicas"],
+      readyFieldName: "readyReplicas",
     },
   ],
   [
@@ -44,8 +44,8 @@ const NUMERIC_FIELDS: ReadonlyMap<string, StatusCounts> = new Map<string, Status
         "availableReplicas",
         "observedGeneration",
       ],
-      parts: ["fullyLabeledReplicas", "readyReplicas", "availableReplicas"],
-      ready: "readyReplicas",
+      boundedByReplicas: ["fullyLabeledReplicas", "readyReplicas", "availableReplicas"],
+      readyFieldName: "readyReplicas",
     },
   ],
   [
@@ -60,19 +60,26 @@ const NUMERIC_FIELDS: ReadonlyMap<string, StatusCounts> = new Map<string, Status
         "observedGeneration",
         "collisionCount",
       ],
-      parts: ["readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"],
-      ready: "status.readyReplicas",
+      boundedByReplicas: [
+        "readyReplicas",
+        "currentReplicas",
+        "updatedReplicas",
+        "availableReplicas",
+      ],
+      readyFieldName: "status.readyReplicas",
     },
   ],
 ]);
 
 /** A pod has at most one address per IP family. */
-function addressErrors(status: JsonObject): readonly FieldError[] {
+function podIpErrors(status: JsonObject): readonly FieldError[] {
   const addresses = listAt(status, "podIPs").map((each) => textAt(each, "ip") ?? "");
   const areIpv6 = addresses.map((each) => each.includes(":"));
   if (new Set(areIpv6).size === addresses.length) return [];
-  const shown = addresses.map((each) => ({ IP: each }));
-  return [invalid("status.podIPs", shown, "may specify no more than one IP for each IP family")];
+  const goAddresses = addresses.map((each) => ({ IP: each }));
+  return [
+    invalid("status.podIPs", goAddresses, "may specify no more than one IP for each IP family"),
+  ];
 }
 
 /**
@@ -81,22 +88,28 @@ function addressErrors(status: JsonObject): readonly FieldError[] {
  * @param kind Such as `Deployment.apps`.
  */
 export function statusErrors(kind: string, object: JsonObject): readonly FieldError[] {
-  const counts = NUMERIC_FIELDS.get(kind);
+  const counts = STATUS_COUNTS.get(kind);
   const status = objectAt(object, "status");
-  if (kind === "Pod") return addressErrors(status ?? {});
+  if (kind === "Pod") return podIpErrors(status ?? {});
   if (counts === undefined || status === undefined) return [];
   const ready = numberAt(status, "readyReplicas") ?? 0;
   const available = numberAt(status, "availableReplicas") ?? 0;
   return [
     ...counts.fields.flatMap((field) => negativeErrors(status, `status.${field}`)),
-    ...counts.parts.flatMap((field) => overLimitErrors(status, field)),
+    ...counts.boundedByReplicas.flatMap((field) => exceedsReplicasErrors(status, field)),
     ...(available > ready
-      ? [invalid("status.availableReplicas", available, `cannot be greater than ${counts.ready}`)]
+      ? [
+          invalid(
+            "status.availableReplicas",
+            available,
+            `cannot be greater than ${counts.readyFieldName}`,
+          ),
+        ]
       : []),
   ];
 }
 
-function overLimitErrors(status: JsonObject, field: string): readonly FieldError[] {
+function exceedsReplicasErrors(status: JsonObject, field: string): readonly FieldError[] {
   const value = numberAt(status, field) ?? 0;
   return value > (numberAt(status, "replicas") ?? 0)
     ? [invalid(`status.${field}`, value, "cannot be greater than status.replicas")]

@@ -7,13 +7,13 @@ import {
 import { mapFields } from "../../base/fields.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { quantityNanos, quantityText } from "../model/quantity.ts";
+import { quantityNanos, formatNanos } from "../model/quantity.ts";
 import {
   autoscalerBehaviorDefaults,
   autoscalerSpecDefaults,
   claimDefaults,
-  customConversionDefaults,
-  customDefinitionDefaults,
+  crdConversionDefaults,
+  crdDefaults,
   daemonSetDefaults,
   jobDefaults,
   limitRangeItemDefaults,
@@ -43,32 +43,32 @@ const MILLI_NANOS = 1_000_000n;
 
 /** Normalizes a built-in object and fills in its defaults. Idempotent. */
 export function applyBuiltInDefaults(object: JsonObject, schema: Schema): JsonObject {
-  return filledStruct(decodeObject(object, schema).object, schema);
+  return defaultStruct(decodeObject(object, schema).object, schema);
 }
 
 /**
  * Applies a struct's fixed defaults and then its dependent ones. It recurses last, because those
  * may add an object that needs defaults itself.
  */
-function filledStruct(object: JsonObject, schema: Schema): JsonObject {
+function defaultStruct(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.typeName.split(".").slice(-3).join(".");
-  const fixed = defaultValues(type);
-  const given = Object.entries(object).filter(([field, value]) => {
+  const fixedDefaults = fixedDefaultsOf(type);
+  const setFields = Object.entries(object).filter(([field, value]) => {
     const isEmpty = value === "" && schema.properties.get(field)?.go?.zero === "shown";
-    return value !== null && !(isEmpty && Object.hasOwn(fixed, field));
+    return value !== null && !(isEmpty && Object.hasOwn(fixedDefaults, field));
   });
-  const ruled = dependentDefaults(type)({ ...fixed, ...Object.fromEntries(given) });
+  const defaulted = dependentDefaults(type)({ ...fixedDefaults, ...Object.fromEntries(setFields) });
   return Object.fromEntries([
-    ...zeroesOf(schema, ruled),
-    ...Object.entries(ruled).map(([field, value]): [string, Json] => {
+    ...zeroValueFields(schema, defaulted),
+    ...Object.entries(defaulted).map(([field, value]): [string, Json] => {
       const fieldType = schema.properties.get(field);
-      return [field, fieldType === undefined ? value : filledValue(value, fieldType)];
+      return [field, fieldType === undefined ? value : defaultValue(value, fieldType)];
     }),
   ]);
 }
 
 /** The fields that Go serializes even when they are unset. */
-function zeroesOf(schema: Schema, object: JsonObject): [string, Json][] {
+function zeroValueFields(schema: Schema, object: JsonObject): [string, Json][] {
   return [...schema.properties].flatMap(([field, type]): [string, Json][] => {
     if (Object.hasOwn(object, field)) return [];
     if (type.go?.zero === "null") return [[field, null]];
@@ -79,7 +79,7 @@ function zeroesOf(schema: Schema, object: JsonObject): [string, Json][] {
 function zeroValue(type: Schema): Json {
   switch (type.type) {
     case "object":
-      return filledValue({}, type);
+      return defaultValue({}, type);
     case "array":
     case "any":
       return null;
@@ -94,33 +94,33 @@ function zeroValue(type: Schema): Json {
   }
 }
 
-function filledValue(value: Json, schema: Schema): Json {
+function defaultValue(value: Json, schema: Schema): Json {
   if (isJsonList(value)) {
     const { items } = schema;
-    return items === undefined ? value : value.map((each) => filledValue(each, items));
+    return items === undefined ? value : value.map((each) => defaultValue(each, items));
   }
   if (!isJsonObject(value)) return value;
-  if (schema.properties.size > 0) return filledStruct(value, schema);
+  if (schema.properties.size > 0) return defaultStruct(value, schema);
   const { values } = schema;
   if (values === undefined) return value;
-  if (values.format === "quantity") return amountsInMilli(value);
-  return mapFields(value, (each) => filledValue(each, values));
+  if (values.format === "quantity") return roundUpToMilli(value);
+  return mapFields(value, (each) => defaultValue(each, values));
 }
 
 /** Resource quantities are rounded up to thousandths. */
-function amountsInMilli(amounts: JsonObject): JsonObject {
+function roundUpToMilli(amounts: JsonObject): JsonObject {
   return mapFields(amounts, (amount) => {
-    const isTiny = typeof amount === "string" && /[nu]$/.test(amount);
-    return isTiny ? quantityText(quantityNanos(amount), MILLI_NANOS) : amount;
+    const isBelowMilli = typeof amount === "string" && /[nu]$/.test(amount);
+    return isBelowMilli ? formatNanos(quantityNanos(amount), MILLI_NANOS) : amount;
   });
 }
 
-type Rule = (value: JsonObject) => JsonObject;
+type Defaulter = (value: JsonObject) => JsonObject;
 
 /** Defaults that depend on other fields, by short type name. */
-const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
-  ["apiextensions.v1.CustomResourceDefinition", customDefinitionDefaults],
-  ["apiextensions.v1.CustomResourceConversion", customConversionDefaults],
+const DEPENDENT_DEFAULTS: ReadonlyMap<string, Defaulter> = new Map<string, Defaulter>([
+  ["apiextensions.v1.CustomResourceDefinition", crdDefaults],
+  ["apiextensions.v1.CustomResourceConversion", crdConversionDefaults],
   ["apps.v1.DaemonSet", daemonSetDefaults],
   ["apps.v1.DaemonSetUpdateStrategy", rollingUpdateDefaults],
   ["apps.v1.DeploymentStrategy", rollingUpdateDefaults],
@@ -149,8 +149,8 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ["rbac.v1.Subject", subjectDefaults],
 ]);
 
-function dependentDefaults(type: string): Rule {
-  return RULES.get(type) ?? unchanged;
+function dependentDefaults(type: string): Defaulter {
+  return DEPENDENT_DEFAULTS.get(type) ?? unchanged;
 }
 
 function unchanged(value: JsonObject): JsonObject {
@@ -162,7 +162,7 @@ function unchanged(value: JsonObject): JsonObject {
  * its own type. Measured by sending each type empty to kube-apiserver 1.34 and reading its audit
  * log.
  */
-const VALUES: ReadonlyMap<string, JsonObject> = new Map<string, JsonObject>([
+const FIXED_DEFAULTS: ReadonlyMap<string, JsonObject> = new Map<string, JsonObject>([
   [
     "admissionregistration.v1.MatchResources",
     { matchPolicy: "Equivalent", namespaceSelector: {}, objectSelector: {} },
@@ -305,9 +305,9 @@ const VALUES: ReadonlyMap<string, JsonObject> = new Map<string, JsonObject>([
   ["storage.v1.StorageClass", { reclaimPolicy: "Delete", volumeBindingMode: "Immediate" }],
 ]);
 
-const NONE: JsonObject = {};
+const NO_DEFAULTS: JsonObject = {};
 
 /** The fixed defaults of a built-in type, by the short form of its name: `core.v1.Probe`. */
-function defaultValues(type: string): JsonObject {
-  return VALUES.get(type) ?? NONE;
+function fixedDefaultsOf(type: string): JsonObject {
+  return FIXED_DEFAULTS.get(type) ?? NO_DEFAULTS;
 }

@@ -8,11 +8,11 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { withMetadata } from "../../base/fields.ts";
-import { WITH_ADDRESS } from "../network/service-fields.ts";
+import { TYPES_WITH_CLUSTER_IP } from "../network/service-fields.ts";
 
-const RBAC = "rbac.authorization.k8s.io";
+const RBAC_GROUP = "rbac.authorization.k8s.io";
 
-export const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
+export const TEMPLATE_GENERATION_ANNOTATION = "deprecated.daemonset.template.generation";
 
 /** With `backoffLimitPerIndex`, the overall limit defaults to the largest int32. */
 const NO_BACKOFF_LIMIT = 2_147_483_647;
@@ -30,7 +30,7 @@ export function statefulUpdateDefaults(strategy: JsonObject): JsonObject {
 
 export function daemonSetDefaults(object: JsonObject): JsonObject {
   const annotations = {
-    [TEMPLATE_GENERATION]: "0",
+    [TEMPLATE_GENERATION_ANNOTATION]: "0",
     ...objectAt(object, "metadata", "annotations"),
   };
   return withMetadata(object, { annotations });
@@ -39,12 +39,12 @@ export function daemonSetDefaults(object: JsonObject): JsonObject {
 /** A Job without labels takes those of its pod template. */
 export function jobDefaults(job: JsonObject): JsonObject {
   const spec = objectAt(job, "spec") ?? {};
-  const hasOneRun = spec["completions"] === undefined && spec["parallelism"] === undefined;
+  const isSingleCompletion = spec["completions"] === undefined && spec["parallelism"] === undefined;
   return {
     ...withTemplateLabels(job),
     spec: {
       parallelism: 1,
-      ...(hasOneRun ? { completions: 1 } : {}),
+      ...(isSingleCompletion ? { completions: 1 } : {}),
       backoffLimit: spec["backoffLimitPerIndex"] === undefined ? 6 : NO_BACKOFF_LIMIT,
       completionMode: "NonIndexed",
       suspend: false,
@@ -87,12 +87,12 @@ export function claimDefaults(claim: JsonObject): JsonObject {
 /** Keeps `podCIDR` and `podCIDRs` consistent. `podCIDR` wins. */
 export function nodeSpecDefaults(spec: JsonObject): JsonObject {
   const [first = ""] = listAt(spec, "podCIDRs");
-  const range = spec["podCIDR"] ?? first;
-  if (range === "") return spec;
+  const cidr = spec["podCIDR"] ?? first;
+  if (cidr === "") return spec;
   return {
     ...spec,
-    podCIDR: range,
-    podCIDRs: first === range ? listAt(spec, "podCIDRs") : [range],
+    podCIDR: cidr,
+    podCIDRs: first === cidr ? listAt(spec, "podCIDRs") : [cidr],
   };
 }
 
@@ -121,19 +121,21 @@ export function probeDefaults(probe: JsonObject): JsonObject {
 
 /** Merges `stringData` into `data`. */
 export function secretDefaults({ stringData, ...secret }: JsonObject): JsonObject {
-  const texts = Object.entries(isJsonObject(stringData) ? stringData : {});
-  if (texts.length === 0) return secret;
-  const data = texts.map(([key, text]): [string, string] => [
+  const stringEntries = Object.entries(isJsonObject(stringData) ? stringData : {});
+  if (stringEntries.length === 0) return secret;
+  const data = stringEntries.map(([key, value]): [string, string] => [
     key,
-    Buffer.from(typeof text === "string" ? text : "").toString("base64"),
+    Buffer.from(typeof value === "string" ? value : "").toString("base64"),
   ]);
   return { ...secret, data: { ...objectAt(secret, "data"), ...Object.fromEntries(data) } };
 }
 
 /** Users and groups default to the RBAC API group. Service accounts stay in the core group. */
 export function subjectDefaults(subject: JsonObject): JsonObject {
-  const isPerson = subject["kind"] === "User" || subject["kind"] === "Group";
-  return isPerson && subject["apiGroup"] === undefined ? { ...subject, apiGroup: RBAC } : subject;
+  const isUserOrGroup = subject["kind"] === "User" || subject["kind"] === "Group";
+  return isUserOrGroup && subject["apiGroup"] === undefined
+    ? { ...subject, apiGroup: RBAC_GROUP }
+    : subject;
 }
 
 /** A volume without a source is an `emptyDir`. */
@@ -144,7 +146,7 @@ export function volumeDefaults(volume: JsonObject): JsonObject {
   return hasSource ? volume : { ...volume, emptyDir: {} };
 }
 
-export function customDefinitionDefaults(crd: JsonObject): JsonObject {
+export function crdDefaults(crd: JsonObject): JsonObject {
   const spec = objectAt(crd, "spec") ?? {};
   const names = objectAt(spec, "names") ?? {};
   const kind = textAt(names, "kind") ?? "";
@@ -164,14 +166,14 @@ function storedVersionsOf(spec: JsonObject): JsonObject {
 
 /** Drops nulls, empty strings and empty lists. */
 function withoutEmpty(object: JsonObject): JsonObject {
-  const rest = Object.entries(object).filter(
+  const nonEmptyEntries = Object.entries(object).filter(
     ([, value]) => value !== "" && value !== null && !(isJsonList(value) && value.length === 0),
   );
-  return Object.fromEntries(rest);
+  return Object.fromEntries(nonEmptyEntries);
 }
 
 /** Drops an empty conversion webhook. */
-export function customConversionDefaults({ webhook, ...conversion }: JsonObject): JsonObject {
+export function crdConversionDefaults({ webhook, ...conversion }: JsonObject): JsonObject {
   const isSet =
     objectAt(webhook, "clientConfig") !== undefined ||
     listAt(webhook, "conversionReviewVersions").length > 0;
@@ -181,8 +183,10 @@ export function customConversionDefaults({ webhook, ...conversion }: JsonObject)
 function withTemplateLabels(object: JsonObject): JsonObject {
   const metadata = objectAt(object, "metadata") ?? {};
   const labels = objectAt(object, "spec", "template", "metadata", "labels");
-  const hasOwn = Object.keys(objectAt(metadata, "labels") ?? {}).length > 0;
-  return labels === undefined || hasOwn ? object : { ...object, metadata: { ...metadata, labels } };
+  const hasLabels = Object.keys(objectAt(metadata, "labels") ?? {}).length > 0;
+  return labels === undefined || hasLabels
+    ? object
+    : { ...object, metadata: { ...metadata, labels } };
 }
 
 /** The default timeout of ClientIP session affinity: three hours. */
@@ -195,11 +199,11 @@ export function serviceDefaults(service: JsonObject): JsonObject {
   return {
     ...service,
     spec: {
-      ...(WITH_ADDRESS.has(type) ? { internalTrafficPolicy: "Cluster" } : {}),
-      ...(isReachedFromOutside(spec, type) ? { externalTrafficPolicy: "Cluster" } : {}),
+      ...(TYPES_WITH_CLUSTER_IP.has(type) ? { internalTrafficPolicy: "Cluster" } : {}),
+      ...(isExternallyAccessible(spec, type) ? { externalTrafficPolicy: "Cluster" } : {}),
       ...(type === "LoadBalancer" ? { allocateLoadBalancerNodePorts: true } : {}),
       ...spec,
-      ...affinityOf(spec, sessionAffinityConfig),
+      ...sessionAffinityDefaults(spec, sessionAffinityConfig),
     },
   };
 }
@@ -210,14 +214,14 @@ export function servicePortDefaults(port: JsonObject): JsonObject {
   return target === 0 || target === "" ? { ...port, targetPort: port["port"] ?? 0 } : port;
 }
 
-function isReachedFromOutside(spec: JsonObject, type: string): boolean {
+function isExternallyAccessible(spec: JsonObject, type: string): boolean {
   if (type === "NodePort" || type === "LoadBalancer") return true;
   return (
     type === "ClusterIP" && Array.isArray(spec["externalIPs"]) && spec["externalIPs"].length > 0
   );
 }
 
-function affinityOf(spec: JsonObject, config: Json | undefined): JsonObject {
+function sessionAffinityDefaults(spec: JsonObject, config: Json | undefined): JsonObject {
   const affinity = textAt(spec, "sessionAffinity") ?? "";
   if (affinity === "" || affinity === "None") return {};
   if (affinity !== "ClientIP") return config === undefined ? {} : { sessionAffinityConfig: config };
@@ -230,11 +234,13 @@ const CPU_METRIC: JsonObject = {
   resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 80 } },
 };
 
-const DOWN_POLICIES: readonly JsonObject[] = [{ type: "Percent", value: 100, periodSeconds: 15 }];
+const SCALE_DOWN_POLICIES: readonly JsonObject[] = [
+  { type: "Percent", value: 100, periodSeconds: 15 },
+];
 
-const UP_POLICIES: readonly JsonObject[] = [
+const SCALE_UP_POLICIES: readonly JsonObject[] = [
   { type: "Pods", value: 4, periodSeconds: 15 },
-  ...DOWN_POLICIES,
+  ...SCALE_DOWN_POLICIES,
 ];
 
 /** Without metrics, an autoscaler targets CPU utilization. */
@@ -244,10 +250,10 @@ export function autoscalerSpecDefaults(spec: JsonObject): JsonObject {
 
 /** Completes a partial `behavior`. */
 export function autoscalerBehaviorDefaults(behavior: JsonObject): JsonObject {
-  const up = { stabilizationWindowSeconds: 0, ...objectAt(behavior, "scaleUp") };
+  const scaleUp = { stabilizationWindowSeconds: 0, ...objectAt(behavior, "scaleUp") };
   return {
-    scaleUp: scalingRules(up, UP_POLICIES),
-    scaleDown: scalingRules(objectAt(behavior, "scaleDown") ?? {}, DOWN_POLICIES),
+    scaleUp: scalingRules(scaleUp, SCALE_UP_POLICIES),
+    scaleDown: scalingRules(objectAt(behavior, "scaleDown") ?? {}, SCALE_DOWN_POLICIES),
   };
 }
 
@@ -267,9 +273,13 @@ export function limitRangeItemDefaults(item: JsonObject): JsonObject {
   if (item["type"] !== "Container") return item;
   const limits = { ...objectAt(item, "max"), ...objectAt(item, "default") };
   const requests = { ...limits, ...objectAt(item, "min"), ...objectAt(item, "defaultRequest") };
-  return { ...item, ...withEntries("default", limits), ...withEntries("defaultRequest", requests) };
+  return {
+    ...item,
+    ...nonEmptyField("default", limits),
+    ...nonEmptyField("defaultRequest", requests),
+  };
 }
 
-function withEntries(field: string, amounts: JsonObject): JsonObject {
+function nonEmptyField(field: string, amounts: JsonObject): JsonObject {
   return Object.keys(amounts).length === 0 ? {} : { [field]: amounts };
 }

@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/model/object/json.ts";
-import { quantityNanos, quantityText } from "../model/quantity.ts";
+import { quantityNanos, formatNanos } from "../model/quantity.ts";
 
 /** The pull policy defaults by image tag. */
 export function containerDefaults(container: JsonObject): JsonObject {
@@ -29,13 +29,13 @@ export function podSpecDefaults(spec: JsonObject): JsonObject {
 /** Defaults that apply to pods but not to pod templates. */
 export function podDefaults(pod: JsonObject): JsonObject {
   const spec = objectAt(pod, "spec") ?? {};
-  const filled = {
+  const defaultedSpec = {
     enableServiceLinks: true,
     ...spec,
-    ...mapped(spec, "containers", (each) => podContainer(each, spec)),
-    ...mapped(spec, "initContainers", (each) => podContainer(each, spec)),
+    ...mapListField(spec, "containers", (each) => podContainerDefaults(each, spec)),
+    ...mapListField(spec, "initContainers", (each) => podContainerDefaults(each, spec)),
   };
-  return { ...pod, spec: { ...filled, ...podRequests(filled) } };
+  return { ...pod, spec: { ...defaultedSpec, ...podRequestDefaults(defaultedSpec) } };
 }
 
 /** Keeps `podIP` and `podIPs` consistent. `podIP` wins. */
@@ -51,14 +51,14 @@ export function podStatusDefaults(status: JsonObject): JsonObject {
   };
 }
 
-function podContainer(container: JsonObject, spec: JsonObject): JsonObject {
-  const requested = { ...container, ...requestsOf(container) };
-  if (spec["hostNetwork"] !== true) return requested;
-  return { ...requested, ...mapped(container, "ports", hostPort) };
+function podContainerDefaults(container: JsonObject, spec: JsonObject): JsonObject {
+  const withRequests = { ...container, ...requestDefaults(container) };
+  if (spec["hostNetwork"] !== true) return withRequests;
+  return { ...withRequests, ...mapListField(container, "ports", withDefaultHostPort) };
 }
 
 /** A missing request defaults to the limit. */
-function requestsOf(container: JsonObject): JsonObject {
+function requestDefaults(container: JsonObject): JsonObject {
   const resources = objectAt(container, "resources");
   const limits = objectAt(resources, "limits");
   if (limits === undefined) return {};
@@ -67,21 +67,21 @@ function requestsOf(container: JsonObject): JsonObject {
   };
 }
 
-/** With `hostNetwork`, `hostPort` defaults to `containerPort`. */
-function hostPort(port: JsonObject): JsonObject {
+/** With `hostNetwork`, `withDefaultHostPort` defaults to `containerPort`. */
+function withDefaultHostPort(port: JsonObject): JsonObject {
   const number = port["containerPort"] ?? 0;
   const host = port["hostPort"] ?? 0;
   return { ...port, hostPort: host === 0 ? number : host };
 }
 
-function mapped(
-  owner: JsonObject,
+function mapListField(
+  parent: JsonObject,
   field: string,
-  change: (item: JsonObject) => JsonObject,
+  transform: (item: JsonObject) => JsonObject,
 ): JsonObject {
-  const items: Json | undefined = owner[field];
+  const items: Json | undefined = parent[field];
   if (!isJsonList(items)) return {};
-  return { [field]: items.map((each) => (isJsonObject(each) ? change(each) : each)) };
+  return { [field]: items.map((each) => (isJsonObject(each) ? transform(each) : each)) };
 }
 
 const HOST = String.raw`(?:[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)*(?::\d+)?/)?`;
@@ -105,7 +105,7 @@ function defaultPullPolicy(image: string): "Always" | "IfNotPresent" {
 }
 
 /** The resources that can be set at pod level. */
-const OF_PODS = /^(?:cpu|memory|hugepages-.+)$/;
+const POD_LEVEL_RESOURCES = /^(?:cpu|memory|hugepages-.+)$/;
 
 /**
  * A missing pod-level request defaults to the containers' total request, or else to the limit.
@@ -113,12 +113,12 @@ const OF_PODS = /^(?:cpu|memory|hugepages-.+)$/;
  * @see
  * https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#pod-level-resource-specification
  */
-function podRequests(spec: JsonObject): JsonObject {
+function podRequestDefaults(spec: JsonObject): JsonObject {
   const resources = objectAt(spec, "resources");
   const limits = objectAt(resources, "limits");
   if (limits === undefined) return {};
   const added = Object.entries(limits)
-    .filter(([name]) => OF_PODS.test(name))
+    .filter(([name]) => POD_LEVEL_RESOURCES.test(name))
     .map(([name, limit]): [string, Json] => [name, requestOfContainers(spec, name) ?? limit]);
   if (added.length === 0) return {};
   const requests = { ...Object.fromEntries(added), ...objectAt(resources, "requests") };
@@ -127,13 +127,13 @@ function podRequests(spec: JsonObject): JsonObject {
 
 /** The sum over the containers, or the largest init container's request if that is higher. */
 function requestOfContainers(spec: JsonObject, name: string): string | undefined {
-  const together = containerRequests(spec, { containers: "containers", name });
-  const before = containerRequests(spec, { containers: "initContainers", name });
-  if (together.length + before.length === 0) return undefined;
-  const sum = together.map(quantityNanos).reduce((a, b) => a + b, 0n);
-  const most = before.map(quantityNanos).reduce((a, b) => (a > b ? a : b), sum);
-  const [only = "", ...others] = [...together, ...before];
-  return others.length === 0 ? only : quantityText(most, 1n);
+  const mainRequests = containerRequests(spec, { containers: "containers", name });
+  const initRequests = containerRequests(spec, { containers: "initContainers", name });
+  if (mainRequests.length + initRequests.length === 0) return undefined;
+  const sum = mainRequests.map(quantityNanos).reduce((a, b) => a + b, 0n);
+  const effectiveRequest = initRequests.map(quantityNanos).reduce((a, b) => (a > b ? a : b), sum);
+  const [firstRequest = "", ...others] = [...mainRequests, ...initRequests];
+  return others.length === 0 ? firstRequest : formatNanos(effectiveRequest, 1n);
 }
 
 function containerRequests(

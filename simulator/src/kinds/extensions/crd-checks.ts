@@ -9,9 +9,9 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
-import { dns1035LabelName, subdomainName } from "../../base/name-syntax.ts";
+import { dns1035LabelErrors, dnsSubdomainErrors } from "../../base/name-syntax.ts";
 import { withTimeLimit } from "../model/time-limit.ts";
-import { requiredErrors, textErrors } from "../syntax/field-checks.ts";
+import { requiredStringErrors, stringListErrors } from "../syntax/field-checks.ts";
 import { crdSchemaErrors } from "./crd-schema-checks.ts";
 import {
   columnErrors,
@@ -22,14 +22,14 @@ import {
 
 const SCOPES = ["Cluster", "Namespaced"];
 
-const APPROVAL = "api-approved.kubernetes.io";
+const APPROVAL_ANNOTATION = "api-approved.kubernetes.io";
 
-const PROTECTED = /(?:^|\.)(?:k8s|kubernetes)\.io$/;
+const PROTECTED_GROUP = /(?:^|\.)(?:k8s|kubernetes)\.io$/;
 
-const PRESERVED =
+const PRESERVE_UNKNOWN_MESSAGE =
   "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead";
 
-const NOT_APPROVED = `protected groups must have approval annotation "${APPROVAL}", see https://github.com/kubernetes/enhancements/pull/1111`;
+const NOT_APPROVED_MESSAGE = `protected groups must have approval annotation "${APPROVAL_ANNOTATION}", see https://github.com/kubernetes/enhancements/pull/1111`;
 
 /** @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/ */
 export function crdErrors(object: JsonObject): readonly FieldError[] {
@@ -39,16 +39,16 @@ export function crdErrors(object: JsonObject): readonly FieldError[] {
     ...groupErrors(textAt(spec, "group") ?? ""),
     ...scopeErrors(textAt(spec, "scope") ?? ""),
     ...(spec["preserveUnknownFields"] === true
-      ? [invalid("spec.preserveUnknownFields", true, PRESERVED)]
+      ? [invalid("spec.preserveUnknownFields", true, PRESERVE_UNKNOWN_MESSAGE)]
       : []),
     ...versions.flatMap((version, index) => versionErrors(version, `spec.versions[${index}]`)),
-    ...storageErrors(versions),
+    ...versionListErrors(versions),
     ...versionNameErrors(versions[0]),
     ...namesErrors(objectAt(spec, "names") ?? {}, "spec.names"),
-    ...sharedErrors(versions),
+    ...perVersionFieldErrors(versions),
     ...conversionErrors(objectAt(spec, "conversion") ?? {}, "spec.conversion"),
     ...approvalErrors(object, spec),
-    ...storedErrors(object, versions),
+    ...storedVersionsErrors(object, versions),
   ];
 }
 
@@ -63,7 +63,7 @@ export function crdNameErrors(object: JsonObject): readonly FieldError[] {
 
 function groupErrors(group: string): readonly FieldError[] {
   if (group === "") return [required("spec.group")];
-  const errors = subdomainName(group).map((each) => invalid("spec.group", group, each));
+  const errors = dnsSubdomainErrors(group).map((each) => invalid("spec.group", group, each));
   if (errors.length > 0 || group.includes(".")) return errors;
   return [invalid("spec.group", group, "should be a domain with at least one dot")];
 }
@@ -74,44 +74,50 @@ function scopeErrors(scope: string): readonly FieldError[] {
 }
 
 function approvalErrors(object: JsonObject, spec: JsonObject): readonly FieldError[] {
-  const isProtected = PROTECTED.test(textAt(spec, "group") ?? "");
-  const approval = textAt(object, "metadata", "annotations", APPROVAL) ?? "";
+  const isProtected = PROTECTED_GROUP.test(textAt(spec, "group") ?? "");
+  const approval = textAt(object, "metadata", "annotations", APPROVAL_ANNOTATION) ?? "";
   return isProtected && approval === ""
-    ? [required(`metadata.annotations[${APPROVAL}]`, NOT_APPROVED)]
+    ? [required(`metadata.annotations[${APPROVAL_ANNOTATION}]`, NOT_APPROVED_MESSAGE)]
     : [];
 }
 
-function versionErrors(version: JsonObject, at: string): readonly FieldError[] {
+function versionErrors(version: JsonObject, fieldPath: string): readonly FieldError[] {
   const name = textAt(version, "name") ?? "";
   const warning = textAt(version, "deprecationWarning");
   return [
-    ...dns1035LabelName(name).map((each) => invalid(`${at}.name`, name, each)),
+    ...dns1035LabelErrors(name).map((each) => invalid(`${fieldPath}.name`, name, each)),
     ...(objectAt(version, "schema", "openAPIV3Schema") === undefined
-      ? [required(`${at}.schema.openAPIV3Schema`)]
+      ? [required(`${fieldPath}.schema.openAPIV3Schema`)]
       : []),
     ...(warning !== undefined && version["deprecated"] !== true
-      ? [invalid(`${at}.deprecationWarning`, warning, "can only be set for deprecated versions")]
+      ? [
+          invalid(
+            `${fieldPath}.deprecationWarning`,
+            warning,
+            "can only be set for deprecated versions",
+          ),
+        ]
       : []),
     ...(warning === "" && version["deprecated"] === true
-      ? [invalid(`${at}.deprecationWarning`, warning, "must not be an empty string")]
+      ? [invalid(`${fieldPath}.deprecationWarning`, warning, "must not be an empty string")]
       : []),
   ];
 }
 
-function storageErrors(versions: readonly JsonObject[]): readonly FieldError[] {
+function versionListErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   const names = versions.map((each) => textAt(each, "name") ?? "");
   const stored = versions.filter((each) => each["storage"] === true);
-  const shown = versions.map(goVersion);
+  const goVersions = versions.map(goVersion);
   return [
     ...(new Set(names).size < names.length
-      ? [invalid("spec.versions", shown, "must contain unique version names")]
+      ? [invalid("spec.versions", goVersions, "must contain unique version names")]
       : []),
     ...(stored.length === 1
       ? []
       : [
           invalid(
             "spec.versions",
-            shown,
+            goVersions,
             "must have exactly one version marked as storage version",
           ),
         ]),
@@ -123,40 +129,40 @@ function versionNameErrors(first: JsonObject | undefined): readonly FieldError[]
   const name = textAt(first, "name") ?? "";
   return name === ""
     ? []
-    : dns1035LabelName(name).map((each) => invalid("spec.version", name, each));
+    : dns1035LabelErrors(name).map((each) => invalid("spec.version", name, each));
 }
 
-function namesErrors(names: JsonObject, at: string): readonly FieldError[] {
+function namesErrors(names: JsonObject, fieldPath: string): readonly FieldError[] {
   const kind = textAt(names, "kind") ?? "";
   const listKind = textAt(names, "listKind") ?? "";
   return [
-    ...requiredErrors(names, `${at}.plural`, dns1035LabelName),
-    ...requiredErrors(names, `${at}.singular`, dns1035LabelName),
-    ...mixedNameErrors(kind, `${at}.kind`),
-    ...mixedNameErrors(listKind, `${at}.listKind`),
-    ...textErrors(names, `${at}.shortNames`, dns1035LabelName),
+    ...requiredStringErrors(names, `${fieldPath}.plural`, dns1035LabelErrors),
+    ...requiredStringErrors(names, `${fieldPath}.singular`, dns1035LabelErrors),
+    ...kindNameErrors(kind, `${fieldPath}.kind`),
+    ...kindNameErrors(listKind, `${fieldPath}.listKind`),
+    ...stringListErrors(names, `${fieldPath}.shortNames`, dns1035LabelErrors),
     ...(kind !== "" && kind === listKind
-      ? [invalid(`${at}.listKind`, listKind, "kind and listKind may not be the same")]
+      ? [invalid(`${fieldPath}.listKind`, listKind, "kind and listKind may not be the same")]
       : []),
-    ...textErrors(names, `${at}.categories`, dns1035LabelName),
+    ...stringListErrors(names, `${fieldPath}.categories`, dns1035LabelErrors),
   ];
 }
 
-function mixedNameErrors(name: string, at: string): readonly FieldError[] {
-  if (name === "") return [required(at)];
-  return dns1035LabelName(name.toLowerCase()).map((each) =>
-    invalid(at, name, `may have mixed case, but should otherwise match: ${each}`),
+function kindNameErrors(name: string, fieldPath: string): readonly FieldError[] {
+  if (name === "") return [required(fieldPath)];
+  return dns1035LabelErrors(name.toLowerCase()).map((each) =>
+    invalid(fieldPath, name, `may have mixed case, but should otherwise match: ${each}`),
   );
 }
 
 /** A part that is equal in all versions is validated once, and reported under its legacy field. */
-function sharedErrors(versions: readonly JsonObject[]): readonly FieldError[] {
+function perVersionFieldErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   return [
-    ...partErrors(versions, "schema", schemaPartErrors),
-    ...partErrors(versions, "subresources", (part, at) =>
-      scaleErrors(objectAt(part, "scale"), `${at}.scale`),
+    ...versionFieldErrors(versions, "schema", schemaPartErrors),
+    ...versionFieldErrors(versions, "subresources", (part, fieldPath) =>
+      scaleErrors(objectAt(part, "scale"), `${fieldPath}.scale`),
     ),
-    ...partErrors(versions, "additionalPrinterColumns", columnErrors),
+    ...versionFieldErrors(versions, "additionalPrinterColumns", columnErrors),
     ...versions.flatMap((version, index) =>
       selectableErrors(
         version,
@@ -168,16 +174,16 @@ function sharedErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   ];
 }
 
-function schemaPartErrors(part: Json, at: string): readonly FieldError[] {
+function schemaPartErrors(part: Json, fieldPath: string): readonly FieldError[] {
   const schema = objectAt(part, "openAPIV3Schema");
   if (schema === undefined) return [];
-  return withTimeLimit(() => crdSchemaErrors(schema, `${at}.openAPIV3Schema`));
+  return withTimeLimit(() => crdSchemaErrors(schema, `${fieldPath}.openAPIV3Schema`));
 }
 
-function partErrors(
+function versionFieldErrors(
   versions: readonly JsonObject[],
   field: string,
-  check: (part: Json, at: string) => readonly FieldError[],
+  check: (part: Json, fieldPath: string) => readonly FieldError[],
 ): readonly FieldError[] {
   const parts = versions.map((each) => each[field] ?? null);
   const [first = null] = parts;
@@ -186,14 +192,17 @@ function partErrors(
   return parts.flatMap((part, index) => check(part, `spec.versions[${index}].${field}`));
 }
 
-function storedErrors(object: JsonObject, versions: readonly JsonObject[]): readonly FieldError[] {
+function storedVersionsErrors(
+  object: JsonObject,
+  versions: readonly JsonObject[],
+): readonly FieldError[] {
   const stored = listAt(object, "status", "storedVersions");
   const field = "status.storedVersions";
   if (stored.length === 0) {
     return [{ kind: "invalid", field, detail: "must have at least one stored version" }];
   }
-  const last = versions.findLast((each) => each["storage"] === true);
-  const name = textAt(last, "name");
+  const storageVersion = versions.findLast((each) => each["storage"] === true);
+  const name = textAt(storageVersion, "name");
   if (name === undefined || stored.includes(name)) return [];
   return [invalid(field, stored, `must have the storage version ${name}`)];
 }
@@ -223,8 +232,8 @@ export function crdUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
   if (!isEstablished(live)) return [];
   return IMMUTABLE_FIELDS.flatMap((path) => {
     const value = valueAt(next, "spec", ...path.split("."));
-    const isSame = isJsonEqual(value, valueAt(live, "spec", ...path.split(".")));
-    return isSame ? [] : [invalid(`spec.${path}`, value ?? "", "field is immutable")];
+    const isUnchanged = isJsonEqual(value, valueAt(live, "spec", ...path.split(".")));
+    return isUnchanged ? [] : [invalid(`spec.${path}`, value ?? "", "field is immutable")];
   });
 }
 

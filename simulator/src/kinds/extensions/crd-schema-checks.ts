@@ -13,7 +13,7 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { schemaOfValue } from "../../schema/crd-schema.ts";
+import { fromOpenApiSchema } from "../../schema/crd-schema.ts";
 import { decodeCustom } from "../../schema/decoding/object-decoder.ts";
 import { compilePattern } from "../../schema/scalars/text-format.ts";
 import { checkValue } from "../../schema/validation/value-checks.ts";
@@ -23,7 +23,7 @@ import { listTypeErrors } from "./list-type-checks.ts";
 const TYPES = ["array", "boolean", "integer", "number", "object", "string"];
 
 /** Keywords of JSON Schema that a CRD cannot have. */
-const UNSUPPORTED = [
+const UNSUPPORTED_KEYWORDS = [
   "$ref",
   "$schema",
   "id",
@@ -55,7 +55,7 @@ const NON_STRUCTURAL_KEYWORDS: readonly (readonly [string, string])[] = [
 ];
 
 /** A schema's position, as the error for a missing type describes it. */
-type Role = "at the root" | "for specified object fields" | "for specified array items";
+type SchemaLevel = "at the root" | "for specified object fields" | "for specified array items";
 
 /**
  * Validates that a CRD's schema is structural and uses only supported keywords.
@@ -63,76 +63,90 @@ type Role = "at the root" | "for specified object fields" | "for specified array
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
-export function crdSchemaErrors(schema: JsonObject, at: string): readonly FieldError[] {
-  return [...schemaErrors(schema, at, "at the root"), ...rootErrors(schema, at)];
+export function crdSchemaErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
+  return [...schemaErrors(schema, fieldPath, "at the root"), ...rootErrors(schema, fieldPath)];
 }
 
-function schemaErrors(schema: JsonObject, at: string, role: Role): readonly FieldError[] {
+function schemaErrors(
+  schema: JsonObject,
+  fieldPath: string,
+  level: SchemaLevel,
+): readonly FieldError[] {
   return [
-    ...unsupportedErrors(schema, at),
-    ...typeErrors(schema, at, role),
-    ...listTypeErrors(schema, at),
-    ...extensionErrors(schema, at),
-    ...patternErrors(schema, `${at}.pattern`),
-    ...defaultErrors(schema, `${at}.default`),
-    ...innerErrors(schema, at),
-    ...junctorsErrors(schema, at),
-    ...ruleErrors(schema, `${at}.x-kubernetes-validations`),
+    ...unsupportedErrors(schema, fieldPath),
+    ...typeErrors(schema, fieldPath, level),
+    ...listTypeErrors(schema, fieldPath),
+    ...extensionErrors(schema, fieldPath),
+    ...patternErrors(schema, `${fieldPath}.pattern`),
+    ...defaultErrors(schema, `${fieldPath}.default`),
+    ...childSchemaErrors(schema, fieldPath),
+    ...combinatorErrors(schema, fieldPath),
+    ...celRuleErrors(schema, `${fieldPath}.x-kubernetes-validations`),
   ];
 }
 
-function rootErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function rootErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
   const properties = objectAt(schema, "properties") ?? {};
   return [
     ...(TYPES.includes(type) && type !== "object"
-      ? [invalid(`${at}.type`, type, "must be object at the root")]
+      ? [invalid(`${fieldPath}.type`, type, "must be object at the root")]
       : []),
     ...(schema["nullable"] === true
-      ? [forbidden(`${at}.nullable`, "nullable cannot be true at the root")]
+      ? [forbidden(`${fieldPath}.nullable`, "nullable cannot be true at the root")]
       : []),
     ...(schema["additionalProperties"] === undefined
       ? []
-      : [forbidden(`${at}.additionalProperties`, "must not be used at the root")]),
+      : [forbidden(`${fieldPath}.additionalProperties`, "must not be used at the root")]),
     ...["apiVersion", "kind"].flatMap((field) =>
-      ownTypeErrors(properties, `${at}.properties`, { field, type: "string" }),
+      fixedTypeErrors(properties, `${fieldPath}.properties`, { field, type: "string" }),
     ),
-    ...ownTypeErrors(properties, `${at}.properties`, { field: "metadata", type: "object" }),
-    ...metadataErrors(objectAt(properties, "metadata"), `${at}.properties[metadata]`),
+    ...fixedTypeErrors(properties, `${fieldPath}.properties`, {
+      field: "metadata",
+      type: "object",
+    }),
+    ...metadataErrors(objectAt(properties, "metadata"), `${fieldPath}.properties[metadata]`),
   ];
 }
 
 /** `apiVersion`, `kind` and `metadata` have fixed types. */
-function ownTypeErrors(
+function fixedTypeErrors(
   properties: JsonObject,
-  at: string,
+  fieldPath: string,
   { field, type }: { readonly field: string; readonly type: string },
 ): readonly FieldError[] {
-  const given = textAt(properties, field, "type") ?? type;
-  return given === type ? [] : [invalid(`${at}[${field}].type`, given, `must be ${type}`)];
+  const declaredType = textAt(properties, field, "type") ?? type;
+  return declaredType === type
+    ? []
+    : [invalid(`${fieldPath}[${field}].type`, declaredType, `must be ${type}`)];
 }
 
-function metadataErrors(metadata: JsonObject | undefined, at: string): readonly FieldError[] {
+function metadataErrors(
+  metadata: JsonObject | undefined,
+  fieldPath: string,
+): readonly FieldError[] {
   if (metadata === undefined) return [];
   const { type: _type, description: _description, properties, ...others } = metadata;
   const names = Object.keys(isJsonObject(properties) ? properties : {});
-  const isPlain =
+  const constrainsOnlyNames =
     Object.keys(others).length === 0 &&
     names.every((each) => each === "name" || each === "generateName");
-  const text =
+  const detail =
     "must not specify anything other than name and generateName, but metadata is implicitly specified";
-  return isPlain || textAt(metadata, "type") !== "object" ? [] : [forbidden(at, text)];
+  return constrainsOnlyNames || textAt(metadata, "type") !== "object"
+    ? []
+    : [forbidden(fieldPath, detail)];
 }
 
-function unsupportedErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function unsupportedErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...UNSUPPORTED.filter((each) => schema[each] !== undefined).map((each) =>
-      forbidden(`${at}.${each}`, `${each} is not supported`),
+    ...UNSUPPORTED_KEYWORDS.filter((each) => schema[each] !== undefined).map((each) =>
+      forbidden(`${fieldPath}.${each}`, `${each} is not supported`),
     ),
     ...(schema["uniqueItems"] === true
       ? [
           forbidden(
-            `${at}.uniqueItems`,
+            `${fieldPath}.uniqueItems`,
             "uniqueItems cannot be set to true since the runtime complexity becomes quadratic",
           ),
         ]
@@ -140,50 +154,66 @@ function unsupportedErrors(schema: JsonObject, at: string): readonly FieldError[
     ...(isJsonObject(schema["properties"]) && schema["additionalProperties"] !== undefined
       ? [
           forbidden(
-            `${at}.additionalProperties`,
+            `${fieldPath}.additionalProperties`,
             "additionalProperties and properties are mutual exclusive",
           ),
         ]
       : []),
     ...(isJsonList(schema["items"])
-      ? [forbidden(`${at}.items`, "items must be a schema object and not an array")]
+      ? [forbidden(`${fieldPath}.items`, "items must be a schema object and not an array")]
       : []),
   ];
 }
 
-function typeErrors(schema: JsonObject, at: string, role: Role): readonly FieldError[] {
+function typeErrors(
+  schema: JsonObject,
+  fieldPath: string,
+  level: SchemaLevel,
+): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
-  const isFree =
+  const mayOmitType =
     schema["x-kubernetes-int-or-string"] === true ||
     schema["x-kubernetes-preserve-unknown-fields"] !== undefined ||
     schema["$ref"] !== undefined;
   if (type === "") {
-    return isFree && role !== "at the root"
+    return mayOmitType && level !== "at the root"
       ? []
-      : [required(`${at}.type`, `must not be empty ${role}`)];
+      : [required(`${fieldPath}.type`, `must not be empty ${level}`)];
   }
-  if (!TYPES.includes(type)) return [notSupported(`${at}.type`, type, TYPES)];
+  if (!TYPES.includes(type)) return [notSupported(`${fieldPath}.type`, type, TYPES)];
   return type === "array" && schema["items"] === undefined
-    ? [required(`${at}.items`, "must be specified")]
+    ? [required(`${fieldPath}.items`, "must be specified")]
     : [];
 }
 
-function extensionErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function extensionErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
   const preserved = schema["x-kubernetes-preserve-unknown-fields"];
   const isEmbedded = schema["x-kubernetes-embedded-resource"] === true;
-  const isClosed = preserved !== true && objectAt(schema, "properties") === undefined;
+  const hasNoFields = preserved !== true && objectAt(schema, "properties") === undefined;
   return [
     ...(preserved === false
-      ? [invalid(`${at}.x-kubernetes-preserve-unknown-fields`, false, "must be true or undefined")]
+      ? [
+          invalid(
+            `${fieldPath}.x-kubernetes-preserve-unknown-fields`,
+            false,
+            "must be true or undefined",
+          ),
+        ]
       : []),
     ...(isEmbedded && type !== "object"
-      ? [invalid(`${at}.type`, type, "must be object if x-kubernetes-embedded-resource is true")]
+      ? [
+          invalid(
+            `${fieldPath}.type`,
+            type,
+            "must be object if x-kubernetes-embedded-resource is true",
+          ),
+        ]
       : []),
-    ...(isEmbedded && isClosed
+    ...(isEmbedded && hasNoFields
       ? [
           required(
-            `${at}.properties`,
+            `${fieldPath}.properties`,
             "must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields",
           ),
         ]
@@ -194,77 +224,80 @@ function extensionErrors(schema: JsonObject, at: string): readonly FieldError[] 
 /**
  * Reports only an unclosed parenthesis. Other patterns that JavaScript rejects may be valid in Go.
  */
-function patternErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function patternErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const pattern = textAt(schema, "pattern") ?? "";
-  const isOpen =
+  const hasUnclosedParenthesis =
     compilePattern(pattern) === undefined && compilePattern(`${pattern})`) !== undefined;
-  const text = `must be a valid regular expression, but isn't: error parsing regexp: missing closing ): \`${pattern}\``;
-  return isOpen ? [invalid(at, pattern, text)] : [];
+  const detail = `must be a valid regular expression, but isn't: error parsing regexp: missing closing ): \`${pattern}\``;
+  return hasUnclosedParenthesis ? [invalid(fieldPath, pattern, detail)] : [];
 }
 
 /** Checks that a default matches its own schema, and has no field that would be pruned. */
-function defaultErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function defaultErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const value = schema["default"];
   if (value === undefined || !TYPES.includes(textAt(schema, "type") ?? "")) return [];
-  const type = schemaOfValue(schema);
+  const type = fromOpenApiSchema(schema);
   if (isJsonObject(value) && decodeCustom(value, type).unknownFields.length > 0) {
-    return [invalid(at, value, "must not have unknown fields")];
+    return [invalid(fieldPath, value, "must not have unknown fields")];
   }
   return checkValue(value, type, "").errors.map((error) => ({
     ...error,
-    field: error.field === "" || error.field === "<nil>" ? at : `${at}.${error.field}`,
+    field:
+      error.field === "" || error.field === "<nil>" ? fieldPath : `${fieldPath}.${error.field}`,
   }));
 }
 
-function innerErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function childSchemaErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const items = objectAt(schema, "items");
   const values = objectAt(schema, "additionalProperties");
   return [
     ...(values === undefined
       ? []
-      : schemaErrors(values, `${at}.additionalProperties`, "for specified object fields")),
+      : schemaErrors(values, `${fieldPath}.additionalProperties`, "for specified object fields")),
     ...Object.entries(objectAt(schema, "properties") ?? {}).flatMap(([name, property]) =>
       isJsonObject(property)
-        ? schemaErrors(property, `${at}.properties[${name}]`, "for specified object fields")
+        ? schemaErrors(property, `${fieldPath}.properties[${name}]`, "for specified object fields")
         : [],
     ),
-    ...(items === undefined ? [] : schemaErrors(items, `${at}.items`, "for specified array items")),
+    ...(items === undefined
+      ? []
+      : schemaErrors(items, `${fieldPath}.items`, "for specified array items")),
   ];
 }
 
 /** `allOf`, `anyOf`, `oneOf` and `not` may constrain values, but not define their structure. */
-function junctorsErrors(schema: JsonObject, at: string): readonly FieldError[] {
-  const isIntOrText = schema["x-kubernetes-int-or-string"] === true;
+function combinatorErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
+  const isIntOrString = schema["x-kubernetes-int-or-string"] === true;
   return [
-    ...["allOf", "anyOf", "oneOf"].flatMap((junctor) =>
-      listAt(schema, junctor).flatMap((each, index) =>
-        isJsonObject(each) && !(isIntOrText && junctor !== "oneOf")
-          ? junctorErrors(each, `${at}.${junctor}[${index}]`)
+    ...["allOf", "anyOf", "oneOf"].flatMap((combinator) =>
+      listAt(schema, combinator).flatMap((each, index) =>
+        isJsonObject(each) && !(isIntOrString && combinator !== "oneOf")
+          ? branchErrors(each, `${fieldPath}.${combinator}[${index}]`)
           : [],
       ),
     ),
-    ...objectErrors(schema, `${at}.not`, junctorErrors),
+    ...objectErrors(schema, `${fieldPath}.not`, branchErrors),
   ];
 }
 
-function junctorErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function branchErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
     ...NON_STRUCTURAL_KEYWORDS.filter(([keyword]) => schema[keyword] !== undefined).map(
-      ([keyword, text]) => forbidden(`${at}.${keyword}`, text),
+      ([keyword, detail]) => forbidden(`${fieldPath}.${keyword}`, detail),
     ),
     ...Object.entries(objectAt(schema, "properties") ?? {}).flatMap(([name, property]) =>
-      isJsonObject(property) ? junctorErrors(property, `${at}.properties[${name}]`) : [],
+      isJsonObject(property) ? branchErrors(property, `${fieldPath}.properties[${name}]`) : [],
     ),
-    ...objectErrors(schema, `${at}.items`, junctorErrors),
-    ...junctorsErrors(schema, at),
+    ...objectErrors(schema, `${fieldPath}.items`, branchErrors),
+    ...combinatorErrors(schema, fieldPath),
   ];
 }
 
 /** CEL rules are stored but not evaluated. This checks only that they are not empty. */
-function ruleErrors(schema: JsonObject, at: string): readonly FieldError[] {
+function celRuleErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   return listAt(schema, "x-kubernetes-validations").flatMap((each, index) =>
     (textAt(each, "rule") ?? "").trim() === ""
-      ? [required(`${at}[${index}].rule`, "rule is not specified")]
+      ? [required(`${fieldPath}[${index}].rule`, "rule is not specified")]
       : [],
   );
 }

@@ -14,8 +14,8 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { fieldOf, requiredErrors } from "../syntax/field-checks.ts";
-import { clientErrors } from "./webhook-checks.ts";
+import { lastFieldName, requiredStringErrors } from "../syntax/field-checks.ts";
+import { clientConfigErrors } from "./webhook-checks.ts";
 
 const COLUMN_TYPES = ["boolean", "date", "integer", "number", "string"];
 
@@ -39,117 +39,137 @@ const SIMPLE_PATH = /^(?:\.[^.[\]]+(?:\[[^\]]*\])*)+$/;
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#scale-subresource
  */
-export function scaleErrors(scale: JsonObject | undefined, at: string): readonly FieldError[] {
+export function scaleErrors(
+  scale: JsonObject | undefined,
+  fieldPath: string,
+): readonly FieldError[] {
   if (scale === undefined) return [];
   const selector = textAt(scale, "labelSelectorPath") ?? "";
   return [
-    ...pathErrors(scale, `${at}.specReplicasPath`, [".spec"]),
-    ...pathErrors(scale, `${at}.statusReplicasPath`, [".status"]),
-    ...(selector === "" ? [] : pathErrors(scale, `${at}.labelSelectorPath`, [".status", ".spec"])),
+    ...pathErrors(scale, `${fieldPath}.specReplicasPath`, [".spec"]),
+    ...pathErrors(scale, `${fieldPath}.statusReplicasPath`, [".status"]),
+    ...(selector === ""
+      ? []
+      : pathErrors(scale, `${fieldPath}.labelSelectorPath`, [".status", ".spec"])),
   ];
 }
 
 /** Validates `additionalPrinterColumns`. */
-export function columnErrors(columns: Json, at: string): readonly FieldError[] {
+export function columnErrors(columns: Json, fieldPath: string): readonly FieldError[] {
   return listAt(columns)
     .filter(isJsonObject)
-    .flatMap((column, index) => columnError(column, `${at}[${index}]`));
+    .flatMap((column, index) => printerColumnErrors(column, `${fieldPath}[${index}]`));
 }
 
 /** Validates `selectableFields`. */
-export function selectableErrors(version: JsonObject, at: string): readonly FieldError[] {
+export function selectableErrors(version: JsonObject, fieldPath: string): readonly FieldError[] {
   const schema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
   const seen = new Set<string>();
   return listAt(version, "selectableFields").flatMap((each, index) => {
     const path = textAt(each, "jsonPath") ?? "";
-    const field = `${at}[${index}].jsonPath`;
+    const field = `${fieldPath}[${index}].jsonPath`;
     if (path === "") return [required(field)];
     if (seen.has(path)) return [duplicate(field, path)];
     seen.add(path);
-    return selectedErrors(path, field, schema);
+    return selectablePathErrors(path, field, schema);
   });
 }
 
 /** Validates the conversion settings. Conversion webhooks are never called. */
-export function conversionErrors(conversion: JsonObject, at: string): readonly FieldError[] {
+export function conversionErrors(conversion: JsonObject, fieldPath: string): readonly FieldError[] {
   const strategy = textAt(conversion, "strategy") ?? "";
   const webhook = objectAt(conversion, "webhook");
-  const client = objectAt(webhook, "clientConfig");
+  const clientConfig = objectAt(webhook, "clientConfig");
   const versions = listAt(webhook, "conversionReviewVersions");
   switch (strategy) {
     case "":
-      return [required(`${at}.strategy`)];
+      return [required(`${fieldPath}.strategy`)];
     case "Webhook":
       return [
-        ...(client === undefined
-          ? [required(`${at}.webhookClientConfig`, "required when strategy is set to Webhook")]
-          : clientErrors(client, `${at}.webhookClientConfig`)),
-        ...(versions.length === 0 ? [required(`${at}.conversionReviewVersions`)] : []),
+        ...(clientConfig === undefined
+          ? [
+              required(
+                `${fieldPath}.webhookClientConfig`,
+                "required when strategy is set to Webhook",
+              ),
+            ]
+          : clientConfigErrors(clientConfig, `${fieldPath}.webhookClientConfig`)),
+        ...(versions.length === 0 ? [required(`${fieldPath}.conversionReviewVersions`)] : []),
       ];
     case "None":
-      return unusedErrors({ client, versions }, at);
+      return unusedWebhookErrors({ clientConfig, versions }, fieldPath);
     default:
-      return [notSupported(`${at}.strategy`, strategy, ["None", "Webhook"])];
+      return [notSupported(`${fieldPath}.strategy`, strategy, ["None", "Webhook"])];
   }
 }
 
-function unusedErrors(
-  { client, versions }: { client: JsonObject | undefined; versions: readonly Json[] },
-  at: string,
+function unusedWebhookErrors(
+  { clientConfig, versions }: { clientConfig: JsonObject | undefined; versions: readonly Json[] },
+  fieldPath: string,
 ): readonly FieldError[] {
-  const text = "should not be set when strategy is not set to Webhook";
+  const detail = "should not be set when strategy is not set to Webhook";
   return [
-    ...(client === undefined ? [] : [forbidden(`${at}.webhookClientConfig`, text)]),
-    ...(versions.length === 0 ? [] : [forbidden(`${at}.conversionReviewVersions`, text)]),
+    ...(clientConfig === undefined ? [] : [forbidden(`${fieldPath}.webhookClientConfig`, detail)]),
+    ...(versions.length === 0 ? [] : [forbidden(`${fieldPath}.conversionReviewVersions`, detail)]),
   ];
 }
 
 function pathErrors(
   scale: JsonObject,
-  at: string,
+  fieldPath: string,
   roots: readonly string[],
 ): readonly FieldError[] {
-  const path = textAt(scale, fieldOf(at)) ?? "";
-  if (path === "") return [required(at)];
+  const path = textAt(scale, lastFieldName(fieldPath)) ?? "";
+  if (path === "") return [required(fieldPath)];
   if (!SIMPLE_PATH.test(path)) {
-    return [invalid(at, path, "must be a simple json path starting with .")];
+    return [invalid(fieldPath, path, "must be a simple json path starting with .")];
   }
-  const isBelow = roots.some((root) => path.startsWith(`${root}.`));
-  return isBelow ? [] : [invalid(at, path, `should be a json path under ${roots.join(" or ")}`)];
+  const isUnderRoot = roots.some((root) => path.startsWith(`${root}.`));
+  return isUnderRoot
+    ? []
+    : [invalid(fieldPath, path, `should be a json path under ${roots.join(" or ")}`)];
 }
 
-function columnError(column: JsonObject, at: string): readonly FieldError[] {
+function printerColumnErrors(column: JsonObject, fieldPath: string): readonly FieldError[] {
   const path = textAt(column, "jsonPath") ?? "";
-  const simple = "must be a simple json path starting with .";
+  const simplePathMessage = "must be a simple json path starting with .";
   return [
-    ...requiredErrors(column, `${at}.name`),
-    ...columnTypeErrors(textAt(column, "type") ?? "", `${at}.type`),
-    ...columnFormatErrors(textAt(column, "format") ?? "", `${at}.format`),
-    ...(path === "" ? [required(`${at}.JSONPath`)] : []),
-    ...(path === "" || path.startsWith(".") ? [] : [invalid(`${at}.JSONPath`, path, simple)]),
+    ...requiredStringErrors(column, `${fieldPath}.name`),
+    ...columnTypeErrors(textAt(column, "type") ?? "", `${fieldPath}.type`),
+    ...columnFormatErrors(textAt(column, "format") ?? "", `${fieldPath}.format`),
+    ...(path === "" ? [required(`${fieldPath}.JSONPath`)] : []),
+    ...(path === "" || path.startsWith(".")
+      ? []
+      : [invalid(`${fieldPath}.JSONPath`, path, simplePathMessage)]),
   ];
 }
 
-function columnTypeErrors(type: string, at: string): readonly FieldError[] {
-  const known = `must be one of ${COLUMN_TYPES.join(",")}`;
-  if (type === "") return [required(at, known)];
-  return COLUMN_TYPES.includes(type) ? [] : [invalid(at, type, known)];
+function columnTypeErrors(type: string, fieldPath: string): readonly FieldError[] {
+  const detail = `must be one of ${COLUMN_TYPES.join(",")}`;
+  if (type === "") return [required(fieldPath, detail)];
+  return COLUMN_TYPES.includes(type) ? [] : [invalid(fieldPath, type, detail)];
 }
 
-function columnFormatErrors(format: string, at: string): readonly FieldError[] {
+function columnFormatErrors(format: string, fieldPath: string): readonly FieldError[] {
   if (format === "" || COLUMN_FORMATS.includes(format)) return [];
-  return [invalid(at, format, `must be one of ${COLUMN_FORMATS.join(",")}`)];
+  return [invalid(fieldPath, format, `must be one of ${COLUMN_FORMATS.join(",")}`)];
 }
 
-function selectedErrors(path: string, at: string, schema: JsonObject): readonly FieldError[] {
+function selectablePathErrors(
+  path: string,
+  fieldPath: string,
+  schema: JsonObject,
+): readonly FieldError[] {
   const names = path.split(".").slice(1);
   const isMetadata = names[0] === "metadata";
-  let here: JsonObject | undefined = schema;
-  for (const name of names) here = objectAt(here, "properties", name);
-  if (here === undefined || isMetadata || !path.startsWith(".")) {
-    return [invalid(at, path, "is an invalid path: does not refer to a valid field")];
+  let fieldSchema: JsonObject | undefined = schema;
+  for (const name of names) fieldSchema = objectAt(fieldSchema, "properties", name);
+  if (fieldSchema === undefined || isMetadata || !path.startsWith(".")) {
+    return [invalid(fieldPath, path, "is an invalid path: does not refer to a valid field")];
   }
-  const text =
+  const detail =
     "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.";
-  return SELECTABLE_TYPES.includes(textAt(here, "type") ?? "") ? [] : [invalid(at, path, text)];
+  return SELECTABLE_TYPES.includes(textAt(fieldSchema, "type") ?? "")
+    ? []
+    : [invalid(fieldPath, path, detail)];
 }

@@ -15,90 +15,115 @@ import {
 
 const SCALARS = ["string", "integer", "number", "boolean"];
 
-const LIST = "x-kubernetes-list-type";
+const LIST_TYPE = "x-kubernetes-list-type";
 
-const KEYS = "x-kubernetes-list-map-keys";
+const LIST_MAP_KEYS = "x-kubernetes-list-map-keys";
 
-const MAP = "x-kubernetes-map-type";
+const MAP_TYPE = "x-kubernetes-map-type";
 
 /**
  * Validates the list and map types of a CRD's schema.
  *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
  */
-export function listTypeErrors(schema: JsonObject, at: string): readonly FieldError[] {
+export function listTypeErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
-  const listType = textAt(schema, LIST);
-  const mapType = textAt(schema, MAP);
+  const listType = textAt(schema, LIST_TYPE);
+  const mapType = textAt(schema, MAP_TYPE);
   return [
-    ...(listType === undefined ? [] : listErrors(schema, at, listType)),
-    ...(listAt(schema, KEYS).length > 0 && listType !== "map"
-      ? [required(`${at}.${LIST}`, `must be map if ${KEYS} is non-empty`)]
+    ...(listType === undefined ? [] : listErrors(schema, fieldPath, listType)),
+    ...(listAt(schema, LIST_MAP_KEYS).length > 0 && listType !== "map"
+      ? [required(`${fieldPath}.${LIST_TYPE}`, `must be map if ${LIST_MAP_KEYS} is non-empty`)]
       : []),
     ...(mapType !== undefined && type !== "object"
-      ? [invalid(`${at}.type`, type, `must be object if ${MAP} is specified`)]
+      ? [invalid(`${fieldPath}.type`, type, `must be object if ${MAP_TYPE} is specified`)]
       : []),
     ...(mapType === undefined || mapType === "atomic" || mapType === "granular"
       ? []
-      : [notSupported(`${at}.${MAP}`, mapType, ["atomic", "granular"])]),
+      : [notSupported(`${fieldPath}.${MAP_TYPE}`, mapType, ["atomic", "granular"])]),
   ];
 }
 
-function listErrors(schema: JsonObject, at: string, listType: string): readonly FieldError[] {
+function listErrors(
+  schema: JsonObject,
+  fieldPath: string,
+  listType: string,
+): readonly FieldError[] {
   const type = textAt(schema, "type") ?? "";
-  const wrongType =
-    type === "array" ? [] : [invalid(`${at}.type`, type, `must be array if ${LIST} is specified`)];
+  const typeErrors =
+    type === "array"
+      ? []
+      : [invalid(`${fieldPath}.type`, type, `must be array if ${LIST_TYPE} is specified`)];
   switch (listType) {
     case "atomic":
-      return wrongType;
+      return typeErrors;
     case "set":
-      return [...wrongType, ...setErrors(objectAt(schema, "items"), `${at}.items`)];
+      return [...typeErrors, ...setErrors(objectAt(schema, "items"), `${fieldPath}.items`)];
     case "map":
-      return [...wrongType, ...mapErrors(schema, at)];
+      return [...typeErrors, ...mapErrors(schema, fieldPath)];
     default:
-      return [...wrongType, notSupported(`${at}.${LIST}`, listType, ["atomic", "set", "map"])];
+      return [
+        ...typeErrors,
+        notSupported(`${fieldPath}.${LIST_TYPE}`, listType, ["atomic", "set", "map"]),
+      ];
   }
 }
 
 /** The items of a set must be atomic. */
-function setErrors(items: JsonObject | undefined, at: string): readonly FieldError[] {
+function setErrors(items: JsonObject | undefined, fieldPath: string): readonly FieldError[] {
   if (items === undefined) return [];
   const type = textAt(items, "type") ?? "";
-  const isLoose = type === "object" && textAt(items, MAP) !== "atomic";
-  const isLooseList = type === "array" && textAt(items, LIST) !== "atomic";
-  const text = `must be atomic as item of a list with ${LIST}=set`;
+  const isGranularObject = type === "object" && textAt(items, MAP_TYPE) !== "atomic";
+  const isGranularList = type === "array" && textAt(items, LIST_TYPE) !== "atomic";
+  const detail = `must be atomic as item of a list with ${LIST_TYPE}=set`;
   return [
     ...(items["nullable"] === true
-      ? [forbidden(`${at}.nullable`, `cannot be nullable when ${LIST} is set`)]
+      ? [forbidden(`${fieldPath}.nullable`, `cannot be nullable when ${LIST_TYPE} is set`)]
       : []),
-    ...(isLoose ? [invalidOrAbsent(`${at}.${MAP}`, items[MAP], text)] : []),
-    ...(isLooseList ? [invalidOrAbsent(`${at}.${LIST}`, items[LIST], text)] : []),
+    ...(isGranularObject
+      ? [invalidOrAbsent(`${fieldPath}.${MAP_TYPE}`, items[MAP_TYPE], detail)]
+      : []),
+    ...(isGranularList
+      ? [invalidOrAbsent(`${fieldPath}.${LIST_TYPE}`, items[LIST_TYPE], detail)]
+      : []),
   ];
 }
 
 /** The keys of a map list must be scalar properties that are required or have a default. */
-function mapErrors(schema: JsonObject, at: string): readonly FieldError[] {
-  const keys = listAt(schema, KEYS).map((each) => (typeof each === "string" ? each : ""));
+function mapErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
+  const keys = listAt(schema, LIST_MAP_KEYS).map((each) => (typeof each === "string" ? each : ""));
   const items = objectAt(schema, "items");
   const type = textAt(items, "type") ?? "";
   const properties = objectAt(items, "properties") ?? {};
-  const needed = listAt(items, "required");
-  const isUnknown = keys.some((key) => objectAt(properties, key) === undefined);
+  const requiredNames = listAt(items, "required");
+  const hasUnknownKey = keys.some((key) => objectAt(properties, key) === undefined);
   return [
     ...(keys.length === 0
-      ? [required(`${at}.${KEYS}`, `must not be empty if ${LIST} is map`)]
+      ? [required(`${fieldPath}.${LIST_MAP_KEYS}`, `must not be empty if ${LIST_TYPE} is map`)]
       : []),
     ...(items !== undefined && type !== "object"
-      ? [invalid(`${at}.items.type`, type, `must be object if parent array's ${LIST} is map`)]
+      ? [
+          invalid(
+            `${fieldPath}.items.type`,
+            type,
+            `must be object if parent array's ${LIST_TYPE} is map`,
+          ),
+        ]
       : []),
-    ...(isUnknown && type === "object"
-      ? [invalid(`${at}.${KEYS}`, keys, "entries must all be names of item properties")]
+    ...(hasUnknownKey && type === "object"
+      ? [
+          invalid(
+            `${fieldPath}.${LIST_MAP_KEYS}`,
+            keys,
+            "entries must all be names of item properties",
+          ),
+        ]
       : []),
     ...keys.flatMap((key) => {
       const property = objectAt(properties, key);
       if (property === undefined) return [];
-      return keyErrors(property, `${at}.items.properties[${key}]`, {
-        isRequired: needed.includes(key),
+      return keyErrors(property, `${fieldPath}.items.properties[${key}]`, {
+        isRequired: requiredNames.includes(key),
       });
     }),
   ];
@@ -106,7 +131,7 @@ function mapErrors(schema: JsonObject, at: string): readonly FieldError[] {
 
 function keyErrors(
   property: JsonObject,
-  at: string,
+  fieldPath: string,
   { isRequired }: { readonly isRequired: boolean },
 ): readonly FieldError[] {
   const type = textAt(property, "type") ?? "";
@@ -115,12 +140,18 @@ function keyErrors(
       ? []
       : [
           required(
-            `${at}.default`,
-            `this property is in ${KEYS}, so it must have a default or be a required property`,
+            `${fieldPath}.default`,
+            `this property is in ${LIST_MAP_KEYS}, so it must have a default or be a required property`,
           ),
         ]),
     ...(SCALARS.includes(type)
       ? []
-      : [invalid(`${at}.type`, type, `must be a scalar type if parent array's ${LIST} is map`)]),
+      : [
+          invalid(
+            `${fieldPath}.type`,
+            type,
+            `must be a scalar type if parent array's ${LIST_TYPE} is map`,
+          ),
+        ]),
   ];
 }

@@ -6,13 +6,13 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
-import { subdomainName } from "../../base/name-syntax.ts";
+import { dnsSubdomainErrors } from "../../base/name-syntax.ts";
 import {
   enumErrors,
-  fieldOf,
+  lastFieldName,
   itemErrors,
   PORT_MAX,
-  requiredErrors,
+  requiredStringErrors,
 } from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
 
@@ -22,7 +22,7 @@ const OPERATIONS = ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"];
 
 const SEGMENTS_MIN = 3;
 
-const TIMEOUT_MAX = 30;
+const TIMEOUT_SECONDS_MAX = 30;
 
 /** Validates both kinds of webhook configuration. The webhooks are never called. */
 export function webhooksErrors(object: JsonObject): readonly FieldError[] {
@@ -30,144 +30,178 @@ export function webhooksErrors(object: JsonObject): readonly FieldError[] {
 }
 
 /** Validates the `clientConfig` of an admission or conversion webhook. */
-export function clientErrors(client: JsonObject, at: string): readonly FieldError[] {
-  const url = textAt(client, "url");
-  const service = objectAt(client, "service");
+export function clientConfigErrors(
+  clientConfig: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
+  const url = textAt(clientConfig, "url");
+  const service = objectAt(clientConfig, "service");
   if ((url === undefined) === (service === undefined)) {
-    return [required(at, "exactly one of url or service is required")];
+    return [required(fieldPath, "exactly one of url or service is required")];
   }
   return service === undefined
-    ? urlErrors(url ?? "", `${at}.url`)
-    : serviceErrors(service, `${at}.service`);
+    ? urlErrors(url ?? "", `${fieldPath}.url`)
+    : serviceErrors(service, `${fieldPath}.service`);
 }
 
-function webhookErrors(webhook: JsonObject, at: string): readonly FieldError[] {
+function webhookErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {
   const timeout = numberAt(webhook, "timeoutSeconds");
-  const isTimed = timeout === undefined || (timeout >= 1 && timeout <= TIMEOUT_MAX);
+  const isValidTimeout = timeout === undefined || (timeout >= 1 && timeout <= TIMEOUT_SECONDS_MAX);
   return [
-    ...nameErrors(textAt(webhook, "name") ?? "", `${at}.name`),
-    ...itemErrors(webhook, `${at}.rules`, ruleErrors),
-    ...enumErrors(webhook, `${at}.failurePolicy`, ["Fail", "Ignore"]),
-    ...enumErrors(webhook, `${at}.matchPolicy`, ["Equivalent", "Exact"]),
-    ...sideEffectErrors(webhook, `${at}.sideEffects`),
-    ...(isTimed
+    ...nameErrors(textAt(webhook, "name") ?? "", `${fieldPath}.name`),
+    ...itemErrors(webhook, `${fieldPath}.rules`, ruleErrors),
+    ...enumErrors(webhook, `${fieldPath}.failurePolicy`, ["Fail", "Ignore"]),
+    ...enumErrors(webhook, `${fieldPath}.matchPolicy`, ["Equivalent", "Exact"]),
+    ...sideEffectErrors(webhook, `${fieldPath}.sideEffects`),
+    ...(isValidTimeout
       ? []
       : [
           invalid(
-            `${at}.timeoutSeconds`,
+            `${fieldPath}.timeoutSeconds`,
             timeout,
-            `the timeout value must be between 1 and ${TIMEOUT_MAX} seconds`,
+            `the timeout value must be between 1 and ${TIMEOUT_SECONDS_MAX} seconds`,
           ),
         ]),
-    ...selectorErrors(objectAt(webhook, "namespaceSelector") ?? {}, `${at}.namespaceSelector`),
-    ...selectorErrors(objectAt(webhook, "objectSelector") ?? {}, `${at}.objectSelector`),
-    ...clientErrors(objectAt(webhook, "clientConfig") ?? {}, `${at}.clientConfig`),
-    ...versionErrors(webhook, `${at}.admissionReviewVersions`),
-    ...enumErrors(webhook, `${at}.reinvocationPolicy`, ["IfNeeded", "Never"]),
+    ...selectorErrors(
+      objectAt(webhook, "namespaceSelector") ?? {},
+      `${fieldPath}.namespaceSelector`,
+    ),
+    ...selectorErrors(objectAt(webhook, "objectSelector") ?? {}, `${fieldPath}.objectSelector`),
+    ...clientConfigErrors(objectAt(webhook, "clientConfig") ?? {}, `${fieldPath}.clientConfig`),
+    ...versionErrors(webhook, `${fieldPath}.admissionReviewVersions`),
+    ...enumErrors(webhook, `${fieldPath}.reinvocationPolicy`, ["IfNeeded", "Never"]),
   ];
 }
 
-function nameErrors(name: string, at: string): readonly FieldError[] {
-  if (name === "") return [required(at)];
-  const errors = subdomainName(name).map((each) => invalid(at, name, each));
+function nameErrors(name: string, fieldPath: string): readonly FieldError[] {
+  if (name === "") return [required(fieldPath)];
+  const errors = dnsSubdomainErrors(name).map((each) => invalid(fieldPath, name, each));
   if (errors.length > 0 || name.split(".").length >= SEGMENTS_MIN) return errors;
-  const text = "should be a domain with at least three segments separated by dots";
-  return [invalid(at, name, text)];
+  const detail = "should be a domain with at least three segments separated by dots";
+  return [invalid(fieldPath, name, detail)];
 }
 
-function sideEffectErrors(webhook: JsonObject, at: string): readonly FieldError[] {
+function sideEffectErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {
   const effects = textAt(webhook, "sideEffects");
-  const known = ["None", "NoneOnDryRun"];
-  if (effects === undefined) return [required(at, `must specify one of ${known.join(", ")}`)];
-  return known.includes(effects) ? [] : [notSupported(at, effects, known)];
+  const supported = ["None", "NoneOnDryRun"];
+  if (effects === undefined)
+    return [required(fieldPath, `must specify one of ${supported.join(", ")}`)];
+  return supported.includes(effects) ? [] : [notSupported(fieldPath, effects, supported)];
 }
 
-function versionErrors(webhook: JsonObject, at: string): readonly FieldError[] {
+function versionErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {
   const versions = listAt(webhook, "admissionReviewVersions");
-  const known = REVIEW_VERSIONS.join(", ");
-  if (versions.length === 0) return [required(at, `must specify one of ${known}`)];
-  const isKnown = versions.some((each) => REVIEW_VERSIONS.some((version) => version === each));
-  return isKnown ? [] : [invalid(at, versions, `must include at least one of ${known}`)];
+  const supported = REVIEW_VERSIONS.join(", ");
+  if (versions.length === 0) return [required(fieldPath, `must specify one of ${supported}`)];
+  const hasSupportedVersion = versions.some((each) =>
+    REVIEW_VERSIONS.some((version) => version === each),
+  );
+  return hasSupportedVersion
+    ? []
+    : [invalid(fieldPath, versions, `must include at least one of ${supported}`)];
 }
 
-function ruleErrors(rule: JsonObject, at: string): readonly FieldError[] {
+function ruleErrors(rule: JsonObject, fieldPath: string): readonly FieldError[] {
   const resources = listAt(rule, "resources").map((each) => (typeof each === "string" ? each : ""));
-  const plain = resources.filter((each) => !each.includes("/"));
-  const noOthers = "if '*' is present, must not specify other resources without subresources";
+  const withoutSubresources = resources.filter((each) => !each.includes("/"));
+  const wildcardMessage =
+    "if '*' is present, must not specify other resources without subresources";
   return [
-    ...textsErrors(rule, `${at}.operations`, "operations"),
+    ...wildcardListErrors(rule, `${fieldPath}.operations`, "operations"),
     ...listAt(rule, "operations").flatMap((each, index) =>
       OPERATIONS.some((operation) => operation === each)
         ? []
-        : [notSupported(`${at}.operations[${index}]`, each, OPERATIONS)],
+        : [notSupported(`${fieldPath}.operations[${index}]`, each, OPERATIONS)],
     ),
-    ...textsErrors(rule, `${at}.apiGroups`, "API groups"),
-    ...textsErrors(rule, `${at}.apiVersions`, "API versions"),
-    ...(resources.length === 0 ? [required(`${at}.resources`)] : []),
-    ...(plain.includes("*") && plain.length > 1
-      ? [invalid(`${at}.resources`, resources, noOthers)]
+    ...wildcardListErrors(rule, `${fieldPath}.apiGroups`, "API groups"),
+    ...wildcardListErrors(rule, `${fieldPath}.apiVersions`, "API versions"),
+    ...(resources.length === 0 ? [required(`${fieldPath}.resources`)] : []),
+    ...(withoutSubresources.includes("*") && withoutSubresources.length > 1
+      ? [invalid(`${fieldPath}.resources`, resources, wildcardMessage)]
       : []),
-    ...enumErrors(rule, `${at}.scope`, ["*", "Cluster", "Namespaced"]),
+    ...enumErrors(rule, `${fieldPath}.scope`, ["*", "Cluster", "Namespaced"]),
   ];
 }
 
-function textsErrors(rule: JsonObject, at: string, what: string): readonly FieldError[] {
-  const field = fieldOf(at);
-  const texts = listAt(rule, field);
-  const isCrowded = texts.includes("*") && texts.length > 1;
+function wildcardListErrors(
+  rule: JsonObject,
+  fieldPath: string,
+  description: string,
+): readonly FieldError[] {
+  const field = lastFieldName(fieldPath);
+  const values = listAt(rule, field);
+  const hasWildcardAndOthers = values.includes("*") && values.length > 1;
   return [
-    ...(texts.length === 0 ? [required(at)] : []),
-    ...(isCrowded ? [invalid(at, texts, `if '*' is present, must not specify other ${what}`)] : []),
+    ...(values.length === 0 ? [required(fieldPath)] : []),
+    ...(hasWildcardAndOthers
+      ? [invalid(fieldPath, values, `if '*' is present, must not specify other ${description}`)]
+      : []),
     ...(field === "apiVersions"
-      ? texts.flatMap((each, index) => (each === "" ? [required(`${at}[${index}]`)] : []))
+      ? values.flatMap((each, index) => (each === "" ? [required(`${fieldPath}[${index}]`)] : []))
       : []),
   ];
 }
 
-function urlErrors(text: string, at: string): readonly FieldError[] {
-  const form = "desired format: https://host[/path]";
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined) return [required(at, `url must be a valid URL; ${form}`)];
+function urlErrors(detail: string, fieldPath: string): readonly FieldError[] {
+  const formatHint = "desired format: https://host[/path]";
+  const url = URL.canParse(detail) ? new URL(detail) : undefined;
+  if (url === undefined) return [required(fieldPath, `url must be a valid URL; ${formatHint}`)];
   const user = url.password === "" ? url.username : `${url.username}:${url.password}`;
   return [
     ...(url.protocol === "https:"
       ? []
       : [
-          invalid(at, url.protocol.slice(0, -1), `'https' is the only allowed URL scheme; ${form}`),
+          invalid(
+            fieldPath,
+            url.protocol.slice(0, -1),
+            `'https' is the only allowed URL scheme; ${formatHint}`,
+          ),
         ]),
-    ...(url.host === "" ? [invalid(at, "", `host must be specified; ${form}`)] : []),
-    ...(user === "" ? [] : [invalid(at, user, "user information is not permitted in the URL")]),
+    ...(url.host === "" ? [invalid(fieldPath, "", `host must be specified; ${formatHint}`)] : []),
+    ...(user === ""
+      ? []
+      : [invalid(fieldPath, user, "user information is not permitted in the URL")]),
     ...(url.hash === ""
       ? []
-      : [invalid(at, url.hash.slice(1), "fragments are not permitted in the URL")]),
+      : [invalid(fieldPath, url.hash.slice(1), "fragments are not permitted in the URL")]),
     ...(url.search === ""
       ? []
-      : [invalid(at, url.search.slice(1), "query parameters are not permitted in the URL")]),
+      : [invalid(fieldPath, url.search.slice(1), "query parameters are not permitted in the URL")]),
   ];
 }
 
-function serviceErrors(service: JsonObject, at: string): readonly FieldError[] {
+function serviceErrors(service: JsonObject, fieldPath: string): readonly FieldError[] {
   const port = numberAt(service, "port");
   const path = textAt(service, "path");
-  const isPort = port === undefined || (port >= 1 && port <= PORT_MAX);
+  const isValidPort = port === undefined || (port >= 1 && port <= PORT_MAX);
   return [
-    ...["name", "namespace"].flatMap((field) => requiredErrors(service, `${at}.${field}`)),
-    ...(isPort
+    ...["name", "namespace"].flatMap((field) =>
+      requiredStringErrors(service, `${fieldPath}.${field}`),
+    ),
+    ...(isValidPort
       ? []
-      : [invalid(`${at}.port`, port, "port is not valid: must be between 1 and 65535, inclusive")]),
-    ...(path === undefined ? [] : pathErrors(path, `${at}.path`)),
+      : [
+          invalid(
+            `${fieldPath}.port`,
+            port,
+            "port is not valid: must be between 1 and 65535, inclusive",
+          ),
+        ]),
+    ...(path === undefined ? [] : pathErrors(path, `${fieldPath}.path`)),
   ];
 }
 
-function pathErrors(path: string, at: string): readonly FieldError[] {
+function pathErrors(path: string, fieldPath: string): readonly FieldError[] {
   if (path === "/" || path === "") return [];
   const segments = path.slice(1).split("/");
-  const last = segments.at(-1) === "" ? segments.slice(0, -1) : segments;
+  const pathSegments = segments.at(-1) === "" ? segments.slice(0, -1) : segments;
   return [
-    ...(path.startsWith("/") ? [] : [invalid(at, path, "must start with a '/'")]),
-    ...last.flatMap((segment, index) => {
-      if (segment === "") return [invalid(at, path, `segment[${index}] may not be empty`)];
-      return subdomainName(segment).map((each) => invalid(at, path, `segment[${index}]: ${each}`));
+    ...(path.startsWith("/") ? [] : [invalid(fieldPath, path, "must start with a '/'")]),
+    ...pathSegments.flatMap((segment, index) => {
+      if (segment === "") return [invalid(fieldPath, path, `segment[${index}] may not be empty`)];
+      return dnsSubdomainErrors(segment).map((each) =>
+        invalid(fieldPath, path, `segment[${index}]: ${each}`),
+      );
     }),
   ];
 }

@@ -38,8 +38,8 @@ export const STORAGE_CLASSES: Collection = {
   plural: "storageclasses",
 };
 
-export function isOf(place: Collection, collection: Collection): boolean {
-  return place.plural === collection.plural && place.group === collection.group;
+export function isInCollection(location: Collection, collection: Collection): boolean {
+  return location.plural === collection.plural && location.group === collection.group;
 }
 
 /** An object's key in the store. */

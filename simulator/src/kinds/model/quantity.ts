@@ -1,20 +1,20 @@
-import { nanosOf, parseQuantity, readQuantity } from "../../schema/scalars/quantity.ts";
+import { nanosOf, parseQuantity, splitQuantity } from "../../schema/scalars/quantity.ts";
 
 /**
  * Parses a quantity such as `500m` or `2Gi` into units of 10⁻⁹, rounded away from zero. Returns 0
  * if it is invalid.
  */
-export function quantityNanos(text: string): bigint {
-  const read = readQuantity(text);
-  if (read.kind === "wrong") return 0n;
-  const size = nanosOf(read.digits, read.suffix);
-  return read.isNegative ? -size : size;
+export function quantityNanos(quantity: string): bigint {
+  const parts = splitQuantity(quantity);
+  if (parts.kind === "wrong") return 0n;
+  const size = nanosOf(parts.digits, parts.suffix);
+  return parts.isNegative ? -size : size;
 }
 
 /**
  * Formats a quantity canonically, rounded up to a multiple of `unit`. Both are in units of 10⁻⁹.
  */
-export function quantityText(nanos: bigint, unit: bigint): string {
+export function formatNanos(nanos: bigint, unit: bigint): string {
   const units = nanos > 0n ? (nanos + unit - 1n) / unit : nanos / unit;
   const parsed = parseQuantity(`${units * unit}n`);
   return parsed.kind === "parsed" ? parsed.text : "0";

@@ -11,7 +11,7 @@ export interface ClusterContext {
   /** Epoch milliseconds. */
   readonly now: () => number;
   /** Lower-case letters and digits, as in generated names. */
-  readonly randomText: (length: number) => string;
+  readonly randomString: (length: number) => string;
   readonly newUid: () => string;
 }
 
@@ -42,7 +42,7 @@ export interface Strategy {
   /** Runs only on create, before `validate`. */
   readonly validateCreate?: (object: JsonObject) => readonly FieldError[];
   /** Returns the warnings for an accepted write. `live` is `undefined` for a create. */
-  readonly warn?: (next: JsonObject, live: JsonObject | undefined) => readonly string[];
+  readonly warnings?: (next: JsonObject, live: JsonObject | undefined) => readonly string[];
   /** Checks what depends on both objects, such as immutable fields. */
   readonly validateUpdate: (next: JsonObject, live: JsonObject) => readonly FieldError[];
   /**
@@ -78,7 +78,7 @@ export interface ScalePaths {
 }
 
 /** One kind's entry in discovery. */
-export interface ResourceRow {
+export interface ApiResource {
   /** Empty for the core group. */
   readonly group: string;
   readonly version: string;
@@ -93,7 +93,7 @@ export interface ResourceRow {
 }
 
 /** One kind as it is served in one version. */
-export interface Resource extends ResourceRow {
+export interface Resource extends ApiResource {
   readonly listKind: string;
   readonly scale: ScalePaths | undefined;
   /** The schema of the whole object. */
@@ -113,19 +113,23 @@ export interface Resource extends ResourceRow {
   /** The warning for each request, if the version is deprecated. */
   readonly deprecation?: string;
   /** Handles a create for kinds that are never stored, such as `SelfSubjectAccessReview`. */
-  readonly answer?: (object: JsonObject, context: ClusterContext) => JsonObject;
+  readonly handleReview?: (object: JsonObject, context: ClusterContext) => JsonObject;
 }
 
 /** The kinds that are currently served: built-in ones, and those of established CRDs. */
 export interface Catalogue {
   /** In the order of discovery: groups by priority, versions newest first. */
   resources(): readonly Resource[];
-  find(at: { group: string; version: string; plural: string }): Resource | undefined;
-  ofKind(of: { group: string; version: string; kind: string }): Resource | undefined;
+  find(groupVersionResource: {
+    group: string;
+    version: string;
+    plural: string;
+  }): Resource | undefined;
+  ofKind(groupVersionKind: { group: string; version: string; kind: string }): Resource | undefined;
 }
 
 /** Fills in no-ops for the parts that are not given. */
-export function makeStrategy(parts: Partial<Strategy>): Strategy {
+export function createStrategy(parts: Partial<Strategy>): Strategy {
   return {
     setDefaults: (object) => object,
     prepareCreate: (object) => object,

@@ -7,7 +7,7 @@ import { StatusError } from "../../base/status-error.ts";
  */
 const TIME_MS_MAX = 1_500;
 
-const RUN = new Script("run()");
+const RUN_SCRIPT = new Script("run()");
 
 interface SandboxGlobals {
   run: () => void;
@@ -15,17 +15,17 @@ interface SandboxGlobals {
 
 let sandbox: { readonly globals: SandboxGlobals; readonly context: Context } | undefined;
 /** The current request's remaining time. */
-let shared: { leftMs: number } | undefined;
+let sharedBudget: { remainingMs: number } | undefined;
 let isRunning = false;
 
 /** All `withTimeLimit` calls inside `compute` share one time limit. */
 export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
-  const outer = shared;
-  shared = { leftMs: timeMsMax };
+  const outerBudget = sharedBudget;
+  sharedBudget = { remainingMs: timeMsMax };
   try {
     return compute();
   } finally {
-    shared = outer;
+    sharedBudget = outerBudget;
   }
 }
 
@@ -39,35 +39,35 @@ export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX
  */
 export function withTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
   if (isRunning) return compute();
-  const time = shared;
-  if (time === undefined) return runWithin(compute, timeMsMax);
-  const from = performance.now();
+  const budget = sharedBudget;
+  if (budget === undefined) return runWithin(compute, timeMsMax);
+  const startMs = performance.now();
   try {
-    return runWithin(compute, Math.min(timeMsMax, time.leftMs));
+    return runWithin(compute, Math.min(timeMsMax, budget.remainingMs));
   } finally {
-    time.leftMs -= performance.now() - from;
+    budget.remainingMs -= performance.now() - startMs;
   }
 }
 
 /** @see https://nodejs.org/docs/latest-v20.x/api/vm.html#scriptrunincontextcontextifiedobject-options */
 function runWithin<T>(compute: () => T, timeMsMax: number): T {
   if (timeMsMax < 1) throw timeoutError();
-  let done: { readonly value: T } | undefined;
+  let result: { readonly value: T } | undefined;
   const { globals, context } = openSandbox();
   globals.run = () => {
-    done = { value: compute() };
+    result = { value: compute() };
   };
   isRunning = true;
   try {
-    RUN.runInContext(context, { timeout: Math.floor(timeMsMax) });
+    RUN_SCRIPT.runInContext(context, { timeout: Math.floor(timeMsMax) });
   } catch (error) {
     throw isTimeout(error) ? timeoutError() : error;
   } finally {
     isRunning = false;
     globals.run = doNothing;
   }
-  if (done === undefined) throw new Error("the computation ended without a value");
-  return done.value;
+  if (result === undefined) throw new Error("the computation ended without a value");
+  return result.value;
 }
 
 /** Returns the VM context. It is reused, because creating it costs more than most computations. */

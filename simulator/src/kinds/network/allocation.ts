@@ -8,16 +8,16 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid } from "../../base/field-error.ts";
-import { definedOnly, withoutStatus } from "../../base/fields.ts";
-import { internalError, StatusError } from "../../base/status-error.ts";
+import { omitUndefined, withoutStatus } from "../../base/fields.ts";
+import { unclassifiedError, StatusError } from "../../base/status-error.ts";
 import { SERVICES } from "../model/collections.ts";
 import type { ClusterContext } from "../model/resource.ts";
 import { itemErrors } from "../syntax/field-checks.ts";
 import { clusterAddressErrors, familyErrors, serviceErrors } from "./service-checks.ts";
 import {
-  hasClusterAddress,
-  hasHealthPort,
-  hasNodePorts,
+  needsClusterIp,
+  needsHealthCheckNodePort,
+  allocatesNodePorts,
   isHeadless,
   mayHaveNodePorts,
   servicePorts,
@@ -29,7 +29,10 @@ import {
  * separately.
  */
 export function allocateService(service: JsonObject, context: ClusterContext): JsonObject {
-  return withPorts(withAddress(withoutStatus(service), context), { context, isShared: true });
+  return withNodePorts(withClusterIp(withoutStatus(service), context), {
+    context,
+    sharesNodePorts: true,
+  });
 }
 
 /**
@@ -41,10 +44,10 @@ export function reallocateService(
   context: ClusterContext,
 ): JsonObject {
   checkDuplicateNodePorts(next);
-  const kept = keepAllocated(syncClusterIps(next, live), live);
-  return withPorts(withAddress(dropUnusedFields(kept, live), context), {
+  const withOldAllocations = keepAllocated(syncClusterIps(next, live), live);
+  return withNodePorts(withClusterIp(dropUnusedFields(withOldAllocations, live), context), {
     context,
-    isShared: false,
+    sharesNodePorts: false,
   });
 }
 
@@ -53,39 +56,42 @@ export function reallocateService(
  * error.
  */
 function checkDuplicateNodePorts(service: JsonObject): void {
-  if (!hasNodePorts(service)) return;
+  if (!allocatesNodePorts(service)) return;
   const seen = new Set<string>();
   for (const port of servicePorts(service)) {
     const key = `${textAt(port, "protocol") ?? ""} ${numberAt(port, "nodePort") ?? 0}`;
     if (seen.has(key) && !key.endsWith(" 0")) {
-      throw internalError(`duplicate nodePort: {${key}}`);
+      throw unclassifiedError(`duplicate nodePort: {${key}}`);
     }
     seen.add(key);
   }
 }
 
-function withAddress(service: JsonObject, context: ClusterContext): JsonObject {
-  if (!hasClusterAddress(service)) return service;
-  const spec = { ...objectAt(service, "spec"), ...familiesOf(service) };
+function withClusterIp(service: JsonObject, context: ClusterContext): JsonObject {
+  if (!needsClusterIp(service)) return service;
+  const spec = { ...objectAt(service, "spec"), ...ipFamilyDefaults(service) };
   const requested = textAt(spec, "clusterIP");
-  const all = listAt(spec, "clusterIPs");
+  const clusterIps = listAt(spec, "clusterIPs");
   // Allocate nothing if `clusterIPs` is set, so that validation sees it unchanged. IPv6 addresses
   // are never allocated.
-  if (all.length > 0 || listAt(spec, "ipFamilies")[0] === "IPv6") return { ...service, spec };
+  if (clusterIps.length > 0 || listAt(spec, "ipFamilies")[0] === "IPv6")
+    return { ...service, spec };
   const clusterIP = requested ?? freeAddress(context);
   return { ...service, spec: { ...spec, clusterIP, clusterIPs: [clusterIP] } };
 }
 
 /** Defaults to single-stack IPv4. A headless Service without a selector defaults to dual-stack. */
-function familiesOf(service: JsonObject): JsonObject {
+function ipFamilyDefaults(service: JsonObject): JsonObject {
   const spec = objectAt(service, "spec") ?? {};
-  const isOpen = isHeadless(service) && Object.keys(objectAt(spec, "selector") ?? {}).length === 0;
+  const isHeadlessWithoutSelector =
+    isHeadless(service) && Object.keys(objectAt(spec, "selector") ?? {}).length === 0;
   const families = listAt(spec, "ipFamilies");
   const policy = textAt(spec, "ipFamilyPolicy");
-  const isDual = isOpen && policy !== "SingleStack" && families.length === 0;
+  const isDualStack =
+    isHeadlessWithoutSelector && policy !== "SingleStack" && families.length === 0;
   return {
-    ipFamilies: families.length > 0 ? families : ["IPv4", ...(isDual ? ["IPv6"] : [])],
-    ipFamilyPolicy: policy ?? (isDual ? "RequireDualStack" : "SingleStack"),
+    ipFamilies: families.length > 0 ? families : ["IPv4", ...(isDualStack ? ["IPv6"] : [])],
+    ipFamilyPolicy: policy ?? (isDualStack ? "RequireDualStack" : "SingleStack"),
   };
 }
 
@@ -94,26 +100,29 @@ function familiesOf(service: JsonObject): JsonObject {
  * @param sharesNodePorts Whether equal port numbers with different protocols share a node port.
  * True only on create.
  */
-function withPorts(
+function withNodePorts(
   service: JsonObject,
-  { context, isShared }: { readonly context: ClusterContext; readonly isShared: boolean },
+  {
+    context,
+    sharesNodePorts,
+  }: { readonly context: ClusterContext; readonly sharesNodePorts: boolean },
 ): JsonObject {
   const spec = objectAt(service, "spec") ?? {};
   const taken = new Map<number, number>();
   const ports = servicePorts(service).map((port, index) => {
-    if (!hasNodePorts(service) || numberAt(port, "nodePort") !== undefined) return port;
-    const key = isShared ? (numberAt(port, "port") ?? 0) : index;
+    if (!allocatesNodePorts(service) || numberAt(port, "nodePort") !== undefined) return port;
+    const key = sharesNodePorts ? (numberAt(port, "port") ?? 0) : index;
     const nodePort = taken.get(key) ?? freeNodePort(context, [...taken.values()]);
     taken.set(key, nodePort);
     return { ...port, nodePort };
   });
-  const health =
-    hasHealthPort(service) && numberAt(spec, "healthCheckNodePort") === undefined
+  const healthCheckPort =
+    needsHealthCheckNodePort(service) && numberAt(spec, "healthCheckNodePort") === undefined
       ? { healthCheckNodePort: freeNodePort(context, [...taken.values()]) }
       : {};
   return {
     ...service,
-    spec: { ...spec, ...(spec["ports"] === undefined ? {} : { ports }), ...health },
+    spec: { ...spec, ...(spec["ports"] === undefined ? {} : { ports }), ...healthCheckPort },
   };
 }
 
@@ -121,44 +130,50 @@ function withPorts(
 function syncClusterIps(next: JsonObject, live: JsonObject): JsonObject {
   const { clusterIP, clusterIPs, ...spec } = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
-  const isListSame = isJsonEqual(clusterIPs, previous["clusterIPs"]);
-  const isOneSame = isJsonEqual(clusterIP, previous["clusterIP"]);
-  if (isListSame && !isOneSame) {
+  const areClusterIpsUnchanged = isJsonEqual(clusterIPs, previous["clusterIPs"]);
+  const isClusterIpUnchanged = isJsonEqual(clusterIP, previous["clusterIP"]);
+  if (areClusterIpsUnchanged && !isClusterIpUnchanged) {
     return {
       ...next,
-      spec: { ...spec, ...definedOnly({ clusterIP, clusterIPs: clusterIP && [clusterIP] }) },
+      spec: { ...spec, ...omitUndefined({ clusterIP, clusterIPs: clusterIP && [clusterIP] }) },
     };
   }
-  return isOneSame && clusterIPs === undefined ? { ...next, spec } : next;
+  return isClusterIpUnchanged && clusterIPs === undefined ? { ...next, spec } : next;
 }
 
 function keepAllocated(next: JsonObject, live: JsonObject): JsonObject {
-  if (!hasClusterAddress(next) || !hasClusterAddress(live)) return next;
+  if (!needsClusterIp(next) || !needsClusterIp(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
   const isRequested = spec["clusterIP"] !== undefined || spec["clusterIPs"] !== undefined;
   const address = isRequested
     ? {}
     : { clusterIP: previous["clusterIP"], clusterIPs: previous["clusterIPs"] };
-  return { ...next, spec: { ...spec, ...definedOnly(address), ...keptPorts(next, live) } };
+  return {
+    ...next,
+    spec: { ...spec, ...omitUndefined(address), ...preservedNodePorts(next, live) },
+  };
 }
 
-function keptPorts(next: JsonObject, live: JsonObject): JsonObject {
-  if (!hasNodePorts(next) || !hasNodePorts(live)) return {};
+function preservedNodePorts(next: JsonObject, live: JsonObject): JsonObject {
+  if (!allocatesNodePorts(next) || !allocatesNodePorts(live)) return {};
   const previous = servicePorts(live);
-  const wanted = servicePorts(next);
-  const requested = new Set(wanted.map((port) => port["nodePort"]));
-  const ports = wanted.map((port) => {
+  const desired = servicePorts(next);
+  const requested = new Set(desired.map((port) => port["nodePort"]));
+  const ports = desired.map((port) => {
     // Ports are matched by name, whatever else changes.
     const old = previous.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
     const nodePort = old?.["nodePort"];
     const isFree = nodePort !== undefined && !requested.has(nodePort);
     return isFree && port["nodePort"] === undefined ? { ...port, nodePort } : port;
   });
-  const health = objectAt(live, "spec")?.["healthCheckNodePort"];
-  const isHealthKept =
-    hasHealthPort(next) && objectAt(next, "spec")?.["healthCheckNodePort"] === undefined;
-  return { ports, ...(isHealthKept ? definedOnly({ healthCheckNodePort: health }) : {}) };
+  const healthCheckPort = objectAt(live, "spec")?.["healthCheckNodePort"];
+  const keepsHealthCheckPort =
+    needsHealthCheckNodePort(next) && objectAt(next, "spec")?.["healthCheckNodePort"] === undefined;
+  return {
+    ports,
+    ...(keepsHealthCheckPort ? omitUndefined({ healthCheckNodePort: healthCheckPort }) : {}),
+  };
 }
 
 /** When the type changes, drops the unchanged fields that only the old type uses. */
@@ -166,23 +181,26 @@ function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
   if (serviceType(next) === serviceType(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
-  const useless = FIELDS_BY_TYPE.filter(([has]) => has(live) && !has(next)).flatMap(
-    ([, fields]) => fields,
+  const unusedFields = FIELDS_BY_TYPE.filter(
+    ([usesFields]) => usesFields(live) && !usesFields(next),
+  ).flatMap(([, fields]) => fields);
+  const remainingEntries = Object.entries(spec).filter(
+    ([field, value]) => !(unusedFields.includes(field) && isJsonEqual(value, previous[field])),
   );
-  const rest = Object.entries(spec).filter(
-    ([field, value]) => !(useless.includes(field) && isJsonEqual(value, previous[field])),
-  );
-  return { ...next, spec: { ...Object.fromEntries(rest), ...dropUnusedPorts(next, live) } };
+  return {
+    ...next,
+    spec: { ...Object.fromEntries(remainingEntries), ...dropUnusedPorts(next, live) },
+  };
 }
 
 /** Fields that exist only for certain Service types. */
 const FIELDS_BY_TYPE: readonly (readonly [(service: JsonObject) => boolean, readonly string[]])[] =
   [
     [
-      hasClusterAddress,
+      needsClusterIp,
       ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"],
     ],
-    [hasHealthPort, ["healthCheckNodePort"]],
+    [needsHealthCheckNodePort, ["healthCheckNodePort"]],
     [mayHaveNodePorts, ["externalTrafficPolicy"]],
     [isLoadBalancer, ["allocateLoadBalancerNodePorts", "loadBalancerClass"]],
   ];
@@ -212,36 +230,38 @@ export function allocationErrors(
   if (addresses.length > 0) return addresses;
   const families = familyErrors(service);
   if (families.length > 0) return families;
-  const taken = duplicateErrors(service, spec, context);
+  const taken = alreadyAllocatedErrors(service, spec, context);
   return taken.length > 0 ? taken : serviceErrors(service);
 }
 
-function duplicateErrors(
+function alreadyAllocatedErrors(
   service: JsonObject,
   spec: JsonObject,
   context: ClusterContext,
 ): readonly FieldError[] {
   const addresses = listAt(spec, "clusterIPs");
-  const others = othersOf(service, context);
+  const services = otherServices(service, context);
   const address = addresses.flatMap((each) => {
     const ip = typeof each === "string" ? each : "None";
-    const error = ip === "None" ? undefined : addressError(ip, others);
+    const error = ip === "None" ? undefined : addressError(ip, services);
     return error === undefined ? [] : [invalid("spec.clusterIPs", addresses, error)];
   });
-  if (address.length > 0 || !hasNodePorts(service)) return address;
-  const own = new Map<number, JsonObject[string] | undefined>();
+  if (address.length > 0 || !allocatesNodePorts(service)) return address;
+  const protocolByNodePort = new Map<number, JsonObject[string] | undefined>();
   return itemErrors(spec, "spec.ports", (port, path) => {
     const number = numberAt(port, "nodePort") ?? 0;
     const protocol = port["protocol"];
-    const isShared = own.has(number) && own.get(number) !== protocol;
-    const isOwn = own.has(number) && !isShared;
-    own.set(number, protocol);
-    const error = isOwn ? "provided port is already allocated" : nodePortError(number, others);
+    const isShared = protocolByNodePort.has(number) && protocolByNodePort.get(number) !== protocol;
+    const isDuplicate = protocolByNodePort.has(number) && !isShared;
+    protocolByNodePort.set(number, protocol);
+    const error = isDuplicate
+      ? "provided port is already allocated"
+      : nodePortError(number, services);
     return number === 0 || error === undefined ? [] : [invalid(`${path}.nodePort`, number, error)];
   });
 }
 
-function othersOf(service: JsonObject, context: ClusterContext): readonly JsonObject[] {
+function otherServices(service: JsonObject, context: ClusterContext): readonly JsonObject[] {
   const key = keyOf(service);
   return context.store.list(SERVICES).items.filter((each) => keyOf(each) !== key);
 }
@@ -250,7 +270,7 @@ function keyOf(service: JsonObject): string {
   return `${textAt(service, "metadata", "namespace") ?? ""}/${textAt(service, "metadata", "name") ?? ""}`;
 }
 
-const NETWORK = "10.0.0.";
+const SERVICE_NETWORK_PREFIX = "10.0.0.";
 
 /**
  * The lowest host number that is allocated automatically. Lower ones are reserved for explicit
@@ -269,8 +289,8 @@ function freeAddress(context: ClusterContext): string {
   const used = usedAddresses(context.store.list(SERVICES).items);
   const size = LAST_ADDRESS - FIRST_ADDRESS + 1;
   const start = randomNumber(context, size);
-  for (let step = 0; step < size; step += 1) {
-    const address = `${NETWORK}${FIRST_ADDRESS + ((start + step) % size)}`;
+  for (let attempt = 0; attempt < size; attempt += 1) {
+    const address = `${SERVICE_NETWORK_PREFIX}${FIRST_ADDRESS + ((start + attempt) % size)}`;
     if (!used.has(address)) return address;
   }
   throw new StatusError(500, {
@@ -282,13 +302,13 @@ function freeAddress(context: ClusterContext): string {
 /**
  * The real server's message if the address cannot be allocated.
  *
- * @param others All other Services.
+ * @param services All other Services.
  */
-function addressError(address: string, others: readonly JsonObject[]): string | undefined {
+function addressError(address: string, services: readonly JsonObject[]): string | undefined {
   if (!/^10\.0\.0\.\d{1,3}$/.test(address)) {
     return `failed to allocate IP ${address}: the provided network does not match the current range`;
   }
-  return usedAddresses(others).has(address)
+  return usedAddresses(services).has(address)
     ? `failed to allocate IP ${address}: provided IP is already allocated`
     : undefined;
 }
@@ -322,8 +342,8 @@ function freeNodePort(context: ClusterContext, taken: readonly number[]): number
   const used = new Set([...usedNodePorts(context.store.list(SERVICES).items), ...taken]);
   const size = LAST_PORT - FIRST_PORT - STATIC_PORTS + 1;
   const start = randomNumber(context, size);
-  for (let step = 0; step < size; step += 1) {
-    const port = FIRST_PORT + STATIC_PORTS + ((start + step) % size);
+  for (let attempt = 0; attempt < size; attempt += 1) {
+    const port = FIRST_PORT + STATIC_PORTS + ((start + attempt) % size);
     if (!used.has(port)) return port;
   }
   throw new StatusError(500, {
@@ -335,13 +355,13 @@ function freeNodePort(context: ClusterContext, taken: readonly number[]): number
 /**
  * The real server's message if the node port cannot be allocated.
  *
- * @param others All other Services.
+ * @param services All other Services.
  */
-function nodePortError(port: number, others: readonly JsonObject[]): string | undefined {
+function nodePortError(port: number, services: readonly JsonObject[]): string | undefined {
   if (port < FIRST_PORT || port > LAST_PORT) {
     return `provided port is not in the valid range. The range of valid ports is ${FIRST_PORT}-${LAST_PORT}`;
   }
-  return usedNodePorts(others).has(port) ? "provided port is already allocated" : undefined;
+  return usedNodePorts(services).has(port) ? "provided port is already allocated" : undefined;
 }
 
 function usedNodePorts(services: readonly JsonObject[]): ReadonlySet<number> {
@@ -356,9 +376,9 @@ function usedNodePorts(services: readonly JsonObject[]): ReadonlySet<number> {
 }
 
 /** This many base-36 digits cover every range here. */
-const LENGTH = 6;
+const RANDOM_DIGITS = 6;
 
 /** A number from 0 up to, not including, `size`. */
 function randomNumber(context: ClusterContext, size: number): number {
-  return Number.parseInt(context.randomText(LENGTH), 36) % size;
+  return Number.parseInt(context.randomString(RANDOM_DIGITS), 36) % size;
 }

@@ -12,11 +12,11 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { address, labelName, subdomainName } from "../../base/name-syntax.ts";
+import { ipAddressErrors, dnsLabelErrors, dnsSubdomainErrors } from "../../base/name-syntax.ts";
 import {
   enumErrors,
   itemErrors,
-  optionalErrors,
+  optionalStringErrors,
   PROTOCOLS,
   portNumberErrors,
 } from "../syntax/field-checks.ts";
@@ -43,7 +43,7 @@ export function endpointSliceErrors(object: JsonObject): readonly FieldError[] {
       const isDuplicate = names.has(name);
       names.add(name);
       return [
-        ...optionalErrors(port, `${path}.name`, labelName),
+        ...optionalStringErrors(port, `${path}.name`, dnsLabelErrors),
         ...(isDuplicate ? [duplicate(`${path}.name`, name)] : []),
         ...enumErrors(port, `${path}.protocol`, PROTOCOLS),
       ];
@@ -56,18 +56,18 @@ export function endpointsErrors(object: JsonObject): readonly FieldError[] {
   return itemErrors(object, "subsets", (subset, path) => {
     const ready = listAt(subset, "addresses");
     const isEmpty = ready.length + listAt(subset, "notReadyAddresses").length === 0;
-    const isNamed = listAt(subset, "ports").length > 1;
+    const requiresPortNames = listAt(subset, "ports").length > 1;
     return [
       ...(isEmpty ? [required(path, "must specify `addresses` or `notReadyAddresses`")] : []),
       ...itemErrors(subset, `${path}.addresses`, endpointAddressErrors),
       ...itemErrors(subset, `${path}.notReadyAddresses`, endpointAddressErrors),
-      ...itemErrors(subset, `${path}.ports`, (port, at) => {
+      ...itemErrors(subset, `${path}.ports`, (port, fieldPath) => {
         const name = textAt(port, "name") ?? "";
         return [
-          ...(name === "" && isNamed ? [required(`${at}.name`)] : []),
-          ...optionalErrors(port, `${at}.name`, labelName),
-          ...portNumberErrors(`${at}.port`, numberAt(port, "port") ?? 0),
-          ...enumErrors(port, `${at}.protocol`, PROTOCOLS),
+          ...(name === "" && requiresPortNames ? [required(`${fieldPath}.name`)] : []),
+          ...optionalStringErrors(port, `${fieldPath}.name`, dnsLabelErrors),
+          ...portNumberErrors(`${fieldPath}.port`, numberAt(port, "port") ?? 0),
+          ...enumErrors(port, `${fieldPath}.protocol`, PROTOCOLS),
         ];
       }),
     ];
@@ -80,24 +80,25 @@ function addressTypeErrors(type: string): readonly FieldError[] {
 }
 
 function sliceAddressErrors(
-  text: string,
-  list: string,
+  address: string,
+  listPath: string,
   { index, type }: { readonly index: number; readonly type: string },
 ): readonly FieldError[] {
-  const at = `${list}[${index}]`;
-  if (type === "FQDN") return subdomainName(text).map((each) => invalid(at, text, each));
-  const errors = address(text).map((each) => invalid(at, text, each));
+  const fieldPath = `${listPath}[${index}]`;
+  if (type === "FQDN")
+    return dnsSubdomainErrors(address).map((each) => invalid(fieldPath, address, each));
+  const errors = ipAddressErrors(address).map((each) => invalid(fieldPath, address, each));
   if (errors.length > 0 || !ADDRESS_TYPES.includes(type)) return errors;
-  const isOfType = type === "IPv4" ? isIPv4(text) : isIPv6(text);
-  return isOfType
-    ? specialAddressErrors(text, at)
-    : [invalid(list, text, `must be an ${type} address`)];
+  const matchesAddressType = type === "IPv4" ? isIPv4(address) : isIPv6(address);
+  return matchesAddressType
+    ? specialAddressErrors(address, fieldPath)
+    : [invalid(listPath, address, `must be an ${type} address`)];
 }
 
-function endpointAddressErrors(endpoint: JsonObject, at: string): readonly FieldError[] {
+function endpointAddressErrors(endpoint: JsonObject, fieldPath: string): readonly FieldError[] {
   const ip = textAt(endpoint, "ip") ?? "";
-  const errors = address(ip).map((each) => invalid(`${at}.ip`, ip, each));
+  const errors = ipAddressErrors(ip).map((each) => invalid(`${fieldPath}.ip`, ip, each));
   return errors.length > 0
-    ? [...errors, invalid(`${at}.ip`, ip, "must be a valid IP address")]
-    : specialAddressErrors(ip, `${at}.ip`);
+    ? [...errors, invalid(`${fieldPath}.ip`, ip, "must be a valid IP address")]
+    : specialAddressErrors(ip, `${fieldPath}.ip`);
 }

@@ -15,11 +15,11 @@ import {
   required,
 } from "../../base/field-error.ts";
 import {
-  address,
-  addressRange,
+  ipAddressErrors,
+  cidrErrors,
   labelKeyErrors,
-  labelName,
-  subdomainName,
+  dnsLabelErrors,
+  dnsSubdomainErrors,
 } from "../../base/name-syntax.ts";
 import {
   enumErrors,
@@ -29,11 +29,16 @@ import {
   portNumberErrors,
 } from "../syntax/field-checks.ts";
 import { labelErrors } from "../syntax/selector.ts";
-import { hasClusterAddress, hasHealthPort, isHeadless, serviceType } from "./service-fields.ts";
+import {
+  needsClusterIp,
+  needsHealthCheckNodePort,
+  isHeadless,
+  serviceType,
+} from "./service-fields.ts";
 
-const TYPES = ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"];
+const SERVICE_TYPES = ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"];
 
-const POLICIES = ["PreferDualStack", "RequireDualStack", "SingleStack"];
+const IP_FAMILY_POLICIES = ["PreferDualStack", "RequireDualStack", "SingleStack"];
 
 const DISTRIBUTIONS = ["PreferClose", "PreferSameZone", "PreferSameNode"];
 
@@ -46,10 +51,10 @@ const AFFINITY_SECONDS_MAX = 86_400;
 export function serviceErrors(service: JsonObject): readonly FieldError[] {
   const spec = objectAt(service, "spec") ?? {};
   const ports = listAt(spec, "ports");
-  const isPortless = isHeadless(service) || serviceType(service) === "ExternalName";
+  const mayOmitPorts = isHeadless(service) || serviceType(service) === "ExternalName";
   return [
-    ...(ports.length === 0 && !isPortless ? [required("spec.ports")] : []),
-    ...typeErrors(service, spec),
+    ...(ports.length === 0 && !mayOmitPorts ? [required("spec.ports")] : []),
+    ...externalNameErrors(service, spec),
     ...portsErrors(service, spec),
     ...labelErrors(objectAt(spec, "selector") ?? {}, "spec.selector"),
     ...(spec["sessionAffinity"] === ""
@@ -57,8 +62,8 @@ export function serviceErrors(service: JsonObject): readonly FieldError[] {
       : enumErrors(spec, "spec.sessionAffinity", ["ClientIP", "None"])),
     ...affinityErrors(spec),
     ...externalAddressErrors(spec),
-    ...enumErrors(spec, "spec.type", TYPES),
-    ...typeBoundErrors(service, spec),
+    ...enumErrors(spec, "spec.type", SERVICE_TYPES),
+    ...loadBalancerErrors(service, spec),
     ...enumErrors(spec, "spec.internalTrafficPolicy", ["Cluster", "Local"]),
     ...externalPolicyErrors(service, spec),
     ...enumErrors(spec, "spec.trafficDistribution", DISTRIBUTIONS),
@@ -69,10 +74,11 @@ export function serviceErrors(service: JsonObject): readonly FieldError[] {
 export function familyErrors(service: JsonObject): readonly FieldError[] {
   const spec = objectAt(service, "spec") ?? {};
   const policy = textAt(spec, "ipFamilyPolicy");
-  const isOpen = isHeadless(service) && Object.keys(objectAt(spec, "selector") ?? {}).length === 0;
-  if (serviceType(service) === "ExternalName" || isOpen) return [];
+  const isHeadlessWithoutSelector =
+    isHeadless(service) && Object.keys(objectAt(spec, "selector") ?? {}).length === 0;
+  if (serviceType(service) === "ExternalName" || isHeadlessWithoutSelector) return [];
   return [
-    ...enumErrors(spec, "spec.ipFamilyPolicy", POLICIES),
+    ...enumErrors(spec, "spec.ipFamilyPolicy", IP_FAMILY_POLICIES),
     ...listAt(spec, "ipFamilies").flatMap((each, index) =>
       each === "IPv6"
         ? [invalid(`spec.ipFamilies[${index}]`, each, "not configured on this cluster")]
@@ -90,7 +96,7 @@ export function familyErrors(service: JsonObject): readonly FieldError[] {
   ];
 }
 
-function typeErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
+function externalNameErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   if (serviceType(service) !== "ExternalName") return [];
   const name = (textAt(spec, "externalName") ?? "").replace(/\.$/, "");
   const hasAddress = listAt(spec, "clusterIPs").length > 0 || textAt(spec, "clusterIP");
@@ -100,52 +106,52 @@ function typeErrors(service: JsonObject, spec: JsonObject): readonly FieldError[
       : []),
     ...(name === ""
       ? [required("spec.externalName")]
-      : subdomainName(name).map((each) => invalid("spec.externalName", name, each))),
+      : dnsSubdomainErrors(name).map((each) => invalid("spec.externalName", name, each))),
   ];
 }
 
 function portsErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
-  const isNamed = listAt(spec, "ports").length > 1;
+  const requiresName = listAt(spec, "ports").length > 1;
   const names = new Set<string>();
-  const pairs = new Set<string>();
-  const single = itemErrors(spec, "spec.ports", (port, path) => {
+  const seenPorts = new Set<string>();
+  const perPortErrors = itemErrors(spec, "spec.ports", (port, path) => {
     const name = textAt(port, "name") ?? "";
     const isDuplicate = name !== "" && names.has(name);
-    if (labelName(name).length === 0) names.add(name);
+    if (dnsLabelErrors(name).length === 0) names.add(name);
     return [
-      ...nameErrors(name, `${path}.name`, { isNamed, isTaken: isDuplicate }),
+      ...nameErrors(name, `${path}.name`, { requiresName, isDuplicate }),
       ...portNumberErrors(`${path}.port`, port["port"] ?? 0),
       ...(port["protocol"] === ""
         ? [required(`${path}.protocol`)]
         : enumErrors(port, `${path}.protocol`, PROTOCOLS)),
       ...portErrors(`${path}.targetPort`, port["targetPort"] ?? 0),
-      ...applicationErrors(port, `${path}.appProtocol`),
+      ...appProtocolErrors(port, `${path}.appProtocol`),
     ];
   });
-  const pairErrors = itemErrors(spec, "spec.ports", (port, path) => {
+  const duplicatePortErrors = itemErrors(spec, "spec.ports", (port, path) => {
     const key = `${textAt(port, "protocol")} ${String(numberAt(port, "port"))}`;
-    if (pairs.has(key)) return [duplicate(path, goPort(port))];
-    pairs.add(key);
+    if (seenPorts.has(key)) return [duplicate(path, goPort(port))];
+    seenPorts.add(key);
     return [];
   });
-  return [...single, ...nodePortErrors(service, spec), ...pairErrors];
+  return [...perPortErrors, ...nodePortErrors(service, spec), ...duplicatePortErrors];
 }
 
 function nameErrors(
   name: string,
-  at: string,
-  { isNamed, isTaken: isDuplicate }: { readonly isNamed: boolean; readonly isTaken: boolean },
+  fieldPath: string,
+  { requiresName, isDuplicate }: { readonly requiresName: boolean; readonly isDuplicate: boolean },
 ): readonly FieldError[] {
-  if (name === "") return isNamed ? [required(at)] : [];
-  const errors = labelName(name).map((each) => invalid(at, name, each));
-  return errors.length === 0 && isDuplicate ? [duplicate(at, name)] : errors;
+  if (name === "") return requiresName ? [required(fieldPath)] : [];
+  const errors = dnsLabelErrors(name).map((each) => invalid(fieldPath, name, each));
+  return errors.length === 0 && isDuplicate ? [duplicate(fieldPath, name)] : errors;
 }
 
-function applicationErrors(port: JsonObject, at: string): readonly FieldError[] {
+function appProtocolErrors(port: JsonObject, fieldPath: string): readonly FieldError[] {
   const protocol = textAt(port, "appProtocol");
   return protocol === undefined
     ? []
-    : labelKeyErrors(protocol).map((each) => invalid(at, protocol, each));
+    : labelKeyErrors(protocol).map((each) => invalid(fieldPath, protocol, each));
 }
 
 /** Only NodePort and LoadBalancer Services may have node ports. */
@@ -174,47 +180,51 @@ function goPort(port: JsonObject): JsonObject {
 }
 
 function affinityErrors(spec: JsonObject): readonly FieldError[] {
-  const at = "spec.sessionAffinityConfig.clientIP.timeoutSeconds";
+  const fieldPath = "spec.sessionAffinityConfig.clientIP.timeoutSeconds";
   const seconds = numberAt(spec, "sessionAffinityConfig", "clientIP", "timeoutSeconds");
   if (textAt(spec, "sessionAffinity") !== "ClientIP" || seconds === undefined) return [];
   if (seconds > 0 && seconds <= AFFINITY_SECONDS_MAX) return [];
-  return [invalid(at, seconds, `must be greater than 0 and less than ${AFFINITY_SECONDS_MAX}`)];
+  return [
+    invalid(fieldPath, seconds, `must be greater than 0 and less than ${AFFINITY_SECONDS_MAX}`),
+  ];
 }
 
 function externalAddressErrors(spec: JsonObject): readonly FieldError[] {
   return listAt(spec, "externalIPs").flatMap((each, index) => {
     const ip = typeof each === "string" ? each : "";
-    const at = `spec.externalIPs[${index}]`;
-    const errors = address(ip).map((error) => invalid(at, ip, error));
-    return errors.length > 0 ? errors : specialAddressErrors(ip, at);
+    const fieldPath = `spec.externalIPs[${index}]`;
+    const errors = ipAddressErrors(ip).map((error) => invalid(fieldPath, ip, error));
+    return errors.length > 0 ? errors : specialAddressErrors(ip, fieldPath);
   });
 }
 
 /** Rejects unspecified, loopback and link-local addresses. */
-export function specialAddressErrors(ip: string, at: string): readonly FieldError[] {
+export function specialAddressErrors(ip: string, fieldPath: string): readonly FieldError[] {
   const ranges: readonly (readonly [RegExp, string])[] = [
     [/^(?:0\.0\.0\.0|::)$/, `may not be unspecified (${ip})`],
     [/^(?:127\.|::1$)/, "may not be in the loopback range (127.0.0.0/8, ::1/128)"],
     [/^(?:169\.254\.|fe[89ab])/i, "may not be in the link-local range (169.254.0.0/16, fe80::/10)"],
     [/^224\.0\.0\./, "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"],
   ];
-  return ranges.filter(([range]) => range.test(ip)).map(([, text]) => invalid(at, ip, text));
+  return ranges
+    .filter(([range]) => range.test(ip))
+    .map(([, detail]) => invalid(fieldPath, ip, detail));
 }
 
 /** Validates the fields that only a LoadBalancer may have. */
-function typeBoundErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
+function loadBalancerErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const ranges = listAt(spec, "loadBalancerSourceRanges");
   const field = "spec.LoadBalancerSourceRanges";
   const rangesErrors = ranges.flatMap((each, index) => {
     const range = typeof each === "string" ? each.trim() : "";
-    return addressRange(range).map((error) => invalid(`${field}[${index}]`, range, error));
+    return cidrErrors(range).map((error) => invalid(`${field}[${index}]`, range, error));
   });
   if (serviceType(service) === "LoadBalancer") {
     const className = textAt(spec, "loadBalancerClass");
-    const named = className === undefined ? [] : labelKeyErrors(className);
+    const classErrors = className === undefined ? [] : labelKeyErrors(className);
     return [
       ...rangesErrors,
-      ...named.map((each) => invalid("spec.loadBalancerClass", className ?? "", each)),
+      ...classErrors.map((each) => invalid("spec.loadBalancerClass", className ?? "", each)),
     ];
   }
   const only = "may only be used when `type` is 'LoadBalancer'";
@@ -229,51 +239,51 @@ function typeBoundErrors(service: JsonObject, spec: JsonObject): readonly FieldE
 
 function externalPolicyErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const port = numberAt(spec, "healthCheckNodePort") ?? 0;
-  const onlyLocal =
+  const detail =
     "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'";
   return [
-    ...policyErrors(service, spec),
-    ...(port !== 0 && !hasHealthPort(service)
-      ? [invalid("spec.healthCheckNodePort", port, onlyLocal)]
+    ...trafficPolicyValueErrors(service, spec),
+    ...(port !== 0 && !needsHealthCheckNodePort(service)
+      ? [invalid("spec.healthCheckNodePort", port, detail)]
       : []),
   ];
 }
 
-function policyErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
+function trafficPolicyValueErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const policy = textAt(spec, "externalTrafficPolicy");
   const type = serviceType(service);
   const hasAddresses = listAt(spec, "externalIPs").length > 0;
   const field = "spec.externalTrafficPolicy";
   if (type !== "NodePort" && type !== "LoadBalancer" && !hasAddresses) {
-    const text = "may only be set for externally-accessible services";
-    return policy === undefined ? [] : [invalid(field, policy, text)];
+    const detail = "may only be set for externally-accessible services";
+    return policy === undefined ? [] : [invalid(field, policy, detail)];
   }
   return policy === undefined ? [required(field)] : enumErrors(spec, field, ["Cluster", "Local"]);
 }
 
 function clusterAddressError(
   ip: string,
-  at: string,
+  fieldPath: string,
   { type, family }: { readonly type: string; readonly family: Json | undefined },
 ): readonly FieldError[] {
   if (ip === "None") {
-    const text = `may not be set to 'None' for ${type} services`;
-    return type === "ClusterIP" ? [] : [invalid(at, ip, text)];
+    const detail = `may not be set to 'None' for ${type} services`;
+    return type === "ClusterIP" ? [] : [invalid(fieldPath, ip, detail)];
   }
   const version = isIP(ip);
-  if (version === 0) return address(ip).map((error) => invalid(at, ip, error));
-  const asked = typeof family === "string" ? family : "";
-  const isOther = asked !== "" && asked !== `IPv${version}`;
-  const expected = `expected an ${asked} value as indicated by \`ipFamilies[0]\``;
-  return isOther ? [invalid(at, ip, expected)] : [];
+  if (version === 0) return ipAddressErrors(ip).map((error) => invalid(fieldPath, ip, error));
+  const requestedFamily = typeof family === "string" ? family : "";
+  const isWrongFamily = requestedFamily !== "" && requestedFamily !== `IPv${version}`;
+  const expected = `expected an ${requestedFamily} value as indicated by \`ipFamilies[0]\``;
+  return isWrongFamily ? [invalid(fieldPath, ip, expected)] : [];
 }
 
 export function clusterAddressErrors(spec: JsonObject): readonly FieldError[] {
   const addresses: readonly Json[] = listAt(spec, "clusterIPs");
   const only = textAt(spec, "clusterIP") ?? "";
   if (only === "" && addresses.length > 0) {
-    const text = "must be empty when `clusterIP` is not specified";
-    return [invalid("spec.clusterIPs", addresses, text)];
+    const detail = "must be empty when `clusterIP` is not specified";
+    return [invalid("spec.clusterIPs", addresses, detail)];
   }
   if (only !== "" && addresses.length > 0 && addresses[0] !== only) {
     return [invalid("spec.clusterIPs", addresses, "first value must match `clusterIP`")];
@@ -288,10 +298,10 @@ export function clusterAddressErrors(spec: JsonObject): readonly FieldError[] {
 
 /** A cluster IP is immutable while the Service's type has one. */
 export function serviceUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
-  if (!hasClusterAddress(next) || !hasClusterAddress(live)) return [];
-  const before = textAt(live, "spec", "clusterIP") ?? "";
-  const after = textAt(next, "spec", "clusterIP") ?? "";
-  if (before === "" || after === before) return [];
+  if (!needsClusterIp(next) || !needsClusterIp(live)) return [];
+  const oldClusterIp = textAt(live, "spec", "clusterIP") ?? "";
+  const newClusterIp = textAt(next, "spec", "clusterIP") ?? "";
+  if (oldClusterIp === "" || newClusterIp === oldClusterIp) return [];
   const addresses = listAt(next, "spec", "clusterIPs");
   return [invalid("spec.clusterIPs[0]", addresses, "may not change once set")];
 }

@@ -7,14 +7,14 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 
 /** The Service types that have a cluster IP. */
-export const WITH_ADDRESS = new Set(["ClusterIP", "NodePort", "LoadBalancer"]);
+export const TYPES_WITH_CLUSTER_IP = new Set(["ClusterIP", "NodePort", "LoadBalancer"]);
 
 export function serviceType(service: JsonObject): string {
   return textAt(service, "spec", "type") ?? "ClusterIP";
 }
 
-export function hasClusterAddress(service: JsonObject): boolean {
-  return WITH_ADDRESS.has(serviceType(service));
+export function needsClusterIp(service: JsonObject): boolean {
+  return TYPES_WITH_CLUSTER_IP.has(serviceType(service));
 }
 
 export function isHeadless(service: JsonObject): boolean {
@@ -28,7 +28,7 @@ export function mayHaveNodePorts(service: JsonObject): boolean {
 }
 
 /** Whether node ports are allocated automatically. */
-export function hasNodePorts(service: JsonObject): boolean {
+export function allocatesNodePorts(service: JsonObject): boolean {
   const type = serviceType(service);
   if (type === "NodePort") return true;
   const isAllocated = objectAt(service, "spec")?.["allocateLoadBalancerNodePorts"] !== false;
@@ -36,7 +36,7 @@ export function hasNodePorts(service: JsonObject): boolean {
 }
 
 /** Whether the Service needs a `healthCheckNodePort`. */
-export function hasHealthPort(service: JsonObject): boolean {
+export function needsHealthCheckNodePort(service: JsonObject): boolean {
   const policy = textAt(service, "spec", "externalTrafficPolicy");
   return serviceType(service) === "LoadBalancer" && policy === "Local";
 }

@@ -11,17 +11,17 @@ import {
   type FieldError,
   forbidden,
   invalid,
-  missing,
+  valueNotFound,
   required,
 } from "../../base/field-error.ts";
-import { labelName, portName, relativePath } from "../../base/name-syntax.ts";
+import { dnsLabelErrors, portNameErrors, relativePathErrors } from "../../base/name-syntax.ts";
 import {
   enumErrors,
   itemErrors,
-  optionalErrors,
+  optionalStringErrors,
   PROTOCOLS,
   portNumberErrors,
-  requiredErrors,
+  requiredStringErrors,
 } from "../syntax/field-checks.ts";
 import { environmentErrors } from "./environment-checks.ts";
 import { lifecycleErrors, probesErrors } from "./handler-checks.ts";
@@ -35,10 +35,10 @@ const MESSAGE_POLICIES = ["File", "FallbackToLogsOnError"];
 /** Fields that an init container may have only if it is a sidecar. */
 const LONG_RUNNING_FIELDS = ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"];
 
-const SIDECARS_ONLY = "may not be set for init containers without restartPolicy=Always";
+const SIDECARS_ONLY_MESSAGE = "may not be set for init containers without restartPolicy=Always";
 
 /** Pod-level values that container validation needs. */
-interface Shared {
+interface PodContext {
   readonly volumes: ReadonlySet<string>;
   readonly graceSeconds: number;
 }
@@ -46,82 +46,86 @@ interface Shared {
 /** Validates the containers and init containers of a pod spec. */
 export function containersErrors(
   spec: JsonObject,
-  at: string,
+  fieldPath: string,
   volumes: ReadonlySet<string>,
 ): readonly FieldError[] {
   const graceSeconds = numberAt(spec, "terminationGracePeriodSeconds") ?? 0;
-  const shared: Shared = { volumes, graceSeconds };
+  const podContext: PodContext = { volumes, graceSeconds };
   const names = new Set<string>();
   const containers = listAt(spec, "containers").filter(isJsonObject);
-  if (containers.length === 0) return [required(`${at}.containers`)];
+  if (containers.length === 0) return [required(`${fieldPath}.containers`)];
   return [
-    ...itemErrors(spec, `${at}.containers`, (container, path) => [
-      ...commonErrors(container, path, shared),
-      ...duplicateErrors(container, path, names),
+    ...itemErrors(spec, `${fieldPath}.containers`, (container, path) => [
+      ...commonErrors(container, path, podContext),
+      ...duplicateNameErrors(container, path, names),
       ...lifecycleErrors(container, path, graceSeconds),
       ...probesErrors(container, path),
     ]),
-    ...hostPortConflicts(containers, `${at}.containers`),
-    ...itemErrors(spec, `${at}.initContainers`, (container, path) => [
-      ...commonErrors(container, path, shared),
-      ...duplicateErrors(container, path, names),
+    ...hostPortConflicts(containers, `${fieldPath}.containers`),
+    ...itemErrors(spec, `${fieldPath}.initContainers`, (container, path) => [
+      ...commonErrors(container, path, podContext),
+      ...duplicateNameErrors(container, path, names),
       ...(textAt(container, "restartPolicy") === "Always"
         ? [...lifecycleErrors(container, path, graceSeconds), ...probesErrors(container, path)]
-        : runToCompletionErrors(container, path)),
+        : sidecarOnlyFieldErrors(container, path)),
     ]),
     ...(listAt(spec, "ephemeralContainers").length > 0
-      ? [forbidden(`${at}.ephemeralContainers`, "cannot be set on create")]
+      ? [forbidden(`${fieldPath}.ephemeralContainers`, "cannot be set on create")]
       : []),
   ];
 }
 
-function commonErrors(container: JsonObject, at: string, shared: Shared): readonly FieldError[] {
+function commonErrors(
+  container: JsonObject,
+  fieldPath: string,
+  podContext: PodContext,
+): readonly FieldError[] {
   return [
-    ...requiredErrors(container, `${at}.name`, labelName),
-    ...imageErrors(container, at),
-    ...enumErrors(container, `${at}.terminationMessagePolicy`, MESSAGE_POLICIES),
-    ...containerPortErrors(container, at),
-    ...environmentErrors(container, at),
-    ...mountErrors(container, at, shared.volumes),
-    ...enumErrors(container, `${at}.imagePullPolicy`, PULL_POLICIES),
-    ...resourceErrors(objectAt(container, "resources") ?? {}, `${at}.resources`),
-    ...resizeErrors(container, at),
-    ...containerSecurityErrors(container, `${at}.securityContext`),
+    ...requiredStringErrors(container, `${fieldPath}.name`, dnsLabelErrors),
+    ...imageErrors(container, fieldPath),
+    ...enumErrors(container, `${fieldPath}.terminationMessagePolicy`, MESSAGE_POLICIES),
+    ...containerPortErrors(container, fieldPath),
+    ...environmentErrors(container, fieldPath),
+    ...mountErrors(container, fieldPath, podContext.volumes),
+    ...enumErrors(container, `${fieldPath}.imagePullPolicy`, PULL_POLICIES),
+    ...resourceErrors(objectAt(container, "resources") ?? {}, `${fieldPath}.resources`),
+    ...resizeErrors(container, fieldPath),
+    ...containerSecurityErrors(container, `${fieldPath}.securityContext`),
   ];
 }
 
-function duplicateErrors(
+function duplicateNameErrors(
   container: JsonObject,
-  at: string,
+  fieldPath: string,
   names: Set<string>,
 ): readonly FieldError[] {
   const name = textAt(container, "name") ?? "";
-  if (name !== "" && names.has(name)) return [duplicate(`${at}.name`, name)];
+  if (name !== "" && names.has(name)) return [duplicate(`${fieldPath}.name`, name)];
   names.add(name);
   return [];
 }
 
-function imageErrors(container: JsonObject, at: string): readonly FieldError[] {
+function imageErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
   const image = textAt(container, "image") ?? "";
-  if (image === "") return [required(`${at}.image`)];
+  if (image === "") return [required(`${fieldPath}.image`)];
   if (image.trim() === image) return [];
-  return [invalid(`${at}.image`, image, "must not have leading or trailing whitespace")];
+  return [invalid(`${fieldPath}.image`, image, "must not have leading or trailing whitespace")];
 }
 
-function runToCompletionErrors(container: JsonObject, at: string): readonly FieldError[] {
+function sidecarOnlyFieldErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
   return LONG_RUNNING_FIELDS.filter((field) => objectAt(container, field) !== undefined).map(
-    (field) => forbidden(`${at}.${field}`, SIDECARS_ONLY),
+    (field) => forbidden(`${fieldPath}.${field}`, SIDECARS_ONLY_MESSAGE),
   );
 }
 
-function containerPortErrors(container: JsonObject, at: string): readonly FieldError[] {
+function containerPortErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
   const names = new Set<string>();
-  return itemErrors(container, `${at}.ports`, (port, path) => {
+  return itemErrors(container, `${fieldPath}.ports`, (port, path) => {
     const name = textAt(port, "name") ?? "";
-    const isDuplicate = name !== "" && portName(name).length === 0 && names.has(name);
+    const isDuplicate = name !== "" && portNameErrors(name).length === 0 && names.has(name);
     names.add(name);
     return [
-      ...optionalErrors(port, `${path}.name`, portName),
+      ...optionalStringErrors(port, `${path}.name`, portNameErrors),
       ...(isDuplicate ? [duplicate(`${path}.name`, name)] : []),
       ...(numberAt(port, "containerPort") === 0 || port["containerPort"] === undefined
         ? [required(`${path}.containerPort`)]
@@ -135,23 +139,27 @@ function containerPortErrors(container: JsonObject, at: string): readonly FieldE
 }
 
 /** Reports host ports that a pod uses twice. */
-function hostPortConflicts(containers: readonly JsonObject[], at: string): readonly FieldError[] {
-  const taken = new Set<string>();
+function hostPortConflicts(
+  containers: readonly JsonObject[],
+  fieldPath: string,
+): readonly FieldError[] {
+  const usedHostPorts = new Set<string>();
   return containers.flatMap((container, index) =>
     listAt(container, "ports").flatMap((port, place) => {
       const number = numberAt(port, "hostPort") ?? 0;
       if (!isJsonObject(port) || number === 0) return [];
       const key = `${textAt(port, "protocol") ?? ""}/${textAt(port, "hostIP") ?? ""}/${number}`;
-      if (taken.has(key)) return [duplicate(`${at}[${index}].ports[${place}].hostPort`, key)];
-      taken.add(key);
+      if (usedHostPorts.has(key))
+        return [duplicate(`${fieldPath}[${index}].ports[${place}].hostPort`, key)];
+      usedHostPorts.add(key);
       return [];
     }),
   );
 }
 
-function hostPortErrors(port: JsonObject, at: string): readonly FieldError[] {
+function hostPortErrors(port: JsonObject, fieldPath: string): readonly FieldError[] {
   const host = port["hostPort"];
-  return host === undefined || host === 0 ? [] : portNumberErrors(`${at}.hostPort`, host);
+  return host === undefined || host === 0 ? [] : portNumberErrors(`${fieldPath}.hostPort`, host);
 }
 
 const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
@@ -163,12 +171,12 @@ const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
  */
 function mountErrors(
   container: JsonObject,
-  at: string,
+  fieldPath: string,
   volumes: ReadonlySet<string>,
 ): readonly FieldError[] {
   const paths = new Set<string>();
   return [
-    ...itemErrors(container, `${at}.volumeMounts`, (mount, path) => {
+    ...itemErrors(container, `${fieldPath}.volumeMounts`, (mount, path) => {
       const place = textAt(mount, "mountPath") ?? "";
       const isDuplicate = place !== "" && paths.has(place);
       paths.add(place);
@@ -176,38 +184,46 @@ function mountErrors(
         ...volumeNameErrors(mount, path, volumes),
         ...(place === "" ? [required(`${path}.mountPath`)] : []),
         ...(isDuplicate ? [invalid(`${path}.mountPath`, place, "must be unique")] : []),
-        ...subPathErrors(mount, path, `${at}.volumeMounts`),
-        ...enumErrors(mount, `${at}.volumeMounts.mountPropagation`, PROPAGATIONS),
+        ...subPathErrors(mount, path, `${fieldPath}.volumeMounts`),
+        ...enumErrors(mount, `${fieldPath}.volumeMounts.mountPropagation`, PROPAGATIONS),
       ];
     }),
-    ...itemErrors(container, `${at}.volumeDevices`, (device, path) => [
+    ...itemErrors(container, `${fieldPath}.volumeDevices`, (device, path) => [
       ...volumeNameErrors(device, path, volumes),
-      ...requiredErrors(device, `${path}.devicePath`),
+      ...requiredStringErrors(device, `${path}.devicePath`),
     ]),
   ];
 }
 
 function volumeNameErrors(
   mount: JsonObject,
-  at: string,
+  fieldPath: string,
   volumes: ReadonlySet<string>,
 ): readonly FieldError[] {
   const name = textAt(mount, "name") ?? "";
   return [
-    ...(name === "" ? [required(`${at}.name`)] : []),
-    ...(volumes.has(name) ? [] : [missing(`${at}.name`, name)]),
+    ...(name === "" ? [required(`${fieldPath}.name`)] : []),
+    ...(volumes.has(name) ? [] : [valueNotFound(`${fieldPath}.name`, name)]),
   ];
 }
 
-function subPathErrors(mount: JsonObject, at: string, list: string): readonly FieldError[] {
+function subPathErrors(
+  mount: JsonObject,
+  fieldPath: string,
+  listPath: string,
+): readonly FieldError[] {
   const path = textAt(mount, "subPath") ?? "";
   const expression = textAt(mount, "subPathExpr") ?? "";
-  const text = "subPathExpr and subPath are mutually exclusive";
+  const detail = "subPathExpr and subPath are mutually exclusive";
   return [
-    ...relativePath(path).map((each) => invalid(`${list}.subPath`, path, each)),
-    ...(path !== "" && expression !== "" ? [invalid(`${at}.subPathExpr`, expression, text)] : []),
+    ...relativePathErrors(path).map((each) => invalid(`${listPath}.subPath`, path, each)),
+    ...(path !== "" && expression !== ""
+      ? [invalid(`${fieldPath}.subPathExpr`, expression, detail)]
+      : []),
     ...(path === "" || expression === ""
-      ? relativePath(expression).map((each) => invalid(`${list}.subPathExpr`, expression, each))
+      ? relativePathErrors(expression).map((each) =>
+          invalid(`${listPath}.subPathExpr`, expression, each),
+        )
       : []),
   ];
 }

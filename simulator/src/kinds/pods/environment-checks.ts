@@ -1,16 +1,16 @@
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
 import {
-  configKey,
-  environmentName,
+  configMapKeyErrors,
+  envVarNameErrors,
   labelKeyErrors,
-  subdomainName,
+  dnsSubdomainErrors,
 } from "../../base/name-syntax.ts";
 import {
   itemErrors,
   objectErrors,
-  optionalErrors,
-  requiredErrors,
+  optionalStringErrors,
+  requiredStringErrors,
 } from "../syntax/field-checks.ts";
 
 /** Fields that an environment variable may take its value from. */
@@ -26,71 +26,79 @@ const POD_FIELDS = [
   "status.podIPs",
 ];
 
-const ONE_OF =
+const ONE_OF_MESSAGE =
   "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`";
 
-const MORE_THAN_ONE = "may not have more than one field specified at a time";
+const MORE_THAN_ONE_MESSAGE = "may not have more than one field specified at a time";
 
 /** Validates a container's `env` and `envFrom`. */
-export function environmentErrors(container: JsonObject, at: string): readonly FieldError[] {
+export function environmentErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...itemErrors(container, `${at}.env`, variableErrors),
-    ...itemErrors(container, `${at}.envFrom`, (source, path) =>
-      sourceErrors(source, path, `${at}.envFrom`),
+    ...itemErrors(container, `${fieldPath}.env`, variableErrors),
+    ...itemErrors(container, `${fieldPath}.envFrom`, (source, path) =>
+      envFromSourceErrors(source, path, `${fieldPath}.envFrom`),
     ),
   ];
 }
 
-function variableErrors(variable: JsonObject, at: string): readonly FieldError[] {
+function variableErrors(variable: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...requiredErrors(variable, `${at}.name`, environmentName),
-    ...valueFromErrors(variable, `${at}.valueFrom`),
+    ...requiredStringErrors(variable, `${fieldPath}.name`, envVarNameErrors),
+    ...valueFromErrors(variable, `${fieldPath}.valueFrom`),
   ];
 }
 
-function valueFromErrors(variable: JsonObject, at: string): readonly FieldError[] {
-  const from = objectAt(variable, "valueFrom");
-  if (from === undefined) return [];
-  const sources = [
-    ...objectErrors(from, `${at}.fieldRef`, (each, path) =>
+function valueFromErrors(variable: JsonObject, fieldPath: string): readonly FieldError[] {
+  const valueFrom = objectAt(variable, "valueFrom");
+  if (valueFrom === undefined) return [];
+  const referenceErrors = [
+    ...objectErrors(valueFrom, `${fieldPath}.fieldRef`, (each, path) =>
       fieldReferenceErrors(each, path, POD_FIELDS),
     ),
-    ...objectErrors(from, `${at}.resourceFieldRef`, (each, path) =>
-      resourceReferenceErrors(each, path, { isContainerNamed: false }),
+    ...objectErrors(valueFrom, `${fieldPath}.resourceFieldRef`, (each, path) =>
+      resourceReferenceErrors(each, path, { requiresContainerName: false }),
     ),
-    ...objectErrors(from, `${at}.configMapKeyRef`, keyErrors),
-    ...objectErrors(from, `${at}.secretKeyRef`, keyErrors),
+    ...objectErrors(valueFrom, `${fieldPath}.configMapKeyRef`, keySelectorErrors),
+    ...objectErrors(valueFrom, `${fieldPath}.secretKeyRef`, keySelectorErrors),
   ];
-  const count = Object.keys(from).length;
+  const count = Object.keys(valueFrom).length;
   return [
-    ...sources,
-    ...(count === 0 ? [invalid(at, "", ONE_OF)] : []),
+    ...referenceErrors,
+    ...(count === 0 ? [invalid(fieldPath, "", ONE_OF_MESSAGE)] : []),
     ...(count > 0 && (textAt(variable, "value") ?? "") !== ""
-      ? [invalid(at, "", "may not be specified when `value` is not empty")]
+      ? [invalid(fieldPath, "", "may not be specified when `value` is not empty")]
       : []),
-    ...(count > 1 ? [invalid(at, "", MORE_THAN_ONE)] : []),
+    ...(count > 1 ? [invalid(fieldPath, "", MORE_THAN_ONE_MESSAGE)] : []),
   ];
 }
 
-function keyErrors(reference: JsonObject, at: string): readonly FieldError[] {
+function keySelectorErrors(reference: JsonObject, fieldPath: string): readonly FieldError[] {
   const name = textAt(reference, "name") ?? "";
   return [
-    ...subdomainName(name).map((each) => invalid(`${at}.name`, name, each)),
-    ...requiredErrors(reference, `${at}.key`, configKey),
+    ...dnsSubdomainErrors(name).map((each) => invalid(`${fieldPath}.name`, name, each)),
+    ...requiredStringErrors(reference, `${fieldPath}.key`, configMapKeyErrors),
   ];
 }
 
-function sourceErrors(source: JsonObject, at: string, list: string): readonly FieldError[] {
+function envFromSourceErrors(
+  source: JsonObject,
+  fieldPath: string,
+  listPath: string,
+): readonly FieldError[] {
   const references = ["configMapRef", "secretRef"].filter((each) => objectAt(source, each));
   return [
-    ...optionalErrors(source, `${at}.prefix`, environmentName),
+    ...optionalStringErrors(source, `${fieldPath}.prefix`, envVarNameErrors),
     ...references.flatMap((field) =>
-      requiredErrors(objectAt(source, field) ?? {}, `${at}.${field}.name`, subdomainName),
+      requiredStringErrors(
+        objectAt(source, field) ?? {},
+        `${fieldPath}.${field}.name`,
+        dnsSubdomainErrors,
+      ),
     ),
     ...(references.length === 0
-      ? [invalid(list, "", "must specify one of: `configMapRef` or `secretRef`")]
+      ? [invalid(listPath, "", "must specify one of: `configMapRef` or `secretRef`")]
       : []),
-    ...(references.length > 1 ? [invalid(list, "", MORE_THAN_ONE)] : []),
+    ...(references.length > 1 ? [invalid(listPath, "", MORE_THAN_ONE_MESSAGE)] : []),
   ];
 }
 
@@ -132,35 +140,35 @@ const RESOURCES = [
  */
 export function fieldReferenceErrors(
   reference: JsonObject,
-  at: string,
+  fieldPath: string,
   supported: readonly string[],
 ): readonly FieldError[] {
   const path = textAt(reference, "fieldPath") ?? "";
-  if ((textAt(reference, "apiVersion") ?? "") === "") return [required(`${at}.apiVersion`)];
-  if (path === "") return [required(`${at}.fieldPath`)];
+  if ((textAt(reference, "apiVersion") ?? "") === "") return [required(`${fieldPath}.apiVersion`)];
+  if (path === "") return [required(`${fieldPath}.fieldPath`)];
   const subscript = SUBSCRIPT.exec(path)?.groups;
   if (subscript !== undefined) {
     const key = (subscript["key"] ?? "").toLowerCase();
-    return labelKeyErrors(key).map((each) => invalid(at, key, each));
+    return labelKeyErrors(key).map((each) => invalid(fieldPath, key, each));
   }
   if (!KNOWN_FIELDS.has(path)) {
     const detail = `error converting fieldPath: field label not supported: ${path}`;
-    return [invalid(`${at}.fieldPath`, path, detail)];
+    return [invalid(`${fieldPath}.fieldPath`, path, detail)];
   }
-  return supported.includes(path) ? [] : [notSupported(`${at}.fieldPath`, path, supported)];
+  return supported.includes(path) ? [] : [notSupported(`${fieldPath}.fieldPath`, path, supported)];
 }
 
 /** Validates a `resourceFieldRef`. */
 export function resourceReferenceErrors(
   reference: JsonObject,
-  at: string,
-  { isContainerNamed }: { readonly isContainerNamed: boolean },
+  fieldPath: string,
+  { requiresContainerName }: { readonly requiresContainerName: boolean },
 ): readonly FieldError[] {
   const resource = textAt(reference, "resource") ?? "";
-  if (isContainerNamed && (textAt(reference, "containerName") ?? "") === "") {
-    return [required(`${at}.containerName`)];
+  if (requiresContainerName && (textAt(reference, "containerName") ?? "") === "") {
+    return [required(`${fieldPath}.containerName`)];
   }
-  if (resource === "") return [required(`${at}.resource`)];
+  if (resource === "") return [required(`${fieldPath}.resource`)];
   const isKnown = RESOURCES.includes(resource) || /^(?:limits|requests)\.hugepages-/.test(resource);
-  return isKnown ? [] : [notSupported(`${at}.resource`, resource, RESOURCES)];
+  return isKnown ? [] : [notSupported(`${fieldPath}.resource`, resource, RESOURCES)];
 }

@@ -6,7 +6,7 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, required } from "../../base/field-error.ts";
-import { headerName } from "../../base/name-syntax.ts";
+import { httpHeaderNameErrors } from "../../base/name-syntax.ts";
 import {
   enumErrors,
   itemErrors,
@@ -15,7 +15,7 @@ import {
   oneOfErrors,
   portErrors,
   portNumberErrors,
-  requiredErrors,
+  requiredStringErrors,
 } from "../syntax/field-checks.ts";
 
 const NUMERIC_FIELDS = [
@@ -45,16 +45,16 @@ const HOOK_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
  * @see
  * https://kubernetes.io/docs/tasks/configure-pod-container/configure-liveness-readiness-startup-probes/
  */
-export function probesErrors(container: JsonObject, at: string): readonly FieldError[] {
+export function probesErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...probeErrors(container, `${at}.livenessProbe`, "livenessProbe"),
-    ...graceErrors(container, `${at}.livenessProbe`, "livenessProbe"),
-    ...successThresholdErrors(container, `${at}.livenessProbe`, "livenessProbe"),
-    ...probeErrors(container, `${at}.readinessProbe`, "readinessProbe"),
-    ...readinessErrors(container, `${at}.readinessProbe`),
-    ...probeErrors(container, `${at}.startupProbe`, "startupProbe"),
-    ...graceErrors(container, `${at}.startupProbe`, "startupProbe"),
-    ...successThresholdErrors(container, `${at}.startupProbe`, "startupProbe"),
+    ...probeErrors(container, `${fieldPath}.livenessProbe`, "livenessProbe"),
+    ...gracePeriodErrors(container, `${fieldPath}.livenessProbe`, "livenessProbe"),
+    ...successThresholdErrors(container, `${fieldPath}.livenessProbe`, "livenessProbe"),
+    ...probeErrors(container, `${fieldPath}.readinessProbe`, "readinessProbe"),
+    ...readinessErrors(container, `${fieldPath}.readinessProbe`),
+    ...probeErrors(container, `${fieldPath}.startupProbe`, "startupProbe"),
+    ...gracePeriodErrors(container, `${fieldPath}.startupProbe`, "startupProbe"),
+    ...successThresholdErrors(container, `${fieldPath}.startupProbe`, "startupProbe"),
   ];
 }
 
@@ -65,13 +65,13 @@ export function probesErrors(container: JsonObject, at: string): readonly FieldE
  */
 export function lifecycleErrors(
   container: JsonObject,
-  at: string,
+  fieldPath: string,
   graceSeconds: number,
 ): readonly FieldError[] {
   return ["postStart", "preStop"].flatMap((hook) => {
     const handler = objectAt(container, "lifecycle", hook);
     if (handler === undefined) return [];
-    const path = `${at}.lifecycle.${hook}`;
+    const path = `${fieldPath}.lifecycle.${hook}`;
     const sleep = objectAt(handler, "sleep");
     return [
       ...handlerErrors(handler, path, HOOK_HANDLERS),
@@ -80,73 +80,87 @@ export function lifecycleErrors(
   });
 }
 
-function probeErrors(container: JsonObject, at: string, field: string): readonly FieldError[] {
+function probeErrors(
+  container: JsonObject,
+  fieldPath: string,
+  field: string,
+): readonly FieldError[] {
   const probe = objectAt(container, field);
   if (probe === undefined) return [];
   return [
-    ...handlerErrors(probe, at, PROBE_HANDLERS),
-    ...NUMERIC_FIELDS.flatMap((each) => negativeErrors(probe, `${at}.${each}`)),
+    ...handlerErrors(probe, fieldPath, PROBE_HANDLERS),
+    ...NUMERIC_FIELDS.flatMap((each) => negativeErrors(probe, `${fieldPath}.${each}`)),
   ];
 }
 
 function handlerErrors(
-  owner: JsonObject,
-  at: string,
+  parent: JsonObject,
+  fieldPath: string,
   handlers: readonly (readonly [string, ObjectCheck])[],
 ): readonly FieldError[] {
-  return oneOfErrors(owner, at, [...handlers, ["sleep", () => []]], "handler type");
+  return oneOfErrors(parent, fieldPath, [...handlers, ["sleep", () => []]], "handler type");
 }
 
-function execErrors(handler: JsonObject, at: string): readonly FieldError[] {
-  return listAt(handler, "command").length > 0 ? [] : [required(`${at}.command`)];
+function execErrors(handler: JsonObject, fieldPath: string): readonly FieldError[] {
+  return listAt(handler, "command").length > 0 ? [] : [required(`${fieldPath}.command`)];
 }
 
-function httpGetErrors(handler: JsonObject, at: string): readonly FieldError[] {
+function httpGetErrors(handler: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...requiredErrors(handler, `${at}.path`),
-    ...portErrors(`${at}.port`, handler["port"] ?? 0),
-    ...enumErrors(handler, `${at}.scheme`, SCHEMES),
-    ...itemErrors(handler, `${at}.httpHeaders`, (header) => {
+    ...requiredStringErrors(handler, `${fieldPath}.path`),
+    ...portErrors(`${fieldPath}.port`, handler["port"] ?? 0),
+    ...enumErrors(handler, `${fieldPath}.scheme`, SCHEMES),
+    ...itemErrors(handler, `${fieldPath}.httpHeaders`, (header) => {
       const name = textAt(header, "name") ?? "";
-      return headerName(name).map((each) => invalid(`${at}.httpHeaders`, name, each));
+      return httpHeaderNameErrors(name).map((each) =>
+        invalid(`${fieldPath}.httpHeaders`, name, each),
+      );
     }),
   ];
 }
 
-function tcpSocketErrors(handler: JsonObject, at: string): readonly FieldError[] {
-  return portErrors(`${at}.port`, handler["port"] ?? 0);
+function tcpSocketErrors(handler: JsonObject, fieldPath: string): readonly FieldError[] {
+  return portErrors(`${fieldPath}.port`, handler["port"] ?? 0);
 }
 
-function grpcErrors(handler: JsonObject, at: string): readonly FieldError[] {
-  return portNumberErrors(`${at}.port`, handler["port"] ?? 0);
+function grpcErrors(handler: JsonObject, fieldPath: string): readonly FieldError[] {
+  return portNumberErrors(`${fieldPath}.port`, handler["port"] ?? 0);
 }
 
-function sleepErrors(sleep: JsonObject, at: string, graceSeconds: number): readonly FieldError[] {
+function sleepErrors(
+  sleep: JsonObject,
+  fieldPath: string,
+  graceSeconds: number,
+): readonly FieldError[] {
   const seconds = numberAt(sleep, "seconds") ?? 0;
   if (seconds >= 0 && seconds <= graceSeconds) return [];
-  const text = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
-  return [invalid(at, seconds, text)];
+  const detail = `must be non-negative and less than terminationGracePeriodSeconds (${graceSeconds})`;
+  return [invalid(fieldPath, seconds, detail)];
 }
 
-function graceErrors(container: JsonObject, at: string, field: string): readonly FieldError[] {
+function gracePeriodErrors(
+  container: JsonObject,
+  fieldPath: string,
+  field: string,
+): readonly FieldError[] {
   const seconds = numberAt(container, field, "terminationGracePeriodSeconds");
   if (seconds === undefined || seconds > 0) return [];
-  return [invalid(`${at}.terminationGracePeriodSeconds`, seconds, "must be greater than 0")];
+  return [invalid(`${fieldPath}.terminationGracePeriodSeconds`, seconds, "must be greater than 0")];
 }
 
 function successThresholdErrors(
   container: JsonObject,
-  at: string,
+  fieldPath: string,
   field: string,
 ): readonly FieldError[] {
   const count = numberAt(container, field, "successThreshold");
   if (count === undefined || count === 1) return [];
-  return [invalid(`${at}.successThreshold`, count, "must be 1")];
+  return [invalid(`${fieldPath}.successThreshold`, count, "must be 1")];
 }
 
-function readinessErrors(container: JsonObject, at: string): readonly FieldError[] {
+function readinessErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
   const seconds = numberAt(container, "readinessProbe", "terminationGracePeriodSeconds");
   if (seconds === undefined) return [];
-  const text = "must not be set for readinessProbes";
-  return [invalid(`${at}.terminationGracePeriodSeconds`, seconds, text)];
+  const detail = "must not be set for readinessProbes";
+  return [invalid(`${fieldPath}.terminationGracePeriodSeconds`, seconds, detail)];
 }

@@ -14,13 +14,18 @@ import {
   required,
 } from "../../base/field-error.ts";
 import {
-  address,
+  ipAddressErrors,
   labelKeyErrors,
-  labelName,
-  searchDomain,
-  subdomainName,
+  dnsLabelErrors,
+  searchDomainErrors,
+  dnsSubdomainErrors,
 } from "../../base/name-syntax.ts";
-import { enumErrors, itemErrors, optionalErrors, textErrors } from "../syntax/field-checks.ts";
+import {
+  enumErrors,
+  itemErrors,
+  optionalStringErrors,
+  stringListErrors,
+} from "../syntax/field-checks.ts";
 import { affinityErrors, spreadErrors, tolerationErrors } from "../syntax/scheduling-checks.ts";
 import { isSelected, labelErrors } from "../syntax/selector.ts";
 import { containersErrors } from "./container-checks.ts";
@@ -40,68 +45,70 @@ const NAMESERVERS_MAX = 3;
  * Validates a pod spec, in the real server's order.
  * @param fieldPath Such as `spec.template.spec`.
  */
-export function podSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
+export function podSpecErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...volumeErrors(spec, at),
-    ...containersErrors(spec, at, volumeNames(spec)),
-    ...resourceErrors(objectAt(spec, "resources") ?? {}, `${at}.resources`),
-    ...enumErrors(spec, `${at}.restartPolicy`, RESTART_POLICIES),
-    ...enumErrors(spec, `${at}.dnsPolicy`, DNS_POLICIES),
-    ...labelErrors(objectAt(spec, "nodeSelector") ?? {}, `${at}.nodeSelector`),
-    ...podSecurityErrors(spec, `${at}.securityContext`),
-    ...affinityErrors(spec, at),
-    ...dnsErrors(spec, `${at}.dnsConfig`),
-    ...gateErrors(spec, at),
-    ...spreadErrors(spec, at),
-    ...nameErrors(spec, at),
-    ...tolerationErrors(spec, at),
-    ...itemErrors(spec, `${at}.hostAliases`, aliasErrors),
-    ...classErrors(spec, at),
+    ...volumeErrors(spec, fieldPath),
+    ...containersErrors(spec, fieldPath, volumeNames(spec)),
+    ...resourceErrors(objectAt(spec, "resources") ?? {}, `${fieldPath}.resources`),
+    ...enumErrors(spec, `${fieldPath}.restartPolicy`, RESTART_POLICIES),
+    ...enumErrors(spec, `${fieldPath}.dnsPolicy`, DNS_POLICIES),
+    ...labelErrors(objectAt(spec, "nodeSelector") ?? {}, `${fieldPath}.nodeSelector`),
+    ...podSecurityErrors(spec, `${fieldPath}.securityContext`),
+    ...affinityErrors(spec, fieldPath),
+    ...dnsErrors(spec, `${fieldPath}.dnsConfig`),
+    ...gateErrors(spec, fieldPath),
+    ...spreadErrors(spec, fieldPath),
+    ...nameAndDeadlineErrors(spec, fieldPath),
+    ...tolerationErrors(spec, fieldPath),
+    ...itemErrors(spec, `${fieldPath}.hostAliases`, hostAliasErrors),
+    ...classAndRuntimeErrors(spec, fieldPath),
   ];
 }
 
-function nameErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function nameAndDeadlineErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const seconds = numberAt(spec, "activeDeadlineSeconds");
-  const isTimed = seconds === undefined || (seconds >= 1 && seconds <= SECONDS_MAX);
+  const isValidDeadline = seconds === undefined || (seconds >= 1 && seconds <= SECONDS_MAX);
   return [
-    ...optionalErrors(spec, `${at}.serviceAccountName`, subdomainName),
-    ...optionalErrors(spec, `${at}.nodeName`, subdomainName),
-    ...(isTimed
+    ...optionalStringErrors(spec, `${fieldPath}.serviceAccountName`, dnsSubdomainErrors),
+    ...optionalStringErrors(spec, `${fieldPath}.nodeName`, dnsSubdomainErrors),
+    ...(isValidDeadline
       ? []
       : [
           invalid(
-            `${at}.activeDeadlineSeconds`,
+            `${fieldPath}.activeDeadlineSeconds`,
             seconds,
             `must be between 1 and ${SECONDS_MAX}, inclusive`,
           ),
         ]),
-    ...optionalErrors(spec, `${at}.hostname`, labelName),
-    ...optionalErrors(spec, `${at}.subdomain`, labelName),
+    ...optionalStringErrors(spec, `${fieldPath}.hostname`, dnsLabelErrors),
+    ...optionalStringErrors(spec, `${fieldPath}.subdomain`, dnsLabelErrors),
   ];
 }
 
-function classErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function classAndRuntimeErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const overhead = objectAt(spec, "overhead");
-  const system = textAt(spec, "os", "name");
+  const osName = textAt(spec, "os", "name");
   return [
-    ...optionalErrors(spec, `${at}.priorityClassName`, subdomainName),
-    ...optionalErrors(spec, `${at}.runtimeClassName`, subdomainName),
-    ...enumErrors(spec, `${at}.preemptionPolicy`, ["Never", "PreemptLowerPriority"]),
-    ...(overhead === undefined ? [] : resourceErrors({ limits: overhead }, `${at}.overhead`)),
-    ...(system === undefined || system === "linux" || system === "windows"
+    ...optionalStringErrors(spec, `${fieldPath}.priorityClassName`, dnsSubdomainErrors),
+    ...optionalStringErrors(spec, `${fieldPath}.runtimeClassName`, dnsSubdomainErrors),
+    ...enumErrors(spec, `${fieldPath}.preemptionPolicy`, ["Never", "PreemptLowerPriority"]),
+    ...(overhead === undefined
       ? []
-      : [notSupported(`${at}.os`, system, ["linux", "windows"])]),
+      : resourceErrors({ limits: overhead }, `${fieldPath}.overhead`)),
+    ...(osName === undefined || osName === "linux" || osName === "windows"
+      ? []
+      : [notSupported(`${fieldPath}.os`, osName, ["linux", "windows"])]),
   ];
 }
 
-function dnsErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function dnsErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const config = objectAt(spec, "dnsConfig");
   const isNone = textAt(spec, "dnsPolicy") === "None";
   if (config === undefined) {
-    return isNone ? [required(at, "must provide `dnsConfig` when `dnsPolicy` is None")] : [];
+    return isNone ? [required(fieldPath, "must provide `dnsConfig` when `dnsPolicy` is None")] : [];
   }
   const servers = listAt(config, "nameservers");
-  const field = `${at}.nameservers`;
+  const field = `${fieldPath}.nameservers`;
   return [
     ...(isNone && servers.length === 0
       ? [required(field, "must provide at least one DNS nameserver when `dnsPolicy` is None")]
@@ -109,54 +116,56 @@ function dnsErrors(spec: JsonObject, at: string): readonly FieldError[] {
     ...(servers.length > NAMESERVERS_MAX
       ? [invalid(field, servers, `must not have more than ${NAMESERVERS_MAX} nameservers`)]
       : []),
-    ...textErrors(config, field, address),
-    ...textErrors(config, `${at}.searches`, (text) => searchDomain(text.replace(/\.$/, ""))),
-    ...itemErrors(config, `${at}.options`, (option, path) =>
+    ...stringListErrors(config, field, ipAddressErrors),
+    ...stringListErrors(config, `${fieldPath}.searches`, (domain) =>
+      searchDomainErrors(domain.replace(/\.$/, "")),
+    ),
+    ...itemErrors(config, `${fieldPath}.options`, (option, path) =>
       (textAt(option, "name") ?? "") === "" ? [required(path, "must not be empty")] : [],
     ),
   ];
 }
 
-function gateErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function gateErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...itemErrors(spec, `${at}.readinessGates`, (gate, path) =>
-      qualifiedErrors(textAt(gate, "conditionType") ?? "", `${path}.conditionType`),
+    ...itemErrors(spec, `${fieldPath}.readinessGates`, (gate, path) =>
+      qualifiedNameErrors(textAt(gate, "conditionType") ?? "", `${path}.conditionType`),
     ),
-    ...itemErrors(spec, `${at}.schedulingGates`, (gate, path) =>
-      qualifiedErrors(textAt(gate, "name") ?? "", path),
+    ...itemErrors(spec, `${fieldPath}.schedulingGates`, (gate, path) =>
+      qualifiedNameErrors(textAt(gate, "name") ?? "", path),
     ),
   ];
 }
 
-function qualifiedErrors(name: string, at: string): readonly FieldError[] {
-  return labelKeyErrors(name).map((each) => invalid(at, name, each));
+function qualifiedNameErrors(name: string, fieldPath: string): readonly FieldError[] {
+  return labelKeyErrors(name).map((each) => invalid(fieldPath, name, each));
 }
 
-function aliasErrors(alias: JsonObject, at: string): readonly FieldError[] {
+function hostAliasErrors(alias: JsonObject, fieldPath: string): readonly FieldError[] {
   const ip = textAt(alias, "ip") ?? "";
   return [
-    ...address(ip).map((each) => invalid(`${at}.ip`, ip, each)),
-    ...textErrors(alias, `${at}.hostnames`, subdomainName),
+    ...ipAddressErrors(ip).map((each) => invalid(`${fieldPath}.ip`, ip, each)),
+    ...stringListErrors(alias, `${fieldPath}.hostnames`, dnsSubdomainErrors),
   ];
 }
 
-const NO_MATCH = "`selector` does not match template `labels`";
+const SELECTOR_MISMATCH_MESSAGE = "`selector` does not match template `labels`";
 
 /**
  * Validates a pod template.
  * @param fieldPath Such as `spec.template`.
  */
-export function templateErrors(template: JsonObject, at: string): readonly FieldError[] {
+export function templateErrors(template: JsonObject, fieldPath: string): readonly FieldError[] {
   const spec = objectAt(template, "spec") ?? {};
-  const { ephemeralContainers: _, ...allowed } = spec;
+  const { ephemeralContainers: _, ...allowedSpec } = spec;
   return [
-    ...templateMetadataErrors(template, at),
-    ...podSpecErrors(allowed, `${at}.spec`),
+    ...templateMetadataErrors(template, fieldPath),
+    ...podSpecErrors(allowedSpec, `${fieldPath}.spec`),
     ...(spec["ephemeralContainers"] === undefined
       ? []
       : [
           forbidden(
-            `${at}.spec.ephemeralContainers`,
+            `${fieldPath}.spec.ephemeralContainers`,
             "ephemeral containers not allowed in pod template",
           ),
         ]),
@@ -164,12 +173,17 @@ export function templateErrors(template: JsonObject, at: string): readonly Field
 }
 
 /** Validates a pod template's labels and annotations. */
-export function templateMetadataErrors(template: JsonObject, at: string): readonly FieldError[] {
+export function templateMetadataErrors(
+  template: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
   const annotations = Object.keys(objectAt(template, "metadata", "annotations") ?? {});
   return [
-    ...labelErrors(objectAt(template, "metadata", "labels") ?? {}, `${at}.labels`),
+    ...labelErrors(objectAt(template, "metadata", "labels") ?? {}, `${fieldPath}.labels`),
     ...annotations.flatMap((key) =>
-      labelKeyErrors(key.toLowerCase()).map((each) => invalid(`${at}.annotations`, key, each)),
+      labelKeyErrors(key.toLowerCase()).map((each) =>
+        invalid(`${fieldPath}.annotations`, key, each),
+      ),
     ),
   ];
 }
@@ -178,11 +192,11 @@ export function templateMetadataErrors(template: JsonObject, at: string): readon
 export function selectorMismatchErrors(
   selector: JsonObject | undefined,
   template: JsonObject,
-  at: string,
+  fieldPath: string,
 ): readonly FieldError[] {
   if (isSelected(template, selector)) return [];
   const labels = objectAt(template, "metadata", "labels");
-  return [invalidOrAbsent(`${at}.metadata.labels`, labels, NO_MATCH)];
+  return [invalidOrAbsent(`${fieldPath}.metadata.labels`, labels, SELECTOR_MISMATCH_MESSAGE)];
 }
 
 /**
@@ -192,17 +206,19 @@ export function selectorMismatchErrors(
  */
 export function longRunningPodErrors(
   template: JsonObject,
-  at: string,
+  fieldPath: string,
   kind: string,
 ): readonly FieldError[] {
   const policy = textAt(template, "spec", "restartPolicy") ?? "";
-  const isLimited = objectAt(template, "spec")?.["activeDeadlineSeconds"] !== undefined;
+  const hasDeadline = objectAt(template, "spec")?.["activeDeadlineSeconds"] !== undefined;
   return [
-    ...(policy === "Always" ? [] : [notSupported(`${at}.spec.restartPolicy`, policy, ["Always"])]),
-    ...(isLimited
+    ...(policy === "Always"
+      ? []
+      : [notSupported(`${fieldPath}.spec.restartPolicy`, policy, ["Always"])]),
+    ...(hasDeadline
       ? [
           forbidden(
-            `${at}.spec.activeDeadlineSeconds`,
+            `${fieldPath}.spec.activeDeadlineSeconds`,
             `activeDeadlineSeconds in ${kind} is not Supported`,
           ),
         ]

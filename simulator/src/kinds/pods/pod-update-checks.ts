@@ -9,21 +9,21 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, forbidden, invalid } from "../../base/field-error.ts";
-import { requiredErrors } from "../syntax/field-checks.ts";
+import { requiredStringErrors } from "../syntax/field-checks.ts";
 
-const ALLOWED =
+const IMMUTABLE_SPEC_MESSAGE =
   "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 
 /** Validates a pod update. Almost all of the spec is immutable. */
 export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
-  const resized = ["containers", "initContainers"].filter(
+  const resizedLists = ["containers", "initContainers"].filter(
     (field) => listAt(spec, field).length !== listAt(previous, field).length,
   );
-  if (resized.length > 0) {
-    const text = "pod updates may not add or remove containers";
-    return resized.map((field) => forbidden(`spec.${field}`, text));
+  if (resizedLists.length > 0) {
+    const detail = "pod updates may not add or remove containers";
+    return resizedLists.map((field) => forbidden(`spec.${field}`, detail));
   }
   const images = [...imageErrors(spec, "containers"), ...imageErrors(spec, "initContainers")];
   const deadline = deadlineErrors(spec, previous);
@@ -36,16 +36,16 @@ export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
     ...gateErrors(spec, previous),
   ];
   const isGated = listAt(previous, "schedulingGates").length > 0;
-  const isSame = isJsonEqual(immutablePart(spec, isGated), immutablePart(previous, isGated));
-  return isSame ? errors : [...errors, forbidden("spec", ALLOWED)];
+  const isUnchanged = isJsonEqual(immutablePart(spec, isGated), immutablePart(previous, isGated));
+  return isUnchanged ? errors : [...errors, forbidden("spec", IMMUTABLE_SPEC_MESSAGE)];
 }
 
 /**
  * Requires each image. The real server checks this again on update, and so reports the error twice.
  */
-function imageErrors(spec: JsonObject, list: string): readonly FieldError[] {
-  return listAt(spec, list).flatMap((container, index) =>
-    requiredErrors(objectAt(container) ?? {}, `spec.${list}[${index}].image`),
+function imageErrors(spec: JsonObject, listName: string): readonly FieldError[] {
+  return listAt(spec, listName).flatMap((container, index) =>
+    requiredStringErrors(objectAt(container) ?? {}, `spec.${listName}[${index}].image`),
   );
 }
 
@@ -58,11 +58,11 @@ function immutablePart(spec: JsonObject, isGated: boolean): JsonObject {
     activeDeadlineSeconds: _deadline,
     tolerations: _tolerations,
     schedulingGates: _gates,
-    ...rest
+    ...otherFields
   } = spec;
-  const { nodeSelector: _selector, affinity: _affinity, ...unplaced } = rest;
+  const { nodeSelector: _selector, affinity: _affinity, ...withoutSchedulingFields } = otherFields;
   return {
-    ...(isGated ? unplaced : rest),
+    ...(isGated ? withoutSchedulingFields : otherFields),
     containers: listAt(spec, "containers").map(withoutImage),
     initContainers: listAt(spec, "initContainers").map(withoutImage),
   };
@@ -75,39 +75,41 @@ function withoutImage(container: Json): Json {
 function deadlineErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
   const field = "spec.activeDeadlineSeconds";
   const seconds = numberAt(spec, "activeDeadlineSeconds");
-  const before = numberAt(previous, "activeDeadlineSeconds");
-  if (before === undefined || seconds === before) return [];
+  const oldSeconds = numberAt(previous, "activeDeadlineSeconds");
+  if (oldSeconds === undefined || seconds === oldSeconds) return [];
   if (seconds === undefined) {
     const detail = "must not update from a positive integer to nil value";
     return [{ kind: "invalid", field, detail }];
   }
-  return seconds > before
+  return seconds > oldSeconds
     ? [invalid(field, seconds, "must be less than or equal to previous value")]
     : [];
 }
 
 /** Scheduling gates can only be removed. */
 function gateErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
-  const closed = new Set(listAt(previous, "schedulingGates").map((gate) => textAt(gate, "name")));
+  const oldGateNames = new Set(
+    listAt(previous, "schedulingGates").map((gate) => textAt(gate, "name")),
+  );
   return listAt(spec, "schedulingGates").flatMap((gate, index) => {
     const name = textAt(gate, "name") ?? "";
-    const text = `only deletion is allowed, but found new scheduling gate '${name}'`;
-    return closed.has(name) ? [] : [forbidden(`spec.schedulingGates[${index}].name`, text)];
+    const detail = `only deletion is allowed, but found new scheduling gate '${name}'`;
+    return oldGateNames.has(name) ? [] : [forbidden(`spec.schedulingGates[${index}].name`, detail)];
   });
 }
 
 /** Tolerations can be added. An existing one may change only its `tolerationSeconds`. */
 function tolerationErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
-  const kept = listAt(spec, "tolerations").map(untimed);
-  const isKept = listAt(previous, "tolerations")
-    .map(untimed)
-    .every((each) => kept.some((other) => isJsonEqual(each, other)));
-  const text = "existing toleration can not be modified except its tolerationSeconds";
-  return isKept ? [] : [forbidden("spec.tolerations", text)];
+  const newTolerations = listAt(spec, "tolerations").map(withoutTolerationSeconds);
+  const keepsAllTolerations = listAt(previous, "tolerations")
+    .map(withoutTolerationSeconds)
+    .every((each) => newTolerations.some((other) => isJsonEqual(each, other)));
+  const detail = "existing toleration can not be modified except its tolerationSeconds";
+  return keepsAllTolerations ? [] : [forbidden("spec.tolerations", detail)];
 }
 
-function untimed(toleration: Json): Json {
+function withoutTolerationSeconds(toleration: Json): Json {
   if (!isJsonObject(toleration)) return toleration;
-  const { tolerationSeconds: _, ...rest } = toleration;
-  return rest;
+  const { tolerationSeconds: _, ...otherFields } = toleration;
+  return otherFields;
 }

@@ -10,13 +10,13 @@ import { labelKeyErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { itemErrors } from "../syntax/field-checks.ts";
 
-const UNIT = 1_000_000_000n;
+const NANOS_PER_UNIT = 1_000_000_000n;
 
-const OF_CONTAINERS = new Set(["cpu", "memory", "ephemeral-storage"]);
+const CONTAINER_RESOURCES = new Set(["cpu", "memory", "ephemeral-storage"]);
 
 /** The standard resource names that have no domain. */
-const STANDARD = new Set([
-  ...OF_CONTAINERS,
+const STANDARD_RESOURCES = new Set([
+  ...CONTAINER_RESOURCES,
   "storage",
   "pods",
   "services",
@@ -36,7 +36,7 @@ const STANDARD = new Set([
   "services.loadbalancers",
 ]);
 
-const RESIZED = ["cpu", "memory"];
+const RESIZABLE_RESOURCES = ["cpu", "memory"];
 
 const RESIZE_POLICIES = ["NotRequired", "RestartContainer"];
 
@@ -45,73 +45,77 @@ const RESIZE_POLICIES = ["NotRequired", "RestartContainer"];
  *
  * @see https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
  */
-export function resourceErrors(resources: JsonObject, at: string): readonly FieldError[] {
+export function resourceErrors(resources: JsonObject, fieldPath: string): readonly FieldError[] {
   const limits = objectAt(resources, "limits") ?? {};
   const requests = objectAt(resources, "requests") ?? {};
   return [
-    ...Object.keys(limits).flatMap((name) => amountErrors(limits, `${at}.limits`, name)),
+    ...Object.keys(limits).flatMap((name) => amountErrors(limits, `${fieldPath}.limits`, name)),
     ...Object.keys(requests).flatMap((name) => [
-      ...amountErrors(requests, `${at}.requests`, name),
-      ...overLimitErrors(name, { limits, requests, at }),
+      ...amountErrors(requests, `${fieldPath}.requests`, name),
+      ...overLimitErrors(name, { limits, requests, fieldPath }),
     ]),
-    ...hugePageErrors([...Object.keys(limits), ...Object.keys(requests)], at),
+    ...hugePageErrors([...Object.keys(limits), ...Object.keys(requests)], fieldPath),
   ];
 }
 
 /** Validates `resizePolicy`. */
-export function resizeErrors(container: JsonObject, at: string): readonly FieldError[] {
-  const path = `${at}.resizePolicy`;
+export function resizeErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
+  const path = `${fieldPath}.resizePolicy`;
   return itemErrors(container, path, (policy) => {
     const name = textAt(policy, "resourceName") ?? "";
     const restart = textAt(policy, "restartPolicy") ?? "";
     return [
-      ...(RESIZED.includes(name) ? [] : [notSupported(path, name, RESIZED)]),
+      ...(RESIZABLE_RESOURCES.includes(name)
+        ? []
+        : [notSupported(path, name, RESIZABLE_RESOURCES)]),
       ...(RESIZE_POLICIES.includes(restart) ? [] : [notSupported(path, restart, RESIZE_POLICIES)]),
     ];
   });
 }
 
-function amountErrors(amounts: JsonObject, list: string, name: string): readonly FieldError[] {
-  const at = `${list}[${name}]`;
+function amountErrors(amounts: JsonObject, listPath: string, name: string): readonly FieldError[] {
+  const fieldPath = `${listPath}[${name}]`;
   const amount = textAt(amounts, name) ?? "0";
   const nanos = quantityNanos(amount);
-  const isWhole = nanos % UNIT === 0n;
+  const isInteger = nanos % NANOS_PER_UNIT === 0n;
   return [
-    ...resourceNameErrors(name, at),
-    ...(nanos < 0n ? [invalid(at, amount, "must be greater than or equal to 0")] : []),
-    ...(isExtended(name) && !isWhole ? [invalid(at, amount, "must be an integer")] : []),
-    ...pageSizeErrors(amount, at, name),
+    ...resourceNameErrors(name, fieldPath),
+    ...(nanos < 0n ? [invalid(fieldPath, amount, "must be greater than or equal to 0")] : []),
+    ...(isExtended(name) && !isInteger ? [invalid(fieldPath, amount, "must be an integer")] : []),
+    ...pageSizeErrors(amount, fieldPath, name),
   ];
 }
 
-function resourceNameErrors(name: string, at: string): readonly FieldError[] {
-  const errors = labelKeyErrors(name).map((each) => invalid(at, name, each));
+function resourceNameErrors(name: string, fieldPath: string): readonly FieldError[] {
+  const errors = labelKeyErrors(name).map((each) => invalid(fieldPath, name, each));
   if (name.includes("/")) return errors;
-  const isKnown = STANDARD.has(name) || isHugePage(name);
-  const ofContainer = OF_CONTAINERS.has(name) || isHugePage(name);
+  const isKnown = STANDARD_RESOURCES.has(name) || isHugePage(name);
+  const isContainerResource = CONTAINER_RESOURCES.has(name) || isHugePage(name);
   return [
     ...errors,
     ...(errors.length > 0 || isKnown
       ? []
-      : [invalid(at, name, "must be a standard resource type or fully qualified")]),
-    ...(ofContainer ? [] : [invalid(at, name, "must be a standard resource for containers")]),
+      : [invalid(fieldPath, name, "must be a standard resource type or fully qualified")]),
+    ...(isContainerResource
+      ? []
+      : [invalid(fieldPath, name, "must be a standard resource for containers")]),
   ];
 }
 
 function overLimitErrors(
   name: string,
-  { limits, requests, at }: { limits: JsonObject; requests: JsonObject; at: string },
+  { limits, requests, fieldPath }: { limits: JsonObject; requests: JsonObject; fieldPath: string },
 ): readonly FieldError[] {
   const request = textAt(requests, name) ?? "0";
   const limit = textAt(limits, name);
-  const field = `${at}.requests`;
+  const field = `${fieldPath}.requests`;
   if (limit === undefined) {
-    const text = "Limit must be set for non overcommitable resources";
-    return isExtended(name) || isHugePage(name) ? [required(`${at}.limits`, text)] : [];
+    const detail = "Limit must be set for non overcommitable resources";
+    return isExtended(name) || isHugePage(name) ? [required(`${fieldPath}.limits`, detail)] : [];
   }
   const difference = quantityNanos(request) - quantityNanos(limit);
-  const isExact = isExtended(name) || isHugePage(name);
-  if (isExact && difference !== 0n) {
+  const mustEqualLimit = isExtended(name) || isHugePage(name);
+  if (mustEqualLimit && difference !== 0n) {
     return [invalid(field, request, `must be equal to ${name} limit of ${limit}`)];
   }
   return difference > 0n
@@ -119,18 +123,19 @@ function overLimitErrors(
     : [];
 }
 
-function pageSizeErrors(amount: string, at: string, name: string): readonly FieldError[] {
+function pageSizeErrors(amount: string, fieldPath: string, name: string): readonly FieldError[] {
   if (!isHugePage(name)) return [];
   const size = quantityNanos(name.slice("hugepages-".length));
   const isMultiple = size > 0n && quantityNanos(amount) % size === 0n;
   return isMultiple
     ? []
-    : [invalid(at, amount, `${amount} is not positive integer multiple of ${name}`)];
+    : [invalid(fieldPath, amount, `${amount} is not positive integer multiple of ${name}`)];
 }
 
-function hugePageErrors(names: readonly string[], at: string): readonly FieldError[] {
-  const isAlone = names.some(isHugePage) && !names.includes("cpu") && !names.includes("memory");
-  return isAlone ? [forbidden(at, "HugePages require cpu or memory")] : [];
+function hugePageErrors(names: readonly string[], fieldPath: string): readonly FieldError[] {
+  const lacksCpuAndMemory =
+    names.some(isHugePage) && !names.includes("cpu") && !names.includes("memory");
+  return lacksCpuAndMemory ? [forbidden(fieldPath, "HugePages require cpu or memory")] : [];
 }
 
 function isHugePage(name: string): boolean {

@@ -11,48 +11,54 @@ const ID_MAX = 2_147_483_647;
 
 const SYSCTL = /^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$/;
 
-const SYSCTL_TEXT =
+const SYSCTL_MESSAGE =
   "must have at most 253 characters and match regex ^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$";
 
 const SECCOMP_TYPES = ["Localhost", "RuntimeDefault", "Unconfined"];
 
 /** Validates a pod's security context, including process namespace sharing. */
-export function podSecurityErrors(spec: JsonObject, at: string): readonly FieldError[] {
-  const context = objectAt(spec, "securityContext") ?? {};
+export function podSecurityErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
+  const securityContext = objectAt(spec, "securityContext") ?? {};
   return [
-    ...idErrors(`${at}.fsGroup`, context["fsGroup"]),
-    ...idErrors(`${at}.runAsUser`, context["runAsUser"]),
-    ...idErrors(`${at}.runAsGroup`, context["runAsGroup"]),
-    ...listAt(context, "supplementalGroups").flatMap((each, index) =>
-      idErrors(`${at}.supplementalGroups[${index}]`, each),
+    ...idErrors(`${fieldPath}.fsGroup`, securityContext["fsGroup"]),
+    ...idErrors(`${fieldPath}.runAsUser`, securityContext["runAsUser"]),
+    ...idErrors(`${fieldPath}.runAsGroup`, securityContext["runAsGroup"]),
+    ...listAt(securityContext, "supplementalGroups").flatMap((each, index) =>
+      idErrors(`${fieldPath}.supplementalGroups[${index}]`, each),
     ),
-    ...sharingErrors(spec, at),
-    ...itemErrors(context, `${at}.sysctls`, (sysctl, path) => {
+    ...processNamespaceErrors(spec, fieldPath),
+    ...itemErrors(securityContext, `${fieldPath}.sysctls`, (sysctl, path) => {
       const name = textAt(sysctl, "name") ?? "";
       if (name === "") return [required(`${path}.name`)];
-      return SYSCTL.test(name) ? [] : [invalid(`${path}.name`, name, SYSCTL_TEXT)];
+      return SYSCTL.test(name) ? [] : [invalid(`${path}.name`, name, SYSCTL_MESSAGE)];
     }),
-    ...enumErrors(context, `${at}.fsGroupChangePolicy`, ["Always", "OnRootMismatch"]),
-    ...seccompErrors(context, `${at}.seccompProfile`),
+    ...enumErrors(securityContext, `${fieldPath}.fsGroupChangePolicy`, [
+      "Always",
+      "OnRootMismatch",
+    ]),
+    ...seccompErrors(securityContext, `${fieldPath}.seccompProfile`),
   ];
 }
 
 /** Validates a container's security context. Privileged containers are allowed. */
-export function containerSecurityErrors(container: JsonObject, at: string): readonly FieldError[] {
-  const context = objectAt(container, "securityContext");
-  if (context === undefined) return [];
-  const isContrary =
-    context["privileged"] === true && context["allowPrivilegeEscalation"] === false;
+export function containerSecurityErrors(
+  container: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
+  const securityContext = objectAt(container, "securityContext");
+  if (securityContext === undefined) return [];
+  const isContradictory =
+    securityContext["privileged"] === true && securityContext["allowPrivilegeEscalation"] === false;
   return [
-    ...idErrors(`${at}.runAsUser`, context["runAsUser"]),
-    ...idErrors(`${at}.runAsGroup`, context["runAsGroup"]),
-    ...enumErrors(context, `${at}.procMount`, ["Default", "Unmasked"]),
-    ...seccompErrors(context, `${at}.seccompProfile`),
-    ...(isContrary
+    ...idErrors(`${fieldPath}.runAsUser`, securityContext["runAsUser"]),
+    ...idErrors(`${fieldPath}.runAsGroup`, securityContext["runAsGroup"]),
+    ...enumErrors(securityContext, `${fieldPath}.procMount`, ["Default", "Unmasked"]),
+    ...seccompErrors(securityContext, `${fieldPath}.seccompProfile`),
+    ...(isContradictory
       ? [
           invalid(
-            at,
-            context,
+            fieldPath,
+            securityContext,
             "cannot set `allowPrivilegeEscalation` to false and `privileged` to true",
           ),
         ]
@@ -65,21 +71,21 @@ function idErrors(field: string, value: JsonObject[string] | undefined): readonl
   return [invalid(field, value, `must be between 0 and ${ID_MAX}, inclusive`)];
 }
 
-function sharingErrors(spec: JsonObject, at: string): readonly FieldError[] {
+function processNamespaceErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   if (spec["shareProcessNamespace"] !== true || spec["hostPID"] !== true) return [];
-  const text = "ShareProcessNamespace and HostPID cannot both be enabled";
-  return [invalid(`${at}.shareProcessNamespace`, true, text)];
+  const detail = "ShareProcessNamespace and HostPID cannot both be enabled";
+  return [invalid(`${fieldPath}.shareProcessNamespace`, true, detail)];
 }
 
-function seccompErrors(context: JsonObject, at: string): readonly FieldError[] {
-  const profile = objectAt(context, "seccompProfile");
+function seccompErrors(securityContext: JsonObject, fieldPath: string): readonly FieldError[] {
+  const profile = objectAt(securityContext, "seccompProfile");
   if (profile === undefined) return [];
   const type = textAt(profile, "type") ?? "";
   const isMissing = type === "Localhost" && (textAt(profile, "localhostProfile") ?? "") === "";
   return [
-    ...enumErrors({ type }, `${at}.type`, SECCOMP_TYPES),
+    ...enumErrors({ type }, `${fieldPath}.type`, SECCOMP_TYPES),
     ...(isMissing
-      ? [required(`${at}.localhostProfile`, "must be set when seccomp type is Localhost")]
+      ? [required(`${fieldPath}.localhostProfile`, "must be set when seccomp type is Localhost")]
       : []),
   ];
 }

@@ -13,22 +13,22 @@ import {
   required,
 } from "../../base/field-error.ts";
 import {
-  configKey,
-  labelName,
-  relativePath,
-  subdomainName,
-  withoutBacksteps,
+  configMapKeyErrors,
+  dnsLabelErrors,
+  relativePathErrors,
+  dnsSubdomainErrors,
+  backstepErrors,
 } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { claimSpecErrors } from "../storage/storage-checks.ts";
 import {
   enumErrors,
-  fieldOf,
+  lastFieldName,
   itemErrors,
   type ObjectCheck,
   objectErrors,
   oneOfErrors,
-  requiredErrors,
+  requiredStringErrors,
 } from "../syntax/field-checks.ts";
 import { fieldReferenceErrors, resourceReferenceErrors } from "./environment-checks.ts";
 
@@ -45,7 +45,7 @@ const HOST_PATH_TYPES = [
 
 const MODE_MAX = 0o777;
 
-const MODE_TEXT = "must be a number between 0 and 0777 (octal), both inclusive";
+const MODE_MESSAGE = "must be a number between 0 and 0777 (octal), both inclusive";
 
 const POD_FIELDS = [
   "metadata.annotations",
@@ -61,7 +61,7 @@ const TOKEN_SECONDS_MIN = 600;
  * The validator of each volume source, in the real server's order. Sources with an empty check are
  * accepted as they are.
  */
-const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
+const VOLUME_SOURCE_CHECKS: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
   ["emptyDir", emptyDirErrors],
   ["hostPath", hostPathErrors],
   ["gcePersistentDisk", () => []],
@@ -77,7 +77,7 @@ const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
   ["cinder", () => []],
   ["cephfs", () => []],
   ["quobyte", () => []],
-  ["downwardAPI", (source, at) => downwardErrors(source, at)],
+  ["downwardAPI", (source, fieldPath) => downwardErrors(source, fieldPath)],
   ["fc", () => []],
   ["flexVolume", () => []],
   ["configMap", configMapErrors],
@@ -95,15 +95,15 @@ const SOURCES: ReadonlyMap<string, ObjectCheck> = new Map<string, ObjectCheck>([
 ]);
 
 /** @see https://kubernetes.io/docs/concepts/storage/volumes/ */
-export function volumeErrors(spec: JsonObject, at: string): readonly FieldError[] {
+export function volumeErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const names = new Set<string>();
-  return itemErrors(spec, `${at}.volumes`, (volume, path) => {
+  return itemErrors(spec, `${fieldPath}.volumes`, (volume, path) => {
     const name = textAt(volume, "name") ?? "";
     const isDuplicate = name !== "" && names.has(name);
     names.add(name);
     return [
-      ...oneOfErrors(volume, path, SOURCES, "volume type"),
-      ...requiredErrors(volume, `${path}.name`, labelName),
+      ...oneOfErrors(volume, path, VOLUME_SOURCE_CHECKS, "volume type"),
+      ...requiredStringErrors(volume, `${path}.name`, dnsLabelErrors),
       ...(isDuplicate ? [duplicate(`${path}.name`, name)] : []),
     ];
   });
@@ -113,140 +113,154 @@ export function volumeNames(spec: JsonObject): ReadonlySet<string> {
   return new Set(listAt(spec, "volumes").map((each) => textAt(each, "name") ?? ""));
 }
 
-function emptyDirErrors(source: JsonObject, at: string): readonly FieldError[] {
+function emptyDirErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   const isNegative = quantityNanos(textAt(source, "sizeLimit") ?? "0") < 0n;
-  const text = "SizeLimit field must be a valid resource quantity";
-  return isNegative ? [forbidden(`${at}.sizeLimit`, text)] : [];
+  const detail = "SizeLimit field must be a valid resource quantity";
+  return isNegative ? [forbidden(`${fieldPath}.sizeLimit`, detail)] : [];
 }
 
-function hostPathErrors(source: JsonObject, at: string): readonly FieldError[] {
+function hostPathErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   const path = textAt(source, "path") ?? "";
-  if (path === "") return [required(`${at}.path`)];
+  if (path === "") return [required(`${fieldPath}.path`)];
   return [
-    ...withoutBacksteps(path).map((each) => invalid(`${at}.path`, path, each)),
-    ...enumErrors(source, `${at}.type`, HOST_PATH_TYPES),
+    ...backstepErrors(path).map((each) => invalid(`${fieldPath}.path`, path, each)),
+    ...enumErrors(source, `${fieldPath}.type`, HOST_PATH_TYPES),
   ];
 }
 
-function secretErrors(source: JsonObject, at: string): readonly FieldError[] {
+function secretErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...requiredErrors(source, `${at}.secretName`),
-    ...modeErrors(source, `${at}.defaultMode`),
-    ...itemErrors(source, `${at}.items`, keyToPathErrors),
+    ...requiredStringErrors(source, `${fieldPath}.secretName`),
+    ...fileModeErrors(source, `${fieldPath}.defaultMode`),
+    ...itemErrors(source, `${fieldPath}.items`, keyToPathErrors),
   ];
 }
 
-function configMapErrors(source: JsonObject, at: string): readonly FieldError[] {
+function configMapErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...requiredErrors(source, `${at}.name`),
-    ...modeErrors(source, `${at}.defaultMode`),
-    ...itemErrors(source, `${at}.items`, keyToPathErrors),
+    ...requiredStringErrors(source, `${fieldPath}.name`),
+    ...fileModeErrors(source, `${fieldPath}.defaultMode`),
+    ...itemErrors(source, `${fieldPath}.items`, keyToPathErrors),
   ];
 }
 
-function keyToPathErrors(item: JsonObject, at: string): readonly FieldError[] {
+function keyToPathErrors(item: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...requiredErrors(item, `${at}.key`, configKey),
-    ...requiredErrors(item, `${at}.path`, relativePath),
-    ...modeErrors(item, `${at}.mode`),
+    ...requiredStringErrors(item, `${fieldPath}.key`, configMapKeyErrors),
+    ...requiredStringErrors(item, `${fieldPath}.path`, relativePathErrors),
+    ...fileModeErrors(item, `${fieldPath}.mode`),
   ];
 }
 
-function nfsErrors(source: JsonObject, at: string): readonly FieldError[] {
+function nfsErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   const path = textAt(source, "path") ?? "";
   return [
-    ...requiredErrors(source, `${at}.server`),
-    ...(path === "" ? [required(`${at}.path`)] : []),
-    ...(path.startsWith("/") ? [] : [invalid(`${at}.path`, path, "must be an absolute path")]),
+    ...requiredStringErrors(source, `${fieldPath}.server`),
+    ...(path === "" ? [required(`${fieldPath}.path`)] : []),
+    ...(path.startsWith("/")
+      ? []
+      : [invalid(`${fieldPath}.path`, path, "must be an absolute path")]),
   ];
 }
 
-function claimErrors(source: JsonObject, at: string): readonly FieldError[] {
-  return requiredErrors(source, `${at}.claimName`);
+function claimErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
+  return requiredStringErrors(source, `${fieldPath}.claimName`);
 }
 
-function csiErrors(source: JsonObject, at: string): readonly FieldError[] {
+function csiErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   const driver = textAt(source, "driver") ?? "";
   return [
-    ...(driver === "" ? [required(`${at}.driver`)] : []),
-    ...subdomainName(driver.toLowerCase()).map((each) => invalid(`${at}.driver`, driver, each)),
+    ...(driver === "" ? [required(`${fieldPath}.driver`)] : []),
+    ...dnsSubdomainErrors(driver.toLowerCase()).map((each) =>
+      invalid(`${fieldPath}.driver`, driver, each),
+    ),
   ];
 }
 
-function ephemeralErrors(source: JsonObject, at: string): readonly FieldError[] {
+function ephemeralErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   const template = objectAt(source, "volumeClaimTemplate");
-  if (template === undefined) return [required(`${at}.volumeClaimTemplate`)];
+  if (template === undefined) return [required(`${fieldPath}.volumeClaimTemplate`)];
   const spec = objectAt(template, "spec") ?? {};
-  return claimSpecErrors(spec, `${at}.volumeClaimTemplate.spec`);
+  return claimSpecErrors(spec, `${fieldPath}.volumeClaimTemplate.spec`);
 }
 
 /** Validates a downward API source. The real server reports its errors without the item's index. */
-function downwardErrors(source: JsonObject, at: string): readonly FieldError[] {
+function downwardErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...modeErrors(source, `${at}.defaultMode`),
-    ...itemErrors(source, `${at}.items`, (file) => downwardFileErrors(file, at)),
+    ...fileModeErrors(source, `${fieldPath}.defaultMode`),
+    ...itemErrors(source, `${fieldPath}.items`, (file) => downwardFileErrors(file, fieldPath)),
   ];
 }
 
-function downwardFileErrors(file: JsonObject, at: string): readonly FieldError[] {
+function downwardFileErrors(file: JsonObject, fieldPath: string): readonly FieldError[] {
   const path = textAt(file, "path") ?? "";
   const field = objectAt(file, "fieldRef");
   const resource = objectAt(file, "resourceFieldRef");
   return [
-    ...(path === "" ? [required(`${at}.path`)] : []),
-    ...relativePath(path).map((each) => invalid(`${at}.path`, path, each)),
-    ...(field === undefined ? [] : fieldReferenceErrors(field, `${at}.fieldRef`, POD_FIELDS)),
+    ...(path === "" ? [required(`${fieldPath}.path`)] : []),
+    ...relativePathErrors(path).map((each) => invalid(`${fieldPath}.path`, path, each)),
+    ...(field === undefined
+      ? []
+      : fieldReferenceErrors(field, `${fieldPath}.fieldRef`, POD_FIELDS)),
     ...(resource === undefined || field !== undefined
       ? []
-      : resourceReferenceErrors(resource, `${at}.resourceFieldRef`, { isContainerNamed: true })),
+      : resourceReferenceErrors(resource, `${fieldPath}.resourceFieldRef`, {
+          requiresContainerName: true,
+        })),
     ...(field === undefined && resource === undefined
-      ? [required(at, "one of fieldRef and resourceFieldRef is required")]
+      ? [required(fieldPath, "one of fieldRef and resourceFieldRef is required")]
       : []),
-    ...modeErrors(file, `${at}.mode`),
+    ...fileModeErrors(file, `${fieldPath}.mode`),
   ];
 }
 
-function projectedErrors(source: JsonObject, at: string): readonly FieldError[] {
+function projectedErrors(source: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...modeErrors(source, `${at}.defaultMode`),
-    ...itemErrors(source, `${at}.sources`, (each, path) => projectionErrors(each, path, at)),
+    ...fileModeErrors(source, `${fieldPath}.defaultMode`),
+    ...itemErrors(source, `${fieldPath}.sources`, (each, path) =>
+      projectionErrors(each, path, fieldPath),
+    ),
   ];
 }
 
-function projectionErrors(source: JsonObject, at: string, list: string): readonly FieldError[] {
-  const named = ["secret", "configMap"].flatMap((field) => {
-    const part = objectAt(source, field);
-    if (part === undefined) return [];
+function projectionErrors(
+  source: JsonObject,
+  fieldPath: string,
+  projectedPath: string,
+): readonly FieldError[] {
+  const keySourceErrors = ["secret", "configMap"].flatMap((field) => {
+    const projection = objectAt(source, field);
+    if (projection === undefined) return [];
     return [
-      ...requiredErrors(part, `${at}.${field}.name`),
-      ...itemErrors(part, `${at}.${field}.items`, keyToPathErrors),
+      ...requiredStringErrors(projection, `${fieldPath}.${field}.name`),
+      ...itemErrors(projection, `${fieldPath}.${field}.items`, keyToPathErrors),
     ];
   });
   return [
-    ...named,
-    ...objectErrors(source, `${at}.downwardAPI`, downwardErrors),
-    ...tokenErrors(source, { at, list }),
+    ...keySourceErrors,
+    ...objectErrors(source, `${fieldPath}.downwardAPI`, downwardErrors),
+    ...tokenErrors(source, { fieldPath, projectedPath }),
   ];
 }
 
 function tokenErrors(
   source: JsonObject,
-  { at, list }: { readonly at: string; readonly list: string },
+  { fieldPath, projectedPath }: { readonly fieldPath: string; readonly projectedPath: string },
 ): readonly FieldError[] {
   const token = objectAt(source, "serviceAccountToken");
   if (token === undefined) return [];
   const seconds = numberAt(token, "expirationSeconds") ?? TOKEN_SECONDS_MIN;
-  const text = "may not specify a duration less than 10 minutes";
+  const detail = "may not specify a duration less than 10 minutes";
   return [
     ...(seconds < TOKEN_SECONDS_MIN
-      ? [invalid(`${at}.serviceAccountToken.expirationSeconds`, seconds, text)]
+      ? [invalid(`${fieldPath}.serviceAccountToken.expirationSeconds`, seconds, detail)]
       : []),
-    ...requiredErrors(token, `${list}.path`),
+    ...requiredStringErrors(token, `${projectedPath}.path`),
   ];
 }
 
-function modeErrors(owner: JsonObject, at: string): readonly FieldError[] {
-  const mode = owner[fieldOf(at)];
+function fileModeErrors(parent: JsonObject, fieldPath: string): readonly FieldError[] {
+  const mode = parent[lastFieldName(fieldPath)];
   if (typeof mode !== "number" || (mode >= 0 && mode <= MODE_MAX)) return [];
-  return [invalid(at, mode, MODE_TEXT)];
+  return [invalid(fieldPath, mode, MODE_MESSAGE)];
 }

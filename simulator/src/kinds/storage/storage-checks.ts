@@ -12,14 +12,14 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { subdomainName } from "../../base/name-syntax.ts";
+import { dnsSubdomainErrors } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import {
   enumErrors,
   objectErrors,
   oneOfErrors,
-  optionalErrors,
-  requiredErrors,
+  optionalStringErrors,
+  requiredStringErrors,
 } from "../syntax/field-checks.ts";
 import { nodeSelectorErrors } from "../syntax/scheduling-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
@@ -29,43 +29,43 @@ const ACCESS_MODES = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWri
 const VOLUME_MODES = ["Block", "Filesystem"];
 
 /** @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/ */
-export function claimSpecErrors(spec: JsonObject, at: string): readonly FieldError[] {
+export function claimSpecErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const modes = listAt(spec, "accessModes");
   const storage = textAt(spec, "resources", "requests", "storage");
   return [
     ...(modes.length === 0
-      ? [required(`${at}.accessModes`, "at least 1 access mode is required")]
+      ? [required(`${fieldPath}.accessModes`, "at least 1 access mode is required")]
       : []),
-    ...objectErrors(spec, `${at}.selector`, selectorErrors),
-    ...accessModeErrors(modes, `${at}.accessModes`),
-    ...storageErrors(storage, `${at}.resources`),
-    ...optionalErrors(spec, `${at}.storageClassName`, subdomainName),
-    ...enumErrors(spec, `${at}.volumeMode`, VOLUME_MODES),
+    ...objectErrors(spec, `${fieldPath}.selector`, selectorErrors),
+    ...accessModeErrors(modes, `${fieldPath}.accessModes`),
+    ...storageErrors(storage, `${fieldPath}.resources`),
+    ...optionalStringErrors(spec, `${fieldPath}.storageClassName`, dnsSubdomainErrors),
+    ...enumErrors(spec, `${fieldPath}.volumeMode`, VOLUME_MODES),
   ];
 }
 
 function accessModeErrors(
   modes: JsonObject[string] | undefined,
-  at: string,
+  fieldPath: string,
 ): readonly FieldError[] {
   const names = listAt(modes).map((each) => (typeof each === "string" ? each : ""));
   const isMixed = names.includes("ReadWriteOncePod") && names.length > 1;
-  const text = "may not use ReadWriteOncePod with other access modes";
+  const detail = "may not use ReadWriteOncePod with other access modes";
   return [
     ...names
       .filter((each) => !ACCESS_MODES.includes(each))
-      .map((each) => notSupported(at, each, ACCESS_MODES)),
-    ...(isMixed ? [forbidden(at, text)] : []),
+      .map((each) => notSupported(fieldPath, each, ACCESS_MODES)),
+    ...(isMixed ? [forbidden(fieldPath, detail)] : []),
   ];
 }
 
-function storageErrors(storage: string | undefined, at: string): readonly FieldError[] {
-  if (storage === undefined) return [required(`${at}[storage]`)];
+function storageErrors(storage: string | undefined, fieldPath: string): readonly FieldError[] {
+  if (storage === undefined) return [required(`${fieldPath}[storage]`)];
   if (quantityNanos(storage) > 0n) return [];
-  return [invalid(`${at}[storage]`, storage, "must be greater than zero")];
+  return [invalid(`${fieldPath}[storage]`, storage, "must be greater than zero")];
 }
 
-const IMMUTABLE =
+const IMMUTABLE_SPEC_MESSAGE =
   "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims";
 
 /** A claim's spec is immutable, except that a bound claim may request more storage. */
@@ -73,14 +73,14 @@ export function claimUpdateErrors(next: JsonObject, live: JsonObject): readonly 
   const spec = objectAt(next, "spec") ?? {};
   const previous = objectAt(live, "spec") ?? {};
   const isBound = textAt(live, "status", "phase") === "Bound";
-  const isSame = isJsonEqual(
+  const isUnchanged = isJsonEqual(
     immutablePart(spec, previous, isBound),
     immutablePart(previous, previous, isBound),
   );
   const isModeSame = isJsonEqual(spec["volumeMode"], previous["volumeMode"]);
   return [
-    ...(isSame ? [] : [forbidden("spec", IMMUTABLE)]),
-    ...(isSame && isBound ? shrinkErrors(spec, previous) : []),
+    ...(isUnchanged ? [] : [forbidden("spec", IMMUTABLE_SPEC_MESSAGE)]),
+    ...(isUnchanged && isBound ? shrinkErrors(spec, previous) : []),
     ...(isModeSame
       ? []
       : [invalid("volumeMode", spec["volumeMode"] ?? null, "field is immutable")]),
@@ -91,28 +91,28 @@ export function claimUpdateErrors(next: JsonObject, live: JsonObject): readonly 
 function immutablePart(spec: JsonObject, previous: JsonObject, isBound: boolean): JsonObject {
   const resources = objectAt(spec, "resources") ?? {};
   const { requests: _, ...otherResources } = resources;
-  const isNamed = previous["volumeName"] !== undefined;
-  const isClassed = previous["storageClassName"] !== undefined;
+  const hadVolumeName = previous["volumeName"] !== undefined;
+  const hadStorageClass = previous["storageClassName"] !== undefined;
   return {
     ...spec,
     resources: isBound ? otherResources : resources,
-    volumeName: (isNamed ? spec["volumeName"] : undefined) ?? "",
-    storageClassName: (isClassed ? spec["storageClassName"] : undefined) ?? "",
+    volumeName: (hadVolumeName ? spec["volumeName"] : undefined) ?? "",
+    storageClassName: (hadStorageClass ? spec["storageClassName"] : undefined) ?? "",
     ...(isBound ? { volumeAttributesClassName: "" } : {}),
   };
 }
 
 function shrinkErrors(spec: JsonObject, previous: JsonObject): readonly FieldError[] {
-  const [size, before] = [spec, previous].map((each) =>
+  const [size, oldSize] = [spec, previous].map((each) =>
     quantityNanos(textAt(each, "resources", "requests", "storage") ?? "0"),
   );
-  if (size === undefined || before === undefined || size >= before) return [];
+  if (size === undefined || oldSize === undefined || size >= oldSize) return [];
   return [
     forbidden("spec.resources.requests.storage", "field can not be less than status.capacity"),
   ];
 }
 
-const SOURCES = [
+const VOLUME_SOURCES = [
   "hostPath",
   "gcePersistentDisk",
   "awsElasticBlockStore",
@@ -149,7 +149,7 @@ export function persistentVolumeErrors(object: JsonObject): readonly FieldError[
     ...affinityErrors(spec),
     ...sourceErrors(spec),
     ...recycleErrors(spec),
-    ...optionalErrors(spec, "spec.storageClassName", subdomainName),
+    ...optionalStringErrors(spec, "spec.storageClassName", dnsSubdomainErrors),
     ...enumErrors(spec, "spec.volumeMode", ["Block", "Filesystem"]),
   ];
 }
@@ -177,23 +177,25 @@ function capacityErrors(capacity: JsonObject | undefined): readonly FieldError[]
 function affinityErrors(spec: JsonObject): readonly FieldError[] {
   const affinity = objectAt(spec, "nodeAffinity");
   if (affinity === undefined) return [];
-  const needed = objectAt(affinity, "required");
-  const at = "spec.nodeAffinity.required";
-  return needed === undefined
-    ? [required(at, "must specify required node constraints")]
-    : nodeSelectorErrors(needed, at);
+  const requiredPart = objectAt(affinity, "required");
+  const fieldPath = "spec.nodeAffinity.required";
+  return requiredPart === undefined
+    ? [required(fieldPath, "must specify required node constraints")]
+    : nodeSelectorErrors(requiredPart, fieldPath);
 }
 
 function sourceErrors(spec: JsonObject): readonly FieldError[] {
-  const choices = SOURCES.map((field) => [field, () => firstSourceErrors(spec, field)] as const);
+  const choices = VOLUME_SOURCES.map(
+    (field) => [field, () => sourceFieldErrors(spec, field)] as const,
+  );
   return oneOfErrors(spec, "spec", choices, "volume type");
 }
 
-function firstSourceErrors(spec: JsonObject, field: string): readonly FieldError[] {
+function sourceFieldErrors(spec: JsonObject, field: string): readonly FieldError[] {
   const source = objectAt(spec, field) ?? {};
-  const needed = NEEDED.get(field) ?? [];
+  const requiredPart = REQUIRED_SOURCE_FIELDS.get(field) ?? [];
   return [
-    ...needed.flatMap((each) => requiredErrors(source, `spec.${field}.${each}`)),
+    ...requiredPart.flatMap((each) => requiredStringErrors(source, `spec.${field}.${each}`)),
     ...(field === "local" && spec["nodeAffinity"] === undefined
       ? [required("spec.nodeAffinity", "Local volume requires node affinity")]
       : []),
@@ -201,7 +203,7 @@ function firstSourceErrors(spec: JsonObject, field: string): readonly FieldError
 }
 
 /** The required fields of each volume source. */
-const NEEDED: ReadonlyMap<string, readonly string[]> = new Map([
+const REQUIRED_SOURCE_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
   ["hostPath", ["path"]],
   ["nfs", ["server", "path"]],
   ["local", ["path"]],

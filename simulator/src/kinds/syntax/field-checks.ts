@@ -16,46 +16,50 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { portName } from "../../base/name-syntax.ts";
+import { portNameErrors } from "../../base/name-syntax.ts";
 import type { Strategy } from "../model/resource.ts";
 
 /** Returns the real server's error messages for a string. Empty if it is valid. */
-type Syntax = (text: string) => readonly string[];
+type StringValidator = (value: string) => readonly string[];
 
-export type ObjectCheck = (object: JsonObject, at: string) => readonly FieldError[];
+export type ObjectCheck = (object: JsonObject, fieldPath: string) => readonly FieldError[];
 
-function syntaxErrors(path: string, text: string, syntax: Syntax): readonly FieldError[] {
-  return syntax(text).map((detail) => invalid(path, text, detail));
+function syntaxErrors(
+  path: string,
+  value: string,
+  validate: StringValidator,
+): readonly FieldError[] {
+  return validate(value).map((detail) => invalid(path, value, detail));
 }
 
 /** Validates a required string. */
-export function requiredErrors(
-  owner: JsonObject,
+export function requiredStringErrors(
+  parent: JsonObject,
   path: string,
-  syntax: Syntax = () => [],
+  validate: StringValidator = () => [],
 ): readonly FieldError[] {
-  const text = textAt(owner, fieldOf(path)) ?? "";
-  return text === "" ? [required(path)] : syntaxErrors(path, text, syntax);
+  const value = textAt(parent, lastFieldName(path)) ?? "";
+  return value === "" ? [required(path)] : syntaxErrors(path, value, validate);
 }
 
 /** Validates a string if it is set and not empty. */
-export function optionalErrors(
-  owner: JsonObject,
+export function optionalStringErrors(
+  parent: JsonObject,
   path: string,
-  syntax: Syntax,
+  validate: StringValidator,
 ): readonly FieldError[] {
-  const text = textAt(owner, fieldOf(path)) ?? "";
-  return text === "" ? [] : syntaxErrors(path, text, syntax);
+  const value = textAt(parent, lastFieldName(path)) ?? "";
+  return value === "" ? [] : syntaxErrors(path, value, validate);
 }
 
 /** Validates an object if it is set. */
 export function objectErrors(
-  owner: JsonObject,
+  parent: JsonObject,
   path: string,
   check: ObjectCheck,
 ): readonly FieldError[] {
-  const part = objectAt(owner, fieldOf(path));
-  return part === undefined ? [] : check(part, path);
+  const child = objectAt(parent, lastFieldName(path));
+  return child === undefined ? [] : check(child, path);
 }
 
 /**
@@ -63,50 +67,54 @@ export function objectErrors(
  * @param path The list's field path, whose last part is its name in `parent`.
  */
 export function itemErrors(
-  owner: JsonObject,
+  parent: JsonObject,
   path: string,
-  check: (item: JsonObject, at: string, index: number) => readonly FieldError[],
+  check: (item: JsonObject, fieldPath: string, index: number) => readonly FieldError[],
 ): readonly FieldError[] {
-  return listAt(owner, fieldOf(path)).flatMap((each, index) =>
+  return listAt(parent, lastFieldName(path)).flatMap((each, index) =>
     isJsonObject(each) ? check(each, `${path}[${index}]`, index) : [],
   );
 }
 
 /** Validates each string in a list. */
-export function textErrors(owner: JsonObject, path: string, syntax: Syntax): readonly FieldError[] {
-  return listAt(owner, fieldOf(path)).flatMap((each, index) =>
-    syntaxErrors(`${path}[${index}]`, typeof each === "string" ? each : "", syntax),
+export function stringListErrors(
+  parent: JsonObject,
+  path: string,
+  validate: StringValidator,
+): readonly FieldError[] {
+  return listAt(parent, lastFieldName(path)).flatMap((each, index) =>
+    syntaxErrors(`${path}[${index}]`, typeof each === "string" ? each : "", validate),
   );
 }
 
 /** Validates a string against its allowed values, if it is set. */
 export function enumErrors(
-  owner: JsonObject,
+  parent: JsonObject,
   path: string,
   choices: readonly string[],
 ): readonly FieldError[] {
-  const value = textAt(owner, fieldOf(path));
+  const value = textAt(parent, lastFieldName(path));
   if (value === undefined || choices.includes(value)) return [];
   return [notSupported(path, value, choices)];
 }
 
 /** Rejects a negative number. */
-export function negativeErrors(owner: JsonObject, path: string): readonly FieldError[] {
-  const value = owner[fieldOf(path)];
+export function negativeErrors(parent: JsonObject, path: string): readonly FieldError[] {
+  const value = parent[lastFieldName(path)];
   if (typeof value !== "number" || value >= 0) return [];
   return [invalid(path, value, "must be greater than or equal to 0")];
 }
 
-export function fieldOf(path: string): string {
+export function lastFieldName(path: string): string {
   return path.slice(path.lastIndexOf(".") + 1);
 }
 
 /** The update check for an immutable field, such as `spec.selector`. */
 export function immutableField(path: string): Strategy["validateUpdate"] {
-  const steps = path.split(".");
+  const segments = path.split(".");
   return (next, live) => {
-    const value = valueAt(next, ...steps);
-    if (isJsonEqual(value ?? null, valueAt(live, ...steps) ?? null)) return [];
+    const value = valueAt(next, ...segments);
+    if (isJsonEqual(value ?? null, valueAt(live, ...segments) ?? null)) return [];
     return [invalidOrAbsent(path, value, "field is immutable")];
   };
 }
@@ -116,22 +124,22 @@ export const PORT_MAX = 65_535;
 /** The protocols, in the order of the error message. */
 export const PROTOCOLS = ["SCTP", "TCP", "UDP"];
 
-const PORT_TEXT = "must be between 1 and 65535, inclusive";
+const PORT_MESSAGE = "must be between 1 and 65535, inclusive";
 
 export function portNumberErrors(field: string, port: Json): readonly FieldError[] {
-  const isPort = typeof port === "number" && port >= 1 && port <= PORT_MAX;
-  return isPort ? [] : [invalid(field, port, PORT_TEXT)];
+  const isValidPort = typeof port === "number" && port >= 1 && port <= PORT_MAX;
+  return isValidPort ? [] : [invalid(field, port, PORT_MESSAGE)];
 }
 
 /** Validates a port number or a port name. */
 export function portErrors(field: string, port: Json): readonly FieldError[] {
   if (typeof port !== "string") return portNumberErrors(field, port);
-  return portName(port).map((detail) => invalid(field, port, detail));
+  return portNameErrors(port).map((detail) => invalid(field, port, detail));
 }
 
 const PERCENT = /^[0-9]+%$/;
 
-const PERCENT_TEXT =
+const PERCENT_MESSAGE =
   "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')";
 
 const PERCENT_MAX = 100;
@@ -139,19 +147,19 @@ const PERCENT_MAX = 100;
 /** Validates a non-negative integer or a percentage, such as `25%`. */
 export function intOrPercentErrors(field: string, intOrPercent: Json): readonly FieldError[] {
   if (typeof intOrPercent === "string") {
-    return PERCENT.test(intOrPercent) ? [] : [invalid(field, intOrPercent, PERCENT_TEXT)];
+    return PERCENT.test(intOrPercent) ? [] : [invalid(field, intOrPercent, PERCENT_MESSAGE)];
   }
   if (typeof intOrPercent === "number" && intOrPercent >= 0) return [];
   return [invalid(field, intOrPercent, "must be greater than or equal to 0")];
 }
 
 /** Rejects a percentage over 100. */
-export function overLimitErrors(field: string, intOrPercent: Json): readonly FieldError[] {
-  const isOver =
+export function over100PercentErrors(field: string, intOrPercent: Json): readonly FieldError[] {
+  const exceedsMax =
     typeof intOrPercent === "string" &&
     PERCENT.test(intOrPercent) &&
     Number.parseInt(intOrPercent, 10) > PERCENT_MAX;
-  return isOver ? [invalid(field, intOrPercent, "must not be greater than 100%")] : [];
+  return exceedsMax ? [invalid(field, intOrPercent, "must not be greater than 100%")] : [];
 }
 
 /** Whether an integer or percentage is zero. An invalid string counts as zero. */
@@ -167,16 +175,16 @@ export function isZeroOrInvalid(intOrPercent: Json | undefined): boolean {
  * @param description Names the choice in messages, such as `volume type`.
  */
 export function oneOfErrors(
-  owner: JsonObject,
-  at: string,
+  parent: JsonObject,
+  fieldPath: string,
   choices: Iterable<readonly [string, ObjectCheck]>,
-  what: string,
+  description: string,
 ): readonly FieldError[] {
-  const given = [...choices].filter(([field]) => isJsonObject(owner[field]));
-  if (given.length === 0) return [required(at, `must specify a ${what}`)];
-  return given.flatMap(([field, check], index) =>
+  const setChoices = [...choices].filter(([field]) => isJsonObject(parent[field]));
+  if (setChoices.length === 0) return [required(fieldPath, `must specify a ${description}`)];
+  return setChoices.flatMap(([field, check], index) =>
     index === 0
-      ? objectErrors(owner, `${at}.${field}`, check)
-      : [forbidden(`${at}.${field}`, `may not specify more than 1 ${what}`)],
+      ? objectErrors(parent, `${fieldPath}.${field}`, check)
+      : [forbidden(`${fieldPath}.${field}`, `may not specify more than 1 ${description}`)],
   );
 }

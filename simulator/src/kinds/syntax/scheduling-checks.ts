@@ -13,22 +13,22 @@ import {
   required,
 } from "../../base/field-error.ts";
 import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
-import { enumErrors, itemErrors, objectErrors, optionalErrors } from "./field-checks.ts";
+import { enumErrors, itemErrors, objectErrors, optionalStringErrors } from "./field-checks.ts";
 import { operatorErrors, selectorErrors } from "./selector.ts";
 
-export const EFFECTS = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
+export const TAINT_EFFECTS = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
 
 const WHEN_UNSATISFIABLE = ["DoNotSchedule", "ScheduleAnyway"];
 
-const MATCH_ALL =
+const EMPTY_KEY_MESSAGE =
   'operator must be Exists when `key` is empty, which means "match all values and all keys"';
 
 const WEIGHT_MAX = 100;
 
-export function affinityErrors(spec: JsonObject, at: string): readonly FieldError[] {
+export function affinityErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const affinity = objectAt(spec, "affinity");
   if (affinity === undefined) return [];
-  const path = `${at}.affinity`;
+  const path = `${fieldPath}.affinity`;
   return [
     ...nodeAffinityErrors(objectAt(affinity, "nodeAffinity") ?? {}, `${path}.nodeAffinity`),
     ...podAffinityErrors(objectAt(affinity, "podAffinity") ?? {}, `${path}.podAffinity`),
@@ -37,26 +37,28 @@ export function affinityErrors(spec: JsonObject, at: string): readonly FieldErro
 }
 
 /** Validates the node selector of a volume or pod. */
-export function nodeSelectorErrors(selector: JsonObject, at: string): readonly FieldError[] {
+export function nodeSelectorErrors(selector: JsonObject, fieldPath: string): readonly FieldError[] {
   if (listAt(selector, "nodeSelectorTerms").length === 0) {
-    return [required(`${at}.nodeSelectorTerms`, "must have at least one node selector term")];
+    return [
+      required(`${fieldPath}.nodeSelectorTerms`, "must have at least one node selector term"),
+    ];
   }
-  return itemErrors(selector, `${at}.nodeSelectorTerms`, termErrors);
+  return itemErrors(selector, `${fieldPath}.nodeSelectorTerms`, termErrors);
 }
 
 /** @see https://kubernetes.io/docs/concepts/scheduling-eviction/taint-and-toleration/ */
-export function tolerationErrors(spec: JsonObject, at: string): readonly FieldError[] {
-  return itemErrors(spec, `${at}.tolerations`, (toleration, path) => {
+export function tolerationErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
+  return itemErrors(spec, `${fieldPath}.tolerations`, (toleration, path) => {
     const key = textAt(toleration, "key") ?? "";
     const operator = textAt(toleration, "operator") ?? "";
     const effect = textAt(toleration, "effect") ?? "";
-    const isTimed = numberAt(toleration, "tolerationSeconds") !== undefined;
+    const hasTolerationSeconds = numberAt(toleration, "tolerationSeconds") !== undefined;
     return [
-      ...optionalErrors(toleration, `${path}.key`, labelKeyErrors),
+      ...optionalStringErrors(toleration, `${path}.key`, labelKeyErrors),
       ...(key === "" && operator !== "Exists"
-        ? [invalid(`${path}.operator`, operator, MATCH_ALL)]
+        ? [invalid(`${path}.operator`, operator, EMPTY_KEY_MESSAGE)]
         : []),
-      ...(isTimed && effect !== "NoExecute"
+      ...(hasTolerationSeconds && effect !== "NoExecute"
         ? [
             invalid(
               `${path}.effect`,
@@ -66,44 +68,47 @@ export function tolerationErrors(spec: JsonObject, at: string): readonly FieldEr
           ]
         : []),
       ...tolerationOperatorErrors(toleration, path),
-      ...(effect === "" ? [] : enumErrors(toleration, `${path}.effect`, EFFECTS)),
+      ...(effect === "" ? [] : enumErrors(toleration, `${path}.effect`, TAINT_EFFECTS)),
     ];
   });
 }
 
 /** @see https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/ */
-export function spreadErrors(spec: JsonObject, at: string): readonly FieldError[] {
+export function spreadErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
   const seen: string[] = [];
-  const all = listAt(spec, "topologySpreadConstraints").map(
+  const pairs = listAt(spec, "topologySpreadConstraints").map(
     (each) => `{${textAt(each, "topologyKey") ?? ""}, ${textAt(each, "whenUnsatisfiable") ?? ""}}`,
   );
-  return itemErrors(spec, `${at}.topologySpreadConstraints`, (constraint, path, index) => {
+  return itemErrors(spec, `${fieldPath}.topologySpreadConstraints`, (constraint, path, index) => {
     const key = textAt(constraint, "topologyKey") ?? "";
-    const domains = numberAt(constraint, "minDomains");
-    const pair = all[index] ?? "";
-    const isRepeated = all.slice(index + 1).includes(pair) && !seen.includes(pair);
+    const minDomains = numberAt(constraint, "minDomains");
+    const pair = pairs[index] ?? "";
+    const isRepeated = pairs.slice(index + 1).includes(pair) && !seen.includes(pair);
     seen.push(pair);
     return [
       ...positiveErrors(constraint["maxSkew"] ?? 0, `${path}.maxSkew`),
       ...(key === "" ? [required(`${path}.topologyKey`, "can not be empty")] : []),
       ...enumErrors(constraint, `${path}.whenUnsatisfiable`, WHEN_UNSATISFIABLE),
       ...(isRepeated ? [duplicate(`${path}.{topologyKey, whenUnsatisfiable}`, pair)] : []),
-      ...(domains === undefined ? [] : positiveErrors(domains, `${path}.minDomains`)),
+      ...(minDomains === undefined ? [] : positiveErrors(minDomains, `${path}.minDomains`)),
       ...objectErrors(constraint, `${path}.labelSelector`, selectorErrors),
     ];
   });
 }
 
-function positiveErrors(value: JsonObject[string], at: string): readonly FieldError[] {
+function positiveErrors(value: JsonObject[string], fieldPath: string): readonly FieldError[] {
   return typeof value === "number" && value > 0
     ? []
-    : [invalid(at, value, "must be greater than zero")];
+    : [invalid(fieldPath, value, "must be greater than zero")];
 }
 
-function tolerationOperatorErrors(toleration: JsonObject, at: string): readonly FieldError[] {
+function tolerationOperatorErrors(
+  toleration: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
   const operator = textAt(toleration, "operator") ?? "";
   const value = textAt(toleration, "value") ?? "";
-  const field = `${at}.operator`;
+  const field = `${fieldPath}.operator`;
   switch (operator) {
     case "Equal":
     case "":
@@ -117,14 +122,16 @@ function tolerationOperatorErrors(toleration: JsonObject, at: string): readonly 
   }
 }
 
-function nodeAffinityErrors(affinity: JsonObject, at: string): readonly FieldError[] {
+function nodeAffinityErrors(affinity: JsonObject, fieldPath: string): readonly FieldError[] {
   const field = "requiredDuringSchedulingIgnoredDuringExecution";
-  const needed = objectAt(affinity, field);
+  const requiredPart = objectAt(affinity, field);
   return [
-    ...(needed === undefined ? [] : nodeSelectorErrors(needed, `${at}.${field}`)),
+    ...(requiredPart === undefined
+      ? []
+      : nodeSelectorErrors(requiredPart, `${fieldPath}.${field}`)),
     ...itemErrors(
       affinity,
-      `${at}.preferredDuringSchedulingIgnoredDuringExecution`,
+      `${fieldPath}.preferredDuringSchedulingIgnoredDuringExecution`,
       (term, path) => [
         ...weightErrors(term, path),
         ...termErrors(objectAt(term, "preference") ?? {}, `${path}.preference`),
@@ -133,8 +140,8 @@ function nodeAffinityErrors(affinity: JsonObject, at: string): readonly FieldErr
   ];
 }
 
-function termErrors(term: JsonObject, at: string): readonly FieldError[] {
-  return itemErrors(term, `${at}.matchExpressions`, (expression, path) => {
+function termErrors(term: JsonObject, fieldPath: string): readonly FieldError[] {
+  return itemErrors(term, `${fieldPath}.matchExpressions`, (expression, path) => {
     const key = textAt(expression, "key") ?? "";
     return [
       ...nodeOperatorErrors(expression, path),
@@ -143,19 +150,23 @@ function termErrors(term: JsonObject, at: string): readonly FieldError[] {
   });
 }
 
-function nodeOperatorErrors(expression: JsonObject, at: string): readonly FieldError[] {
+function nodeOperatorErrors(expression: JsonObject, fieldPath: string): readonly FieldError[] {
   const operator = textAt(expression, "operator");
-  if (operator !== "Gt" && operator !== "Lt") return operatorErrors(expression, at);
-  const text = "must be specified single value when `operator` is 'Lt' or 'Gt'";
-  return listAt(expression, "values").length === 1 ? [] : [required(`${at}.values`, text)];
+  if (operator !== "Gt" && operator !== "Lt") return operatorErrors(expression, fieldPath);
+  const detail = "must be specified single value when `operator` is 'Lt' or 'Gt'";
+  return listAt(expression, "values").length === 1 ? [] : [required(`${fieldPath}.values`, detail)];
 }
 
-function podAffinityErrors(affinity: JsonObject, at: string): readonly FieldError[] {
+function podAffinityErrors(affinity: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...itemErrors(affinity, `${at}.requiredDuringSchedulingIgnoredDuringExecution`, podTermErrors),
     ...itemErrors(
       affinity,
-      `${at}.preferredDuringSchedulingIgnoredDuringExecution`,
+      `${fieldPath}.requiredDuringSchedulingIgnoredDuringExecution`,
+      podTermErrors,
+    ),
+    ...itemErrors(
+      affinity,
+      `${fieldPath}.preferredDuringSchedulingIgnoredDuringExecution`,
       (term, path) => [
         ...weightErrors(term, path),
         ...podTermErrors(objectAt(term, "podAffinityTerm") ?? {}, `${path}.podAffinityTerm`),
@@ -164,19 +175,19 @@ function podAffinityErrors(affinity: JsonObject, at: string): readonly FieldErro
   ];
 }
 
-function podTermErrors(term: JsonObject, at: string): readonly FieldError[] {
+function podTermErrors(term: JsonObject, fieldPath: string): readonly FieldError[] {
   const key = textAt(term, "topologyKey") ?? "";
   return [
-    ...objectErrors(term, `${at}.labelSelector`, selectorErrors),
-    ...objectErrors(term, `${at}.namespaceSelector`, selectorErrors),
-    ...(key === "" ? [required(`${at}.topologyKey`, "can not be empty")] : []),
-    ...labelKeyErrors(key).map((each) => invalid(`${at}.topologyKey`, key, each)),
+    ...objectErrors(term, `${fieldPath}.labelSelector`, selectorErrors),
+    ...objectErrors(term, `${fieldPath}.namespaceSelector`, selectorErrors),
+    ...(key === "" ? [required(`${fieldPath}.topologyKey`, "can not be empty")] : []),
+    ...labelKeyErrors(key).map((each) => invalid(`${fieldPath}.topologyKey`, key, each)),
   ];
 }
 
-function weightErrors(term: JsonObject, at: string): readonly FieldError[] {
+function weightErrors(term: JsonObject, fieldPath: string): readonly FieldError[] {
   const weight = numberAt(term, "weight") ?? 0;
   return weight >= 1 && weight <= WEIGHT_MAX
     ? []
-    : [invalid(`${at}.weight`, weight, "must be in the range 1-100")];
+    : [invalid(`${fieldPath}.weight`, weight, "must be in the range 1-100")];
 }

@@ -6,40 +6,40 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, forbidden, invalid, required } from "../../base/field-error.ts";
 import { labelKeyErrors, labelValueErrors } from "../../base/name-syntax.ts";
-import { itemErrors, textErrors } from "./field-checks.ts";
+import { itemErrors, stringListErrors } from "./field-checks.ts";
 
 /**
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
  */
-export function selectorErrors(selector: JsonObject, at: string): readonly FieldError[] {
+export function selectorErrors(selector: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
-    ...labelErrors(objectAt(selector, "matchLabels") ?? {}, `${at}.matchLabels`),
-    ...itemErrors(selector, `${at}.matchExpressions`, expressionErrors),
+    ...labelErrors(objectAt(selector, "matchLabels") ?? {}, `${fieldPath}.matchLabels`),
+    ...itemErrors(selector, `${fieldPath}.matchExpressions`, expressionErrors),
   ];
 }
 
 /** Validates labels, or a selector that is a plain map of labels. */
-export function labelErrors(labels: JsonObject, at: string): readonly FieldError[] {
-  return Object.entries(labels).flatMap(([key, written]) => {
-    const value = typeof written === "string" ? written : "";
+export function labelErrors(labels: JsonObject, fieldPath: string): readonly FieldError[] {
+  return Object.entries(labels).flatMap(([key, raw]) => {
+    const value = typeof raw === "string" ? raw : "";
     return [
-      ...labelKeyErrors(key).map((detail) => invalid(at, key, detail)),
-      ...labelValueErrors(value).map((detail) => invalid(at, value, detail)),
+      ...labelKeyErrors(key).map((detail) => invalid(fieldPath, key, detail)),
+      ...labelValueErrors(value).map((detail) => invalid(fieldPath, value, detail)),
     ];
   });
 }
 
-function expressionErrors(expression: JsonObject, at: string): readonly FieldError[] {
+function expressionErrors(expression: JsonObject, fieldPath: string): readonly FieldError[] {
   const key = textAt(expression, "key") ?? "";
   return [
-    ...operatorErrors(expression, at),
-    ...labelKeyErrors(key).map((detail) => invalid(`${at}.key`, key, detail)),
-    ...textErrors(expression, `${at}.values`, labelValueErrors),
+    ...operatorErrors(expression, fieldPath),
+    ...labelKeyErrors(key).map((detail) => invalid(`${fieldPath}.key`, key, detail)),
+    ...stringListErrors(expression, `${fieldPath}.values`, labelValueErrors),
   ];
 }
 
 /** Validates that an operator has the values that it needs. */
-export function operatorErrors(expression: JsonObject, at: string): readonly FieldError[] {
+export function operatorErrors(expression: JsonObject, fieldPath: string): readonly FieldError[] {
   const operator = textAt(expression, "operator") ?? "";
   const hasValues = listAt(expression, "values").length > 0;
   switch (operator) {
@@ -47,19 +47,19 @@ export function operatorErrors(expression: JsonObject, at: string): readonly Fie
     case "NotIn":
       return hasValues
         ? []
-        : [required(`${at}.values`, "must be specified when `operator` is 'In' or 'NotIn'")];
+        : [required(`${fieldPath}.values`, "must be specified when `operator` is 'In' or 'NotIn'")];
     case "Exists":
     case "DoesNotExist":
       return hasValues
         ? [
             forbidden(
-              `${at}.values`,
+              `${fieldPath}.values`,
               "may not be specified when `operator` is 'Exists' or 'DoesNotExist'",
             ),
           ]
         : [];
     default:
-      return [invalid(`${at}.operator`, operator, "not a valid selector operator")];
+      return [invalid(`${fieldPath}.operator`, operator, "not a valid selector operator")];
   }
 }
 
@@ -73,22 +73,24 @@ export function operatorErrors(expression: JsonObject, at: string): readonly Fie
 export function isSelected(object: JsonObject, selector: JsonObject | undefined): boolean {
   if (selector === undefined) return false;
   const labels = objectAt(object, "metadata", "labels") ?? {};
-  const exact = Object.entries(objectAt(selector, "matchLabels") ?? {});
+  const matchLabels = Object.entries(objectAt(selector, "matchLabels") ?? {});
   return (
-    exact.every(([key, value]) => Object.hasOwn(labels, key) && labels[key] === value) &&
-    listAt(selector, "matchExpressions").every((each) => holds(objectAt(each) ?? {}, labels))
+    matchLabels.every(([key, value]) => Object.hasOwn(labels, key) && labels[key] === value) &&
+    listAt(selector, "matchExpressions").every((each) =>
+      matchesExpression(objectAt(each) ?? {}, labels),
+    )
   );
 }
 
-function holds(expression: JsonObject, labels: JsonObject): boolean {
+function matchesExpression(expression: JsonObject, labels: JsonObject): boolean {
   const key = textAt(expression, "key") ?? "";
   const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
-  const isAmong = value !== undefined && listAt(expression, "values").includes(value);
+  const isInValues = value !== undefined && listAt(expression, "values").includes(value);
   switch (textAt(expression, "operator") ?? "") {
     case "In":
-      return isAmong;
+      return isInValues;
     case "NotIn":
-      return !isAmong;
+      return !isInValues;
     case "Exists":
       return value !== undefined;
     case "DoesNotExist":

@@ -10,7 +10,7 @@ import type { FieldPath } from "../../../../src/core/drift/ownership/fields/path
 import { compareText } from "../../../../src/core/model/base/text.ts";
 import { StatusError } from "../../base/status-error.ts";
 import type { Comparison } from "../values/comparison.ts";
-import { fieldPathText } from "../values/field-sets.ts";
+import { formatFieldPath } from "../values/field-sets.ts";
 
 /** A parsed entry of `metadata.managedFields`. */
 export interface Manager {
@@ -20,7 +20,7 @@ export interface Manager {
   readonly subresource: string;
   readonly apiVersion: string;
   /** Seconds since 1970; `undefined` for an entry without a time. */
-  readonly seconds: number | undefined;
+  readonly timeSeconds: number | undefined;
   readonly fields: FieldSet;
 }
 
@@ -29,13 +29,18 @@ export type Managers = ReadonlyMap<string, Manager>;
 
 export const NO_MANAGERS: Managers = new Map();
 
-export type Identity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
+export type ManagerIdentity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
 
 /**
  * The key of an entry. For Apply it excludes the API version. The server also sorts by this key
  * when times are equal.
  */
-export function managerIdentity({ name, operation, subresource, apiVersion }: Identity): string {
+export function managerIdentity({
+  name,
+  operation,
+  subresource,
+  apiVersion,
+}: ManagerIdentity): string {
   return JSON.stringify({
     ...(name === "" ? {} : { manager: name }),
     operation,
@@ -54,12 +59,13 @@ export const UNKNOWN_MANAGER = "before-first-apply";
 export function removeChangedFields(
   managers: Managers,
   changes: Comparison,
-  self: string,
+  writerIdentity: string,
 ): Managers {
   const touched = unionSets(unionSets(changes.added, changes.modified), changes.removed);
   const remaining = new Map<string, Manager>();
   for (const [identity, manager] of managers) {
-    const isUntouched = identity === self || isEmptySet(intersectSets(touched, manager.fields));
+    const isUntouched =
+      identity === writerIdentity || isEmptySet(intersectSets(touched, manager.fields));
     const fields = isUntouched ? manager.fields : differenceSets(manager.fields, touched);
     if (!isEmptySet(fields)) {
       remaining.set(identity, isUntouched ? manager : { ...manager, fields });
@@ -77,47 +83,47 @@ const BUCKET_NAME = "ancient-changes";
  * would only be renamed.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
-export function limitUpdaters(managers: Managers): Managers {
+export function capUpdateManagers(managers: Managers): Managers {
   const updaters = [...managers]
     .filter(([, manager]) => manager.operation === "Update")
     .toSorted(compareAge);
   if (updaters.length <= UPDATERS_MAX) return managers;
-  const kept = new Map(managers);
-  const firsts = new Map<string, string>();
+  const result = new Map(managers);
+  const oldestByVersion = new Map<string, string>();
   let count = updaters.length;
   for (const [identity, manager] of updaters) {
     if (count <= UPDATERS_MAX) break;
-    const first = firsts.get(manager.apiVersion);
+    const first = oldestByVersion.get(manager.apiVersion);
     if (first === undefined) {
-      firsts.set(manager.apiVersion, identity);
+      oldestByVersion.set(manager.apiVersion, identity);
       continue;
     }
-    moveToBucket(kept, { first, identity, manager });
+    moveToBucket(result, { first, identity, manager });
     count -= 1;
   }
-  return kept;
+  return result;
 }
 
 function moveToBucket(
-  kept: Map<string, Manager>,
+  result: Map<string, Manager>,
   { first, identity, manager }: { first: string; identity: string; manager: Manager },
 ): void {
-  const named: Identity = {
+  const bucketIdentity: ManagerIdentity = {
     name: BUCKET_NAME,
     operation: "Update",
     apiVersion: manager.apiVersion,
     subresource: "",
   };
-  const bucket = managerIdentity(named);
-  const old = kept.get(bucket) ?? kept.get(first);
-  if (!kept.has(bucket)) kept.delete(first);
-  kept.delete(identity);
+  const bucket = managerIdentity(bucketIdentity);
+  const old = result.get(bucket) ?? result.get(first);
+  if (!result.has(bucket)) result.delete(first);
+  result.delete(identity);
   const fields = old === undefined ? manager.fields : unionSets(manager.fields, old.fields);
-  kept.set(bucket, { ...manager, ...named, fields });
+  result.set(bucket, { ...manager, ...bucketIdentity, fields });
 }
 
 function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager]): number {
-  return (first.seconds ?? 0) - (second.seconds ?? 0) || compareText(a, b);
+  return (first.timeSeconds ?? 0) - (second.timeSeconds ?? 0) || compareText(a, b);
 }
 
 /** The fields that an apply would take from another manager. */
@@ -133,8 +139,8 @@ export interface Conflict {
  */
 export function conflictError(conflicts: readonly Conflict[]): StatusError {
   const groups = conflicts.map(({ manager, fields }) => ({
-    name: managerText(manager),
-    paths: membersFirst(fields, []).map(fieldPathText),
+    name: formatManager(manager),
+    paths: membersFirst(fields, []).map(formatFieldPath),
   }));
   const causes = groups.flatMap(({ name, paths }) =>
     paths.map((field) => ({
@@ -143,29 +149,30 @@ export function conflictError(conflicts: readonly Conflict[]): StatusError {
       field,
     })),
   );
-  const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? "" : "s"}: ${listText(groups)}`;
+  const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? "" : "s"}: ${formatConflicts(groups)}`;
   return new StatusError(409, { reason: "Conflict", message, details: { causes } });
 }
 
-interface Group {
+interface ManagerConflicts {
   readonly name: string;
   readonly paths: readonly string[];
 }
 
-function listText(groups: readonly Group[]): string {
-  const [only] = groups;
-  if (only !== undefined && groups.length === 1 && only.paths.length === 1) {
-    return `conflict with ${only.name}: ${only.paths.join("")}`;
+function formatConflicts(groups: readonly ManagerConflicts[]): string {
+  const [firstGroup] = groups;
+  if (firstGroup !== undefined && groups.length === 1 && firstGroup.paths.length === 1) {
+    return `conflict with ${firstGroup.name}: ${firstGroup.paths.join("")}`;
   }
   return groups
     .flatMap(({ name, paths }) => [`conflicts with ${name}:`, ...paths.map((path) => `- ${path}`)])
     .join("\n");
 }
 
-function managerText({ name, operation, subresource, apiVersion }: Manager): string {
-  const through = subresource === "" ? "" : ` with subresource ${JSON.stringify(subresource)}`;
-  const using = operation === "Update" ? ` using ${apiVersion}` : "";
-  return `${JSON.stringify(name)}${through}${using}`;
+function formatManager({ name, operation, subresource, apiVersion }: Manager): string {
+  const subresourcePhrase =
+    subresource === "" ? "" : ` with subresource ${JSON.stringify(subresource)}`;
+  const versionPhrase = operation === "Update" ? ` using ${apiVersion}` : "";
+  return `${JSON.stringify(name)}${subresourcePhrase}${versionPhrase}`;
 }
 
 /** The paths of a set in the real server's order: all members of one level, then their children. */

@@ -13,14 +13,14 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { timeOf, timeText } from "../../base/time-text.ts";
+import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
 import { type Manager, type Managers, managerIdentity, NO_MANAGERS } from "./field-manager.ts";
 
 /**
  * Parses `metadata.managedFields`. Of two entries with the same identity, the later one wins.
  * @returns `undefined` if any entry is invalid.
  */
-export function readManagers(managedFields: Json | undefined): Managers | undefined {
+export function decodeManagedFields(managedFields: Json | undefined): Managers | undefined {
   const managers = new Map<string, Manager>();
   if (!isJsonList(managedFields)) return managers;
   for (const entry of managedFields) {
@@ -35,14 +35,15 @@ export function readManagers(managedFields: Json | undefined): Managers | undefi
  * The managers of a stored object. There are none if the object is missing or has an invalid entry.
  */
 export function managersOf(object: JsonObject | undefined): Managers {
-  return readManagers(valueAt(object, "metadata", "managedFields")) ?? NO_MANAGERS;
+  return decodeManagedFields(valueAt(object, "metadata", "managedFields")) ?? NO_MANAGERS;
 }
 
 function readManager(entry: Json): Manager | undefined {
   const operation = textAt(entry, "operation");
   const apiVersion = textAt(entry, "apiVersion") ?? "";
-  const isRead = operation === "Apply" || operation === "Update";
-  if (!isRead || apiVersion === "" || textAt(entry, "fieldsType") !== "FieldsV1") return undefined;
+  const isKnownOperation = operation === "Apply" || operation === "Update";
+  if (!isKnownOperation || apiVersion === "" || textAt(entry, "fieldsType") !== "FieldsV1")
+    return undefined;
   const fields = fieldsOf(isJsonObject(entry) ? entry["fieldsV1"] : undefined);
   if (fields === undefined) return undefined;
   return {
@@ -50,43 +51,43 @@ function readManager(entry: Json): Manager | undefined {
     operation,
     subresource: textAt(entry, "subresource") ?? "",
     apiVersion,
-    seconds: secondsOf(textAt(entry, "time")),
+    timeSeconds: secondsOf(textAt(entry, "time")),
     fields,
   };
 }
 
 function fieldsOf(fieldsV1: Json | undefined): FieldSet | undefined {
   if (fieldsV1 === undefined || fieldsV1 === null) return EMPTY_SET;
-  return isJsonObject(fieldsV1) ? readFields(fieldsV1) : undefined;
+  return isJsonObject(fieldsV1) ? parseFieldsV1(fieldsV1) : undefined;
 }
 
 function secondsOf(time: string | undefined): number | undefined {
-  const ms = timeOf(time);
+  const ms = parseTimestamp(time);
   return ms === undefined ? undefined : Math.floor(ms / 1000);
 }
 
 /** Replaces the object's `managedFields`. */
 export function withManagers(object: JsonObject, managers: readonly Manager[]): JsonObject {
-  const before = objectAt(object, "metadata");
-  const { managedFields: _, ...metadata } = before ?? {};
+  const oldMetadata = objectAt(object, "metadata");
+  const { managedFields: _, ...metadata } = oldMetadata ?? {};
   if (managers.length > 0) {
-    const managedFields = writeManagers(managers);
+    const managedFields = encodeManagedFields(managers);
     return { ...object, metadata: { ...metadata, managedFields } };
   }
-  return before === undefined || !Object.hasOwn(before, "managedFields")
+  return oldMetadata === undefined || !Object.hasOwn(oldMetadata, "managedFields")
     ? object
     : { ...object, metadata };
 }
 
 /** `metadata.managedFields` in the server's order: appliers first, then by time, name, version and subresource. */
-function writeManagers(managers: readonly Manager[]): readonly JsonObject[] {
+function encodeManagedFields(managers: readonly Manager[]): readonly JsonObject[] {
   return managers.toSorted(compareManagers).map(formatManager);
 }
 
 function compareManagers(a: Manager, b: Manager): number {
   return (
     compareText(a.operation, b.operation) ||
-    (a.seconds ?? 0) - (b.seconds ?? 0) ||
+    (a.timeSeconds ?? 0) - (b.timeSeconds ?? 0) ||
     compareText(a.name, b.name) ||
     compareText(a.apiVersion, b.apiVersion) ||
     compareText(a.subresource, b.subresource)
@@ -94,14 +95,14 @@ function compareManagers(a: Manager, b: Manager): number {
 }
 
 function formatManager(manager: Manager): JsonObject {
-  const { name, operation, apiVersion, seconds, fields, subresource } = manager;
+  const { name, operation, apiVersion, timeSeconds, fields, subresource } = manager;
   return {
     ...(name === "" ? {} : { manager: name }),
     operation,
     apiVersion,
-    ...(seconds === undefined ? {} : { time: timeText(seconds * 1000) }),
+    ...(timeSeconds === undefined ? {} : { time: formatTimestamp(timeSeconds * 1000) }),
     fieldsType: "FieldsV1",
-    fieldsV1: writeFields(fields),
+    fieldsV1: formatFieldsV1(fields),
     ...(subresource === "" ? {} : { subresource }),
   };
 }
@@ -110,25 +111,25 @@ function formatManager(manager: Manager): JsonObject {
  * Caches both directions of the conversion. Sets and their JSON are immutable, and most entries
  * survive many writes.
  */
-const SETS = new WeakMap<JsonObject, FieldSet>();
-const TEXTS = new WeakMap<FieldSet, JsonObject>();
+const SET_BY_JSON = new WeakMap<JsonObject, FieldSet>();
+const JSON_BY_SET = new WeakMap<FieldSet, JsonObject>();
 
 /** Parses a `fieldsV1` value. Returns `undefined` if it is invalid. */
-function readFields(fieldsV1: JsonObject): FieldSet | undefined {
-  const known = SETS.get(fieldsV1);
-  if (known !== undefined) return known;
+function parseFieldsV1(fieldsV1: JsonObject): FieldSet | undefined {
+  const cached = SET_BY_JSON.get(fieldsV1);
+  if (cached !== undefined) return cached;
   const parsed = parseFieldSet(fieldsV1);
   if (!parsed.ok) return undefined;
-  SETS.set(fieldsV1, parsed.value);
+  SET_BY_JSON.set(fieldsV1, parsed.value);
   return parsed.value;
 }
 
 /** The canonical `fieldsV1` value of a set. */
-function writeFields(set: FieldSet): JsonObject {
-  const known = TEXTS.get(set);
-  if (known !== undefined) return known;
+function formatFieldsV1(set: FieldSet): JsonObject {
+  const cached = JSON_BY_SET.get(set);
+  if (cached !== undefined) return cached;
   const fieldsV1 = formatFieldSet(set);
-  TEXTS.set(set, fieldsV1);
-  SETS.set(fieldsV1, set);
+  JSON_BY_SET.set(set, fieldsV1);
+  SET_BY_JSON.set(fieldsV1, set);
   return fieldsV1;
 }

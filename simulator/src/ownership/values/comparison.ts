@@ -11,7 +11,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-value.ts";
+import { fieldTypeOf, itemElement, type TypedValue, classifyValue } from "./typed-value.ts";
 
 type ChangeKind = "added" | "modified" | "removed";
 
@@ -20,20 +20,20 @@ export type Comparison = Readonly<Record<ChangeKind, FieldSet>>;
 
 /** The changes to one value (`selfChanges`) and to its descendants. */
 interface Difference extends Comparison {
-  readonly own: readonly ChangeKind[];
+  readonly selfChanges: readonly ChangeKind[];
 }
 
 /** A child element with its changes. */
-interface Changed {
+interface ChildDifference {
   readonly element: PathElement;
-  readonly text: string;
+  readonly key: string;
   readonly difference: Difference;
 }
 
-const NOTHING = { added: EMPTY_SET, modified: EMPTY_SET, removed: EMPTY_SET };
+const NO_CHANGES = { added: EMPTY_SET, modified: EMPTY_SET, removed: EMPTY_SET };
 const NO_FIELDS: JsonObject = {};
-const SAME: Difference = { ...NOTHING, own: [] };
-const MODIFIED: Difference = { ...NOTHING, own: ["modified"] };
+const UNCHANGED: Difference = { ...NO_CHANGES, selfChanges: [] };
+const MODIFIED: Difference = { ...NO_CHANGES, selfChanges: ["modified"] };
 
 /** Compares two objects of one type. Duplicate list items count as one atomic value. */
 export function compareValues(live: JsonObject, next: JsonObject, schema: Schema): Comparison {
@@ -46,55 +46,59 @@ function diffValues(
   next: Json | undefined,
   schema: Schema | undefined,
 ): Difference {
-  if (live === next) return SAME;
+  if (live === next) return UNCHANGED;
   if (live === undefined) return addedValue(next, schema);
   if (next === undefined) return removedValue(live, schema);
-  const before = typeValue(live, schema);
-  const after = typeValue(next, schema);
+  const before = classifyValue(live, schema);
+  const after = classifyValue(next, schema);
   if (hasNoChildren(before) && hasNoChildren(after)) {
-    return isJsonEqual(live, next) ? SAME : MODIFIED;
+    return isJsonEqual(live, next) ? UNCHANGED : MODIFIED;
   }
   const children = diffChildren(before, after);
-  return before.kind === after.kind ? children : { ...children, own: ["modified"] };
+  return before.kind === after.kind ? children : { ...children, selfChanges: ["modified"] };
 }
 
 /** A value without children is compared directly, so null differs from empty. */
-function hasNoChildren(typed: TypedValue): boolean {
-  if (typed.kind === "leaf") return true;
-  return typed.kind === "list" ? typed.items.length === 0 : Object.keys(typed.fields).length === 0;
+function hasNoChildren(typedValue: TypedValue): boolean {
+  if (typedValue.kind === "leaf") return true;
+  return typedValue.kind === "list"
+    ? typedValue.items.length === 0
+    : Object.keys(typedValue.fields).length === 0;
 }
 
 function addedValue(next: Json | undefined, schema: Schema | undefined): Difference {
-  return next === undefined ? SAME : { ...NOTHING, added: everyPath(next, schema), own: ["added"] };
+  return next === undefined
+    ? UNCHANGED
+    : { ...NO_CHANGES, added: allPaths(next, schema), selfChanges: ["added"] };
 }
 
 function removedValue(live: Json, schema: Schema | undefined): Difference {
-  return { ...NOTHING, removed: everyPath(live, schema), own: ["removed"] };
+  return { ...NO_CHANGES, removed: allPaths(live, schema), selfChanges: ["removed"] };
 }
 
 function diffChildren(before: TypedValue, after: TypedValue): Difference {
-  const isOfMaps = before.kind === "map" || after.kind === "map";
-  return gather(isOfMaps ? diffFields(before, after) : diffItems(before, after));
+  const comparesMaps = before.kind === "map" || after.kind === "map";
+  return combineDifferences(comparesMaps ? diffFields(before, after) : diffItems(before, after));
 }
 
-function diffFields(before: TypedValue, after: TypedValue): readonly Changed[] {
+function diffFields(before: TypedValue, after: TypedValue): readonly ChildDifference[] {
   const live = before.kind === "map" ? before.fields : NO_FIELDS;
   const next = after.kind === "map" ? after.fields : NO_FIELDS;
   const schema = schemaOf(before) ?? schemaOf(after);
   if (schema === undefined) return [];
-  const gone = Object.keys(live).filter((name) => !Object.hasOwn(next, name));
-  return [...Object.keys(next), ...gone].flatMap((name) => {
-    const [was, is] = [valueAt(live, name), valueAt(next, name)];
-    if (was === is) return [];
-    const difference = diffValues(was, is, fieldTypeOf(schema, name).schema);
-    return difference === SAME
+  const removedNames = Object.keys(live).filter((name) => !Object.hasOwn(next, name));
+  return [...Object.keys(next), ...removedNames].flatMap((name) => {
+    const [oldValue, newValue] = [valueAt(live, name), valueAt(next, name)];
+    if (oldValue === newValue) return [];
+    const difference = diffValues(oldValue, newValue, fieldTypeOf(schema, name).schema);
+    return difference === UNCHANGED
       ? []
-      : [{ element: { kind: "field", name }, text: `f:${name}`, difference }];
+      : [{ element: { kind: "field", name }, key: `f:${name}`, difference }];
   });
 }
 
-function schemaOf(typed: TypedValue): Schema | undefined {
-  return typed.kind === "leaf" ? undefined : typed.schema;
+function schemaOf(typedValue: TypedValue): Schema | undefined {
+  return typedValue.kind === "leaf" ? undefined : typedValue.schema;
 }
 
 interface ItemGroup {
@@ -103,14 +107,14 @@ interface ItemGroup {
   readonly next: Json[];
 }
 
-function diffItems(before: TypedValue, after: TypedValue): readonly Changed[] {
+function diffItems(before: TypedValue, after: TypedValue): readonly ChildDifference[] {
   const live = before.kind === "list" ? before.items : [];
   const next = after.kind === "list" ? after.items : [];
   const list = schemaOf(before) ?? schemaOf(after);
   if (list === undefined || isJsonEqual(live, next)) return [];
-  return [...groupItems({ live, next }, list)].map(([text, itemGroup]) => ({
+  return [...groupItems({ live, next }, list)].map(([key, itemGroup]) => ({
     element: itemGroup.element,
-    text,
+    key,
     difference: diffItemGroup(itemGroup, list.items),
   }));
 }
@@ -122,11 +126,15 @@ function groupItems(
   const groups = new Map<string, ItemGroup>();
   for (const side of ["live", "next"] as const) {
     for (const item of lists[side]) {
-      const found = itemElement(item, schema);
-      if (found.kind === "fault") continue;
-      const group = groups.get(found.text) ?? { element: found.element, live: [], next: [] };
+      const identified = itemElement(item, schema);
+      if (identified.kind === "fault") continue;
+      const group = groups.get(identified.key) ?? {
+        element: identified.element,
+        live: [],
+        next: [],
+      };
       group[side].push(item);
-      groups.set(found.text, group);
+      groups.set(identified.key, group);
     }
   }
   return groups;
@@ -134,52 +142,57 @@ function groupItems(
 
 function diffItemGroup({ live, next }: ItemGroup, items: Schema | undefined): Difference {
   if (live.length < 2 && next.length < 2) return diffValues(live[0], next[0], items);
-  if (live.length > 1 && next.length > 1) return isJsonEqual(live, next) ? SAME : MODIFIED;
+  if (live.length > 1 && next.length > 1) return isJsonEqual(live, next) ? UNCHANGED : MODIFIED;
   // An item became duplicated or stopped being so. That counts as a removal plus an addition.
-  const single =
+  const singleItemDifference =
     live.length > 1 ? diffValues(undefined, next[0], items) : diffValues(live[0], undefined, items);
-  return { ...single, own: [...single.own, live.length > 1 ? "removed" : "added"] };
-}
-
-function gather(children: readonly Changed[]): Difference {
-  if (children.every(({ difference }) => difference === SAME)) return SAME;
   return {
-    own: [],
-    added: gatherChanges(children, "added"),
-    modified: gatherChanges(children, "modified"),
-    removed: gatherChanges(children, "removed"),
+    ...singleItemDifference,
+    selfChanges: [...singleItemDifference.selfChanges, live.length > 1 ? "removed" : "added"],
   };
 }
 
-function gatherChanges(children: readonly Changed[], changeKind: ChangeKind): FieldSet {
+function combineDifferences(children: readonly ChildDifference[]): Difference {
+  if (children.every(({ difference }) => difference === UNCHANGED)) return UNCHANGED;
+  return {
+    selfChanges: [],
+    added: collectChanges(children, "added"),
+    modified: collectChanges(children, "modified"),
+    removed: collectChanges(children, "removed"),
+  };
+}
+
+function collectChanges(children: readonly ChildDifference[], changeKind: ChangeKind): FieldSet {
   const nodes = new Map<string, FieldNode>();
-  for (const { element, text, difference } of children) {
-    const isMember = difference.own.includes(changeKind);
+  for (const { element, key, difference } of children) {
+    const isMember = difference.selfChanges.includes(changeKind);
     if (isMember || difference[changeKind].nodes.size > 0) {
-      nodes.set(text, { element, isMember, children: difference[changeKind] });
+      nodes.set(key, { element, isMember, children: difference[changeKind] });
     }
   }
   return nodes.size === 0 ? EMPTY_SET : { nodes };
 }
 
 /** All paths below a value, including containers. */
-export function everyPath(value: Json, schema: Schema | undefined): FieldSet {
-  const typed = typeValue(value, schema);
-  if (typed.kind === "leaf") return EMPTY_SET;
+export function allPaths(value: Json, schema: Schema | undefined): FieldSet {
+  const typedValue = classifyValue(value, schema);
+  if (typedValue.kind === "leaf") return EMPTY_SET;
   const nodes = new Map<string, FieldNode>();
-  if (typed.kind === "map") {
-    for (const [name, field] of Object.entries(typed.fields)) {
-      const children = everyPath(field, fieldTypeOf(typed.schema, name).schema);
+  if (typedValue.kind === "map") {
+    for (const [name, field] of Object.entries(typedValue.fields)) {
+      const children = allPaths(field, fieldTypeOf(typedValue.schema, name).schema);
       nodes.set(`f:${name}`, { element: { kind: "field", name }, isMember: true, children });
     }
     return { nodes };
   }
-  for (const item of typed.items) {
-    const found = itemElement(item, typed.schema);
-    if (found.kind === "fault") continue;
+  for (const item of typedValue.items) {
+    const identified = itemElement(item, typedValue.schema);
+    if (identified.kind === "fault") continue;
     // Duplicate items are ambiguous, so they have no child paths.
-    const children = nodes.has(found.text) ? EMPTY_SET : everyPath(item, typed.schema.items);
-    nodes.set(found.text, { element: found.element, isMember: true, children });
+    const children = nodes.has(identified.key)
+      ? EMPTY_SET
+      : allPaths(item, typedValue.schema.items);
+    nodes.set(identified.key, { element: identified.element, isMember: true, children });
   }
   return { nodes };
 }

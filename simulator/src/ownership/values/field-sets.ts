@@ -15,21 +15,21 @@ import {
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldTypeOf, isDeduced, itemElement, typeValue } from "./typed-value.ts";
+import { fieldTypeOf, isDeduced, itemElement, classifyValue } from "./typed-value.ts";
 
 /**
  * The paths that an applied configuration owns: leaves, list items, map keys, and empty maps or
  * nulls. For a duplicate list item, it owns only the item itself.
  */
-export function ownedSet(value: Json, schema: Schema | undefined): FieldSet {
-  const typed = typeValue(value, schema);
-  switch (typed.kind) {
+export function toFieldSet(value: Json, schema: Schema | undefined): FieldSet {
+  const typedValue = classifyValue(value, schema);
+  switch (typedValue.kind) {
     case "leaf":
       return EMPTY_SET;
     case "list":
-      return itemsSet(typed.items, typed.schema);
+      return itemsSet(typedValue.items, typedValue.schema);
     case "map":
-      return fieldsSet(typed.fields, typed.schema);
+      return fieldsSet(typedValue.fields, typedValue.schema);
   }
 }
 
@@ -37,9 +37,9 @@ function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const [name, value] of Object.entries(fields)) {
     const type = fieldTypeOf(schema, name);
-    const isLeaf = typeValue(value, type.schema).kind === "leaf";
+    const isLeaf = classifyValue(value, type.schema).kind === "leaf";
     const isMember = isLeaf || !type.isDeclared || isNullOrEmpty(value);
-    const children = isLeaf ? EMPTY_SET : ownedSet(value, type.schema);
+    const children = isLeaf ? EMPTY_SET : toFieldSet(value, type.schema);
     // An empty list has no owner.
     if (!isMember && isEmptySet(children)) continue;
     nodes.set(`f:${name}`, { element: { kind: "field", name }, isMember, children });
@@ -50,10 +50,10 @@ function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
 function itemsSet(items: readonly Json[], list: Schema): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const item of items) {
-    const found = itemElement(item, list);
-    if (found.kind === "fault") continue;
-    const children = nodes.has(found.text) ? EMPTY_SET : ownedSet(item, list.items);
-    nodes.set(found.text, { element: found.element, isMember: true, children });
+    const identified = itemElement(item, list);
+    if (identified.kind === "fault") continue;
+    const children = nodes.has(identified.key) ? EMPTY_SET : toFieldSet(item, list.items);
+    nodes.set(identified.key, { element: identified.element, isMember: true, children });
   }
   return { nodes };
 }
@@ -66,21 +66,21 @@ function isNullOrEmpty(value: Json): boolean {
  * Collapses paths inside an atomic list or map to that list or map. A CRD may have made it atomic
  * after managers took fields in it.
  */
-export function fitSet(set: FieldSet, schema: Schema): FieldSet {
+export function collapseAtomicPaths(set: FieldSet, schema: Schema): FieldSet {
   let isChanged = false;
   const nodes = new Map<string, FieldNode>();
-  for (const [text, node] of set.nodes) {
-    const fitted = fitNode(node, schemaBelow(schema, node));
-    isChanged ||= fitted !== node;
-    nodes.set(text, fitted);
+  for (const [key, node] of set.nodes) {
+    const collapsed = collapseAtomicNode(node, childSchema(schema, node));
+    isChanged ||= collapsed !== node;
+    nodes.set(key, collapsed);
   }
   return isChanged ? { nodes } : set;
 }
 
-function fitNode(node: FieldNode, schema: Schema | undefined): FieldNode {
+function collapseAtomicNode(node: FieldNode, schema: Schema | undefined): FieldNode {
   if (schema === undefined || node.children.nodes.size === 0) return node;
   if (isAtomicType(schema)) return { element: node.element, isMember: true, children: EMPTY_SET };
-  const children = fitSet(node.children, schema);
+  const children = collapseAtomicPaths(node.children, schema);
   return children === node.children ? node : { ...node, children };
 }
 
@@ -89,7 +89,7 @@ function isAtomicType(schema: Schema): boolean {
   return schema.type === "object" && schema.isAtomic;
 }
 
-function schemaBelow(schema: Schema, { element }: FieldNode): Schema | undefined {
+function childSchema(schema: Schema, { element }: FieldNode): Schema | undefined {
   if (isDeduced(schema)) return undefined;
   return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
 }
@@ -98,15 +98,15 @@ function schemaBelow(schema: Schema, { element }: FieldNode): Schema | undefined
 export function excludePaths(set: FieldSet, excluded: FieldSet): FieldSet {
   if (isEmptySet(excluded)) return set;
   const nodes = new Map<string, FieldNode>();
-  for (const [text, node] of set.nodes) {
-    const other = excluded.nodes.get(text);
+  for (const [key, node] of set.nodes) {
+    const other = excluded.nodes.get(key);
     if (other === undefined) {
-      nodes.set(text, node);
+      nodes.set(key, node);
       continue;
     }
     if (other.isMember) continue;
     const children = excludePaths(node.children, other.children);
-    if (node.isMember || !isEmptySet(children)) nodes.set(text, { ...node, children });
+    if (node.isMember || !isEmptySet(children)) nodes.set(key, { ...node, children });
   }
   return { nodes };
 }
@@ -117,11 +117,11 @@ export function fieldPathOf(...names: readonly string[]): FieldPath {
 }
 
 /** A path as the server writes it in messages: `.spec.containers[name="web"].image`. */
-export function fieldPathText(path: FieldPath): string {
-  return path.map(elementText).join("");
+export function formatFieldPath(path: FieldPath): string {
+  return path.map(formatElement).join("");
 }
 
-function elementText(element: PathElement): string {
+function formatElement(element: PathElement): string {
   switch (element.kind) {
     case "field":
       return `.${element.name}`;

@@ -6,7 +6,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldTypeOf, itemElement, type TypedValue, typeValue } from "./typed-value.ts";
+import { fieldTypeOf, itemElement, type TypedValue, classifyValue } from "./typed-value.ts";
 
 /**
  * Merges an applied configuration into a live object. The configuration's fields win, keyed lists
@@ -18,8 +18,8 @@ export function mergeValues(live: JsonObject, config: JsonObject, schema: Schema
 }
 
 function merge(live: Json, config: Json, schema: Schema | undefined): Json {
-  const before = typeValue(live, schema);
-  const after = typeValue(config, schema);
+  const before = classifyValue(live, schema);
+  const after = classifyValue(config, schema);
   if (before.kind === "map" && after.kind === "map" && hasChildren(before)) {
     return mergeFields(before.fields, after.fields, before.schema);
   }
@@ -33,15 +33,18 @@ function merge(live: Json, config: Json, schema: Schema | undefined): Json {
   return config;
 }
 
-function hasChildren(typed: TypedValue): boolean {
-  if (typed.kind === "list") return typed.items.length > 0;
-  return typed.kind === "map" && Object.keys(typed.fields).length > 0;
+function hasChildren(typedValue: TypedValue): boolean {
+  if (typedValue.kind === "list") return typedValue.items.length > 0;
+  return typedValue.kind === "map" && Object.keys(typedValue.fields).length > 0;
 }
 
 function mergeFields(live: JsonObject, config: JsonObject, schema: Schema): JsonObject {
   const changed = Object.entries(config).map(([name, value]): readonly [string, Json] => {
-    const was = valueAt(live, name);
-    return [name, was === undefined ? value : merge(was, value, fieldTypeOf(schema, name).schema)];
+    const liveValue = valueAt(live, name);
+    return [
+      name,
+      liveValue === undefined ? value : merge(liveValue, value, fieldTypeOf(schema, name).schema),
+    ];
   });
   return { ...live, ...Object.fromEntries(changed) };
 }
@@ -65,41 +68,41 @@ interface MergeOptions {
  * skipped until their turn. The rest of the configuration is appended.
  */
 function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Json[] {
-  const before = groupBy(live, (item) => textOf(item, options.list));
-  const wanted = config.map((item) => ({ item, text: textOf(item, options.list) }));
-  const own = new Set(wanted.map(({ text }) => text));
-  const shared = wanted.flatMap(({ text }, index) => (before.has(text) ? [index] : []));
+  const before = groupBy(live, (item) => itemKey(item, options.list));
+  const configItems = config.map((item) => ({ item, key: itemKey(item, options.list) }));
+  const configKeys = new Set(configItems.map(({ key }) => key));
+  const sharedIndices = configItems.flatMap(({ key }, index) => (before.has(key) ? [index] : []));
   const merged: Json[] = [];
-  let taken = 0;
-  function takeUntil(end: number): void {
-    for (const { item, text } of wanted.slice(taken, end)) {
-      const liveItems = before.get(text) ?? [];
-      const [only] = liveItems;
+  let emittedCount = 0;
+  function emitConfigUntil(end: number): void {
+    for (const { item, key } of configItems.slice(emittedCount, end)) {
+      const liveItems = before.get(key) ?? [];
+      const [liveItem] = liveItems;
       // Duplicate live items are ambiguous, so they are replaced instead of merged.
       merged.push(
-        only !== undefined && liveItems.length === 1 ? options.mergeItem(only, item) : item,
+        liveItem !== undefined && liveItems.length === 1 ? options.mergeItem(liveItem, item) : item,
       );
     }
-    taken = end;
+    emittedCount = end;
   }
   for (const item of live) {
-    const text = textOf(item, options.list);
-    const next = shared[0];
-    if (!own.has(text)) merged.push(item);
+    const key = itemKey(item, options.list);
+    const next = sharedIndices[0];
+    if (!configKeys.has(key)) merged.push(item);
     // All shared items are merged, so this live item is a duplicate. The next configured item
     // replaces it.
-    else if (next === undefined) takeUntil(Math.min(taken + 1, wanted.length));
-    else if (wanted[next]?.text === text) {
-      takeUntil(next + 1);
-      shared.shift();
+    else if (next === undefined) emitConfigUntil(Math.min(emittedCount + 1, configItems.length));
+    else if (configItems[next]?.key === key) {
+      emitConfigUntil(next + 1);
+      sharedIndices.shift();
     }
   }
-  takeUntil(wanted.length);
+  emitConfigUntil(configItems.length);
   return merged;
 }
 
 /** The key of a list item. All invalid items share the empty key. */
-function textOf(item: Json, list: Schema): string {
-  const found = itemElement(item, list);
-  return found.kind === "element" ? found.text : "";
+function itemKey(item: Json, list: Schema): string {
+  const identified = itemElement(item, list);
+  return identified.kind === "element" ? identified.key : "";
 }

@@ -14,16 +14,16 @@ import {
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { ownedSet } from "./field-sets.ts";
-import { fieldTypeOf, itemElement, typeValue } from "./typed-value.ts";
+import { toFieldSet } from "./field-sets.ts";
+import { fieldTypeOf, itemElement, classifyValue } from "./typed-value.ts";
 
 interface Ownership {
   /** The fields that the applier owned before this apply. */
-  readonly last: FieldSet;
+  readonly previousFields: FieldSet;
   /** The fields that the applier owns now. */
-  readonly own: FieldSet;
+  readonly applierFields: FieldSet;
   /** The fields of each other manager. */
-  readonly others: readonly FieldSet[];
+  readonly otherFieldSets: readonly FieldSet[];
 }
 
 /**
@@ -32,72 +32,81 @@ interface Ownership {
  * itself. A declared struct field remains if others own something inside it. Unowned fields are
  * kept.
  */
-export function pruneDropped(
+export function pruneDroppedFields(
   merged: JsonObject,
-  { last, own, others }: Ownership,
+  { previousFields, applierFields, otherFieldSets }: Ownership,
   schema: Schema,
 ): JsonObject {
-  if (isEmptySet(differenceSets(last, own))) return merged;
-  const kept = others.reduce(unionSets, own);
-  const all = membersOf(merged, schema);
-  const lastNamed = nameDeclaredFields(last, schema);
-  const without = membersOf(removePaths(merged, lastNamed, schema), schema);
-  const gone = differenceSets(all, unionSets(without, nameDeclaredFields(kept, schema)));
-  const withOthers = membersOf(removePaths(merged, gone, schema), schema);
-  return removePaths(merged, intersectSets(differenceSets(all, withOthers), lastNamed), schema);
+  if (isEmptySet(differenceSets(previousFields, applierFields))) return merged;
+  const kept = otherFieldSets.reduce(unionSets, applierFields);
+  const allMembers = membersOf(merged, schema);
+  const previousMembers = ensureNamedFieldsAreMembers(previousFields, schema);
+  const membersAfterRemoval = membersOf(removePaths(merged, previousMembers, schema), schema);
+  const unownedMembers = differenceSets(
+    allMembers,
+    unionSets(membersAfterRemoval, ensureNamedFieldsAreMembers(kept, schema)),
+  );
+  const survivingMembers = membersOf(removePaths(merged, unownedMembers, schema), schema);
+  return removePaths(
+    merged,
+    intersectSets(differenceSets(allMembers, survivingMembers), previousMembers),
+    schema,
+  );
 }
 
 function membersOf(object: JsonObject, schema: Schema): FieldSet {
-  return nameDeclaredFields(ownedSet(object, schema), schema);
+  return ensureNamedFieldsAreMembers(toFieldSet(object, schema), schema);
 }
 
 /**
  * Adds each declared field above a member to the set. A struct is then pruned with its last field,
  * while map keys and list items are pruned only if they are owned themselves.
  */
-function nameDeclaredFields(set: FieldSet, schema: Schema | undefined): FieldSet {
+function ensureNamedFieldsAreMembers(set: FieldSet, schema: Schema | undefined): FieldSet {
   if (set.nodes.size === 0) return EMPTY_SET;
   const nodes = new Map<string, FieldNode>();
-  for (const [text, node] of set.nodes) {
+  for (const [key, node] of set.nodes) {
     const isField = node.element.kind === "field" && schema !== undefined;
     const isDeclared = isField && schema.properties.has(node.element.name);
-    nodes.set(text, {
+    nodes.set(key, {
       element: node.element,
       isMember: node.isMember || isDeclared,
-      children: nameDeclaredFields(node.children, schemaBelow(schema, node.element)),
+      children: ensureNamedFieldsAreMembers(node.children, childSchema(schema, node.element)),
     });
   }
   return { nodes };
 }
 
-function schemaBelow(schema: Schema | undefined, element: PathElement): Schema | undefined {
+function childSchema(schema: Schema | undefined, element: PathElement): Schema | undefined {
   if (schema === undefined) return undefined;
   return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
 }
 
 /** Removes the paths of a set from an object. An emptied list or map becomes null. */
 export function removePaths(object: JsonObject, set: FieldSet, schema: Schema): JsonObject {
-  const rest = removeBelow(object, set, schema);
-  return isJsonObject(rest) ? rest : {};
+  const pruned = removeChildPaths(object, set, schema);
+  return isJsonObject(pruned) ? pruned : {};
 }
 
-function removeBelow(value: Json, set: FieldSet, schema: Schema | undefined): Json {
+function removeChildPaths(value: Json, set: FieldSet, schema: Schema | undefined): Json {
   if (set.nodes.size === 0) return value;
-  const typed = typeValue(value, schema);
-  switch (typed.kind) {
+  const typedValue = classifyValue(value, schema);
+  switch (typedValue.kind) {
     case "leaf":
-      return leafWithout(value);
+      return pruneLeaf(value);
     case "list":
-      return orNull(
-        typed.items.flatMap((item) => {
-          const found = itemElement(item, typed.schema);
-          const node = found.kind === "element" ? set.nodes.get(found.text) : undefined;
+      return nullIfEmpty(
+        typedValue.items.flatMap((item) => {
+          const identified = itemElement(item, typedValue.schema);
+          const node = identified.kind === "element" ? set.nodes.get(identified.key) : undefined;
           if (node === undefined) return [item];
-          return node.isMember ? [] : [removeBelow(item, node.children, typed.schema.items)];
+          return node.isMember
+            ? []
+            : [removeChildPaths(item, node.children, typedValue.schema.items)];
         }),
       );
     case "map":
-      return removeFields(typed.fields, set, typed.schema);
+      return removeFields(typedValue.fields, set, typedValue.schema);
   }
 }
 
@@ -106,7 +115,7 @@ function removeFields(fields: JsonObject, set: FieldSet, schema: Schema): Json {
     const node = set.nodes.get(`f:${name}`);
     if (node === undefined) return [[name, value]];
     if (node.isMember) return [];
-    return [[name, removeBelow(value, node.children, fieldTypeOf(schema, name).schema)]];
+    return [[name, removeChildPaths(value, node.children, fieldTypeOf(schema, name).schema)]];
   });
   return kept.length === 0 ? null : Object.fromEntries(kept);
 }
@@ -115,10 +124,10 @@ function removeFields(fields: JsonObject, set: FieldSet, schema: Schema): Json {
  * Removes paths below a leaf. A scalar is unchanged. An atomic value becomes null, because it
  * cannot be removed in part.
  */
-function leafWithout(value: Json): Json {
+function pruneLeaf(value: Json): Json {
   return typeof value === "object" ? null : value;
 }
 
-function orNull(items: readonly Json[]): Json {
+function nullIfEmpty(items: readonly Json[]): Json {
   return items.length === 0 ? null : items;
 }

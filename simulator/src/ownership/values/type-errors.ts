@@ -6,9 +6,9 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { goSyntax, goText, goTypeName } from "../../schema/scalars/go-text.ts";
+import { formatGoSyntax, formatGoValue, goTypeName } from "../../schema/scalars/go-text.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldPathText } from "./field-sets.ts";
+import { formatFieldPath } from "./field-sets.ts";
 import { fieldTypeOf, itemElement } from "./typed-value.ts";
 
 interface CheckOptions {
@@ -43,24 +43,24 @@ function checkValue(node: TypedNode, options: CheckOptions): readonly string[] {
   if (schema.type === "object") {
     return isJsonObject(value)
       ? checkFields(value, node, options)
-      : [errorAt(node, `expected map, got &{${goText(value)}}`)];
+      : [errorAt(node, `expected map, got &{${formatGoValue(value)}}`)];
   }
   if (schema.type === "array") {
     return isJsonList(value)
       ? checkItems(value, node, options)
-      : [errorAt(node, `expected list, got &{${goText(value)}}`)];
+      : [errorAt(node, `expected list, got &{${formatGoValue(value)}}`)];
   }
-  const wanted = wrongScalar(node);
-  return wanted === undefined ? [] : [errorAt(node, wanted)];
+  const message = scalarTypeError(node);
+  return message === undefined ? [] : [errorAt(node, message)];
 }
 
-function wrongScalar({ value, schema }: TypedNode): string | undefined {
+function scalarTypeError({ value, schema }: TypedNode): string | undefined {
   const { type, format } = schema;
   if (type === "string" && format !== "quantity" && typeof value !== "string") {
-    return `expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`;
+    return `expected string, got &value.valueUnstructured{Value:${formatGoSyntax(value)}}`;
   }
   if (type === "boolean" && typeof value !== "boolean") {
-    return `expected boolean, got &{${goText(value)}}`;
+    return `expected boolean, got &{${formatGoValue(value)}}`;
   }
   if ((type === "integer" || type === "number") && typeof value !== "number") {
     return `expected numeric (int or float), got ${goTypeName(value)}`;
@@ -75,14 +75,14 @@ function checkFields(
 ): readonly string[] {
   const errors: string[] = [];
   for (const name of Object.keys(fields).toSorted(compareText)) {
-    const below: FieldPath = [...path, { kind: "field", name }];
+    const childPath: FieldPath = [...path, { kind: "field", name }];
     const type = fieldTypeOf(schema, name).schema;
     const value = fields[name] ?? null;
     if (type === undefined) {
       if (options.isLive) continue;
-      return [...errors, `${fieldPathText(below)}: field not declared in schema`];
+      return [...errors, `${formatFieldPath(childPath)}: field not declared in schema`];
     }
-    errors.push(...checkValue({ value, schema: type, path: below }, options));
+    errors.push(...checkValue({ value, schema: type, path: childPath }, options));
   }
   return errors;
 }
@@ -97,25 +97,27 @@ function checkItems(
   const seen = new Set<string>();
   const errors: string[] = [];
   for (const [index, value] of items.entries()) {
-    const found: ReturnType<typeof itemElement> =
+    const identified: ReturnType<typeof itemElement> =
       schema.listType === "atomic"
-        ? { kind: "element", element: { kind: "index", index }, text: String(index) }
+        ? { kind: "element", element: { kind: "index", index }, key: String(index) }
         : itemElement(value, schema);
-    if (found.kind === "fault") {
-      return [...errors, errorAt(node, `element ${index}: ${found.what}`)];
+    if (identified.kind === "fault") {
+      return [...errors, errorAt(node, `element ${index}: ${identified.message}`)];
     }
-    if (seen.has(found.text) && !options.isLive) {
-      errors.push(errorAt(node, `duplicate entries for key ${fieldPathText([found.element])}`));
+    if (seen.has(identified.key) && !options.isLive) {
+      errors.push(
+        errorAt(node, `duplicate entries for key ${formatFieldPath([identified.element])}`),
+      );
     }
-    seen.add(found.text);
+    seen.add(identified.key);
     if (itemSchema === undefined) continue;
     errors.push(
-      ...checkValue({ value, schema: itemSchema, path: [...path, found.element] }, options),
+      ...checkValue({ value, schema: itemSchema, path: [...path, identified.element] }, options),
     );
   }
   return errors;
 }
 
-function errorAt({ path }: TypedNode, what: string): string {
-  return path.length === 0 ? what : `${fieldPathText(path)}: ${what}`;
+function errorAt({ path }: TypedNode, message: string): string {
+  return path.length === 0 ? message : `${formatFieldPath(path)}: ${message}`;
 }

@@ -1,4 +1,4 @@
-import { elementText, type PathElement } from "../../../../src/core/drift/ownership/fields/path.ts";
+import { elementKey, type PathElement } from "../../../../src/core/drift/ownership/fields/path.ts";
 import { compareText } from "../../../../src/core/model/base/text.ts";
 import {
   isJsonList,
@@ -6,7 +6,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { makeSchema, type Schema } from "../../schema/schema.ts";
+import { createSchema, type Schema } from "../../schema/schema.ts";
 
 /**
  * A value classified for ownership. A leaf is owned whole: a scalar, an atomic value, or a value of
@@ -26,16 +26,16 @@ interface FieldType {
 }
 
 /** The schema of untyped content. Its maps are owned by key, and its lists whole. */
-const DEDUCED: Schema = makeSchema({ type: "any", isOpen: true });
+const DEDUCED: Schema = createSchema({ type: "any", preservesUnknownFields: true });
 const NO_FIELDS: JsonObject = {};
-const FREE_KEY: FieldType = { schema: DEDUCED, isDeclared: false };
+const UNTYPED_KEY: FieldType = { schema: DEDUCED, isDeclared: false };
 const UNKNOWN_FIELD: FieldType = { schema: undefined, isDeclared: false };
 
 /**
  * How a value is owned and merged.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
  */
-export function typeValue(value: Json, schema: Schema | undefined): TypedValue {
+export function classifyValue(value: Json, schema: Schema | undefined): TypedValue {
   if (schema?.type === "array" && schema.listType !== "atomic") {
     if (isJsonList(value)) return { kind: "list", items: value, schema };
     if (value === null) return { kind: "list", items: [], schema };
@@ -51,7 +51,7 @@ export function fieldTypeOf(schema: Schema, name: string): FieldType {
   const declared = schema.properties.get(name);
   if (declared !== undefined) return { schema: declared, isDeclared: true };
   if (schema.values !== undefined) return { schema: schema.values, isDeclared: false };
-  return isOpenMap(schema) ? FREE_KEY : UNKNOWN_FIELD;
+  return isOpenMap(schema) ? UNTYPED_KEY : UNKNOWN_FIELD;
 }
 
 /** Whether the schema allows any type, so that the structure is deduced from the value. */
@@ -66,14 +66,16 @@ function isGranularMap(schema: Schema): boolean {
 
 /** An object without declared properties accepts any key. */
 function isOpenMap(schema: Schema): boolean {
-  return schema.isOpen || (schema.properties.size === 0 && schema.values === undefined);
+  return (
+    schema.preservesUnknownFields || (schema.properties.size === 0 && schema.values === undefined)
+  );
 }
 
 /** The path element that identifies a list item. */
 type ItemElement =
-  | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
+  | { readonly kind: "element"; readonly element: PathElement; readonly key: string }
   /** The item is not valid in this list. */
-  | { readonly kind: "fault"; readonly what: string };
+  | { readonly kind: "fault"; readonly message: string };
 
 /**
  * Identifies an item of a set or keyed list. An omitted key takes its default, and an item needs at
@@ -101,8 +103,8 @@ function keyedElement(item: Json, list: Schema): ItemElement {
 }
 
 function keyOf(item: JsonObject, name: string, list: Schema): Json | undefined {
-  const written = Object.hasOwn(item, name) ? item[name] : undefined;
-  return written ?? (written === null ? null : list.items?.properties.get(name)?.defaultValue);
+  const declared = Object.hasOwn(item, name) ? item[name] : undefined;
+  return declared ?? (declared === null ? null : list.items?.properties.get(name)?.defaultValue);
 }
 
 function setElement(item: Json): ItemElement {
@@ -119,9 +121,9 @@ function setElement(item: Json): ItemElement {
 }
 
 function elementOf(element: PathElement): ItemElement {
-  return { kind: "element", element, text: elementText(element) };
+  return { kind: "element", element, key: elementKey(element) };
 }
 
-function invalidItem(what: string): ItemElement {
-  return { kind: "fault", what };
+function invalidItem(message: string): ItemElement {
+  return { kind: "fault", message };
 }

@@ -11,22 +11,24 @@ import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { BodyType } from "./body-type.ts";
 import { scanJson } from "./json-scan.ts";
-import { nonObjectType, objectOf } from "./parsed-body.ts";
+import { nonObjectType, objectOrEmpty } from "./parsed-body.ts";
 
 const VERSION_STRUCT = String.raw`struct { APIVersion string "json:\"apiVersion,omitempty\""; Kind string "json:\"kind,omitempty\"" }`;
 
 /** The error if apiVersion and kind cannot be read, or `undefined`. */
 export function typeMetaDecodeError(value: Json): string | undefined {
-  const shape = nonObjectType(value);
-  if (shape !== undefined) {
-    return typeMetaError(`json: cannot unmarshal ${shape} into Go value of type ${VERSION_STRUCT}`);
+  const jsonType = nonObjectType(value);
+  if (jsonType !== undefined) {
+    return typeMetaError(
+      `json: cannot unmarshal ${jsonType} into Go value of type ${VERSION_STRUCT}`,
+    );
   }
   for (const field of ["apiVersion", "kind"]) {
-    const written = objectOf(value)[field];
-    if (written === undefined || written === null || typeof written === "string") continue;
-    const what = isJsonObject(written) ? "object" : (nonObjectType(written) ?? "");
+    const declared = objectOrEmpty(value)[field];
+    if (declared === undefined || declared === null || typeof declared === "string") continue;
+    const actualType = isJsonObject(declared) ? "object" : (nonObjectType(declared) ?? "");
     return typeMetaError(
-      `json: cannot unmarshal ${what} into Go struct field .${field} of type string`,
+      `json: cannot unmarshal ${actualType} into Go struct field .${field} of type string`,
     );
   }
   const apiVersion = textAt(value, "apiVersion") ?? "";
@@ -42,20 +44,20 @@ export function typeMetaError(reason: string): string {
 
 /** The error if an object declares another type than the expected built-in one, or `undefined`. */
 export function typeMismatchError(
-  written: JsonObject,
+  declared: JsonObject,
   { type, catalogue }: { type: BodyType; catalogue: Catalogue },
 ): string | undefined {
-  const { kind, apiVersion } = typeMetaOf(written);
+  const { kind, apiVersion } = typeMetaOf(declared);
   if (kind === type.kind && apiVersion === apiVersionOf(type)) return undefined;
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
   const unknown = `converting (${version}.${kind}) to (${internalName(type)}): unknown conversion`;
   if (isList({ group, version, kind }, catalogue)) return unknown;
-  const known = catalogue.ofKind({ group, version, kind });
-  if (known === undefined || known.isCustom) {
+  const resource = catalogue.ofKind({ group, version, kind });
+  if (resource === undefined || resource.isCustom) {
     return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:110"`;
   }
   // The real server decodes it as its declared type before it notices the mismatch.
-  const { wrong: error } = decodeObject(written, known.schema);
+  const { decodeError: error } = decodeObject(declared, resource.schema);
   return error ?? unknown;
 }
 
@@ -77,12 +79,12 @@ function isList(
 }
 
 /** The real server's message for a custom object without a kind. */
-export function missingKind(text: string): string {
+export function missingKindMessage(text: string): string {
   return `Object 'Kind' is missing in '${text}'`;
 }
 
 /** The error for a custom object of another kind. */
-export function wrongKind(
+export function wrongKindError(
   object: JsonObject,
   { type, kind }: { type: Pick<BodyType, "group" | "kind">; kind: string },
 ): StatusError {
@@ -94,14 +96,14 @@ export function wrongKind(
 
 /** The real server's internal type name: `apps.Deployment`. */
 function internalName({ group, kind }: BodyType): string {
-  const [folder = ""] = (group === "" ? "core" : group).split(".");
-  return `${folder}.${kind}`;
+  const [goPackage = ""] = (group === "" ? "core" : group).split(".");
+  return `${goPackage}.${kind}`;
 }
 
 /** The unknown and duplicate fields of a body. */
 interface StrictFindings {
   /** The JSON body, for ordering the errors. Empty for YAML. */
-  readonly text: string;
+  readonly body: string;
   readonly unknownFields: readonly string[];
   readonly duplicates: ReadonlyMap<string, number>;
   /** Custom resources are pruned only after decoding, which changes the order of errors. */
@@ -118,9 +120,9 @@ export function strictErrors(strictFindings: StrictFindings): readonly string[] 
   const duplicate = duplicateErrors(duplicates);
   if (unknown.length === 0) return duplicate;
   if (strictFindings.isCustom) return [...duplicate, ...unknown];
-  return duplicate.length + unknown.length === 1 || strictFindings.text === ""
+  return duplicate.length + unknown.length === 1 || strictFindings.body === ""
     ? [...unknown, ...duplicate]
-    : inOrderOfText({ ...strictFindings, duplicates });
+    : sortByPosition({ ...strictFindings, duplicates });
 }
 
 /** `duplicate field …` for each repeated key. */
@@ -148,14 +150,14 @@ function duplicatesInKnownFields({
 }
 
 /** Sorts the errors by their position in the body. */
-function inOrderOfText({ text, unknownFields, duplicates }: StrictFindings): readonly string[] {
-  const { offsets } = scanJson(text, { withOffsets: true });
-  const found = [
+function sortByPosition({ body, unknownFields, duplicates }: StrictFindings): readonly string[] {
+  const { offsets } = scanJson(body, { withOffsets: true });
+  const errors = [
     ...unknownFields.map((field) => ({
       text: `unknown field "${field}"`,
-      at: offsets.get(field) ?? 0,
+      offset: offsets.get(field) ?? 0,
     })),
-    ...[...duplicates].map(([field, at]) => ({ text: `duplicate field "${field}"`, at })),
+    ...[...duplicates].map(([field, offset]) => ({ text: `duplicate field "${field}"`, offset })),
   ];
-  return found.toSorted((a, b) => a.at - b.at).map((each) => each.text);
+  return errors.toSorted((a, b) => a.offset - b.offset).map((each) => each.text);
 }

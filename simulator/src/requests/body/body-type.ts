@@ -11,8 +11,12 @@ export interface BodyType {
 }
 
 /** The type of a built-in kind that is sent but not stored, such as `Scale`. @throws {Error} when the table has none. */
-export function bodyTypeOf(of: { group: string; version: string; kind: string }): BodyType {
-  const schema = loadKubernetesTypes().ofKind(of);
-  if (schema === undefined) throw new Error(`the table of types has no ${of.kind}`);
-  return { ...of, schema, isCustom: false };
+export function bodyTypeOf(groupVersionKind: {
+  group: string;
+  version: string;
+  kind: string;
+}): BodyType {
+  const schema = loadKubernetesTypes().ofKind(groupVersionKind);
+  if (schema === undefined) throw new Error(`the table of types has no ${groupVersionKind.kind}`);
+  return { ...groupVersionKind, schema, isCustom: false };
 }

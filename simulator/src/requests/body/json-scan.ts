@@ -3,7 +3,7 @@ import type { Step } from "../../../../src/core/model/object/json.ts";
 /** The details of a JSON text that `JSON.parse` does not report. */
 interface JsonScan {
   /** The syntax error, in the words of Go's decoder. `undefined` for valid JSON. */
-  readonly wrong: string | undefined;
+  readonly error: string | undefined;
   /** The paths of duplicate keys in document order, each with the offset of its repetition. */
   readonly duplicates: ReadonlyMap<string, number>;
   /**
@@ -18,11 +18,11 @@ interface JsonScan {
  * stack.
  */
 const DEPTH_MAX = 1_000;
-const END = "unexpected end of JSON input";
+const UNEXPECTED_END = "unexpected end of JSON input";
 
 const SPACE = /[ \t\n\r]*/y;
 // oxlint-disable-next-line no-control-regex -- JSON forbids exactly these characters in a string
-const PLAIN = /[^"\\\u0000-\u001f]*/y;
+const UNESCAPED_CHARACTERS = /[^"\\\u0000-\u001f]*/y;
 const DIGITS = /[0-9]*/y;
 /** Matches the error locations that are inside a token. */
 const INSIDE_TOKEN = /numeric literal|in literal|escape/;
@@ -38,8 +38,8 @@ interface Scan {
   readonly duplicates: Map<string, number>;
   /** `undefined` if offsets were not requested. */
   readonly offsets: Map<string, number> | undefined;
-  at: number;
-  wrong: string | undefined;
+  offset: number;
+  error: string | undefined;
 }
 
 /**
@@ -49,21 +49,21 @@ interface Scan {
 export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }): JsonScan {
   const offsets = withOffsets ? new Map<string, number>() : undefined;
   const duplicates = new Map<string, number>();
-  const scan: Scan = { text, path: [], duplicates, offsets, at: 0, wrong: undefined };
+  const scan: Scan = { text, path: [], duplicates, offsets, offset: 0, error: undefined };
   if (scanValue(scan)) {
     skip(scan, SPACE);
-    if (scan.at < text.length) fail(scan, "after top-level value");
+    if (scan.offset < text.length) fail(scan, "after top-level value");
   }
-  return { wrong: scan.wrong, duplicates, offsets: offsets ?? new Map() };
+  return { error: scan.error, duplicates, offsets: offsets ?? new Map() };
 }
 
 /** Returns whether a valid value follows. If not, `scan.error` is set. */
 function scanValue(scan: Scan): boolean {
   skip(scan, SPACE);
-  const first = scan.text[scan.at] ?? "";
+  const first = scan.text[scan.offset] ?? "";
   if (first === "{") return scanObject(scan);
   if (first === "[") return scanList(scan);
-  if (first === '"') return scanText(scan) !== undefined;
+  if (first === '"') return scanString(scan) !== undefined;
   if (first === "-" || isDigit(first)) return scanNumber(scan);
   const literal = LITERALS.get(first);
   return literal === undefined
@@ -73,21 +73,21 @@ function scanValue(scan: Scan): boolean {
 
 function scanObject(scan: Scan): boolean {
   if (isTooDeep(scan)) return false;
-  scan.at += 1;
+  scan.offset += 1;
   skip(scan, SPACE);
   if (consume(scan, "}")) return true;
   const keys = new Set<string>();
   for (;;) {
     skip(scan, SPACE);
-    if (scan.text[scan.at] !== '"') {
+    if (scan.text[scan.offset] !== '"') {
       return fail(scan, "looking for beginning of object key string");
     }
-    const key = scanText(scan);
+    const key = scanString(scan);
     if (key === undefined) return false;
     skip(scan, SPACE);
     if (!consume(scan, ":")) return fail(scan, "after object key");
     scan.path.push(key);
-    noteKey(scan, keys.has(key));
+    recordKey(scan, keys.has(key));
     keys.add(key);
     if (!scanValue(scan)) return false;
     scan.path.pop();
@@ -97,16 +97,16 @@ function scanObject(scan: Scan): boolean {
   }
 }
 
-function noteKey({ path, duplicates, offsets, at }: Scan, isRepeated: boolean): void {
+function recordKey({ path, duplicates, offsets, offset }: Scan, isRepeated: boolean): void {
   if (!isRepeated && offsets === undefined) return;
-  const field = fieldText(path);
-  if (isRepeated && !duplicates.has(field)) duplicates.set(field, at);
-  if (offsets !== undefined && !offsets.has(field)) offsets.set(field, at);
+  const field = formatPath(path);
+  if (isRepeated && !duplicates.has(field)) duplicates.set(field, offset);
+  if (offsets !== undefined && !offsets.has(field)) offsets.set(field, offset);
 }
 
 function scanList(scan: Scan): boolean {
   if (isTooDeep(scan)) return false;
-  scan.at += 1;
+  scan.offset += 1;
   skip(scan, SPACE);
   if (consume(scan, "]")) return true;
   for (let index = 0; ; index += 1) {
@@ -120,11 +120,11 @@ function scanList(scan: Scan): boolean {
 }
 
 /** Returns the string's value, or `undefined` after an error. */
-function scanText(scan: Scan): string | undefined {
-  const start = scan.at;
-  scan.at += 1;
+function scanString(scan: Scan): string | undefined {
+  const start = scan.offset;
+  scan.offset += 1;
   for (;;) {
-    skip(scan, PLAIN);
+    skip(scan, UNESCAPED_CHARACTERS);
     if (consume(scan, '"')) break;
     if (!consume(scan, "\\")) {
       fail(scan, "in string literal");
@@ -132,27 +132,27 @@ function scanText(scan: Scan): string | undefined {
     }
     if (!scanEscape(scan)) return undefined;
   }
-  const token = scan.text.slice(start, scan.at);
+  const token = scan.text.slice(start, scan.offset);
   return token.includes("\\") ? String(JSON.parse(token)) : token.slice(1, -1);
 }
 
 function scanEscape(scan: Scan): boolean {
-  const escape = scan.text[scan.at] ?? "";
+  const escape = scan.text[scan.offset] ?? "";
   if (escape === "" || !'"\\/bfnrtu'.includes(escape)) return fail(scan, "in string escape code");
-  scan.at += 1;
+  scan.offset += 1;
   if (escape !== "u") return true;
   for (let count = 0; count < 4; count += 1) {
-    if (!/^[0-9a-fA-F]$/.test(scan.text[scan.at] ?? "")) {
+    if (!/^[0-9a-fA-F]$/.test(scan.text[scan.offset] ?? "")) {
       return fail(scan, "in \\u hexadecimal character escape");
     }
-    scan.at += 1;
+    scan.offset += 1;
   }
   return true;
 }
 
 function scanNumber(scan: Scan): boolean {
   consume(scan, "-");
-  if (!isDigit(scan.text[scan.at])) return fail(scan, "in numeric literal");
+  if (!isDigit(scan.text[scan.offset])) return fail(scan, "in numeric literal");
   if (!consume(scan, "0")) skip(scan, DIGITS);
   if (consume(scan, ".") && !scanDigits(scan, "after decimal point in numeric literal")) {
     return false;
@@ -162,8 +162,8 @@ function scanNumber(scan: Scan): boolean {
   return scanDigits(scan, "in exponent of numeric literal");
 }
 
-function scanDigits(scan: Scan, where: string): boolean {
-  if (!isDigit(scan.text[scan.at])) return fail(scan, where);
+function scanDigits(scan: Scan, errorContext: string): boolean {
+  if (!isDigit(scan.text[scan.offset])) return fail(scan, errorContext);
   skip(scan, DIGITS);
   return true;
 }
@@ -179,17 +179,19 @@ function scanLiteral(scan: Scan, literal: string): boolean {
 
 function isTooDeep(scan: Scan): boolean {
   if (scan.path.length < DEPTH_MAX) return false;
-  scan.wrong = "exceeded max depth";
+  scan.error = "exceeded max depth";
   return true;
 }
 
-function fail(scan: Scan, where: string): false {
+function fail(scan: Scan, errorContext: string): false {
   // At the end of the input, Go's decoder feeds itself a space, which is invalid only inside a
   // token.
-  const isSpaceBad = INSIDE_TOKEN.test(where);
-  const character = scan.text.codePointAt(scan.at) ?? (isSpaceBad ? 0x20 : undefined);
-  scan.wrong =
-    character === undefined ? END : `invalid character ${characterText(character)} ${where}`;
+  const isInsideToken = INSIDE_TOKEN.test(errorContext);
+  const character = scan.text.codePointAt(scan.offset) ?? (isInsideToken ? 0x20 : undefined);
+  scan.error =
+    character === undefined
+      ? UNEXPECTED_END
+      : `invalid character ${quoteCharacter(character)} ${errorContext}`;
   return false;
 }
 
@@ -197,7 +199,7 @@ function fail(scan: Scan, where: string): false {
  * Quotes a character as Go's decoder does. It reads bytes, so it reports the first byte of a
  * non-ASCII character.
  */
-function characterText(codePoint: number): string {
+function quoteCharacter(codePoint: number): string {
   const first =
     codePoint < 0x80 ? codePoint : (Buffer.from(String.fromCodePoint(codePoint))[0] ?? 0);
   const character = String.fromCodePoint(first);
@@ -206,13 +208,13 @@ function characterText(codePoint: number): string {
 }
 
 function skip(scan: Scan, pattern: RegExp): void {
-  pattern.lastIndex = scan.at;
-  scan.at += (pattern.exec(scan.text)?.[0] ?? "").length;
+  pattern.lastIndex = scan.offset;
+  scan.offset += (pattern.exec(scan.text)?.[0] ?? "").length;
 }
 
 function consume(scan: Scan, character: string): boolean {
-  if (scan.text[scan.at] !== character) return false;
-  scan.at += 1;
+  if (scan.text[scan.offset] !== character) return false;
+  scan.offset += 1;
   return true;
 }
 
@@ -221,7 +223,7 @@ function isDigit(character: string | undefined): boolean {
 }
 
 /** Formats a path as the real server's decoder does. */
-function fieldText(path: readonly Step[]): string {
+function formatPath(path: readonly Step[]): string {
   return path
     .map((step, index) => {
       if (typeof step === "number") return `[${String(step)}]`;

@@ -7,24 +7,24 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
-import { badRequest, type StatusError, unknownFormat } from "../../base/status-error.ts";
+import { badRequest, type StatusError, unsupportedMediaType } from "../../base/status-error.ts";
 import { type Catalogue, type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectCall } from "../call/object-call.ts";
-import { readOptions, type WriteOptions } from "../call/options.ts";
+import { parseWriteOptions, type WriteOptions } from "../call/options.ts";
 import {
-  missingKind,
+  missingKindMessage,
   strictErrors,
   typeMetaDecodeError,
   typeMetaError,
   typeMismatchError,
-  wrongKind,
+  wrongKindError,
 } from "./body-errors.ts";
 import { type BodyType } from "./body-type.ts";
 import {
   nonObjectType,
-  objectOf,
+  objectOrEmpty,
   type ParsedBody,
   parseJsonBody,
   parseYamlBody,
@@ -43,7 +43,7 @@ interface DecodedBody {
 }
 
 /** The most bytes of a body that an error message shows. */
-const SHOWN_MAX = 30;
+const EXCERPT_BYTES_MAX = 30;
 
 /**
  * Decodes the body of a create or update.
@@ -53,23 +53,26 @@ const SHOWN_MAX = 30;
  */
 function decodeObjectBody(call: ObjectCall, decodeOptions: DecodeOptions): DecodedBody {
   const { type, validation } = decodeOptions;
-  const parsed = parsedBody(call);
-  if (!parsed.ok) throw unrecognized(call, { type, why: parsed.wrong });
-  const mistyped = typeMetaDecodeError(parsed.value);
-  if (mistyped !== undefined) throw unrecognized(call, { type, why: mistyped });
-  const written = type.isCustom
+  const parsed = parseBody(call);
+  if (!parsed.ok) throw unrecognizedError(call, { type, reason: parsed.error });
+  const typeError = typeMetaDecodeError(parsed.value);
+  if (typeError !== undefined) throw unrecognizedError(call, { type, reason: typeError });
+  const declared = type.isCustom
     ? customObject(parsed.value, { call, type })
     : builtInObject(parsed.value, decodeOptions);
-  const { object, unknownFields, wrong: error } = decodeFields(written, type.schema);
-  if (error !== undefined) throw cannotBeHandled(type, { written, why: error });
-  const { duplicates, repeats } = parsed;
-  const text = call.contentType === "application/yaml" ? "" : call.body;
-  const strict = strictErrors({ text, unknownFields, duplicates, isCustom: type.isCustom });
-  if (validation === "Strict" && strict.length + repeats.length > 0) {
-    const reason = [...yamlErrors(repeats), ...strict].join(", ");
-    throw cannotBeHandled(type, { written, why: `strict decoding error: ${reason}` });
+  const { object, unknownFields, decodeError: error } = decodeFields(declared, type.schema);
+  if (error !== undefined) throw cannotBeHandledError(type, { declared, reason: error });
+  const { duplicates, duplicateKeyErrors } = parsed;
+  const body = call.contentType === "application/yaml" ? "" : call.body;
+  const strictMessages = strictErrors({ body, unknownFields, duplicates, isCustom: type.isCustom });
+  if (validation === "Strict" && strictMessages.length + duplicateKeyErrors.length > 0) {
+    const reason = [...yamlErrors(duplicateKeyErrors), ...strictMessages].join(", ");
+    throw cannotBeHandledError(type, { declared, reason: `strict decoding error: ${reason}` });
   }
-  return { object, warnings: validation === "Warn" ? [...repeats, ...strict] : [] };
+  return {
+    object,
+    warnings: validation === "Warn" ? [...duplicateKeyErrors, ...strictMessages] : [],
+  };
 }
 
 /**
@@ -77,10 +80,13 @@ function decodeObjectBody(call: ObjectCall, decodeOptions: DecodeOptions): Decod
  *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
-export function decodeFields(written: JsonObject, schema: Schema): ReturnType<typeof decodeObject> {
-  const decoded = decodeObject(written, schema);
-  const isReset = isJsonEqual(valueAt(written, "metadata", "managedFields"), []);
-  if (!isReset || decoded.wrong !== undefined) return decoded;
+export function decodeFields(
+  declared: JsonObject,
+  schema: Schema,
+): ReturnType<typeof decodeObject> {
+  const decoded = decodeObject(declared, schema);
+  const isReset = isJsonEqual(valueAt(declared, "metadata", "managedFields"), []);
+  if (!isReset || decoded.decodeError !== undefined) return decoded;
   const metadata = { ...objectAt(decoded.object, "metadata"), managedFields: [] };
   return { ...decoded, object: { ...decoded.object, metadata } };
 }
@@ -92,17 +98,17 @@ function yamlErrors(repeats: readonly string[]): readonly string[] {
 }
 
 /** Parses a JSON or YAML body. @throws {StatusError} 415. */
-export function parsedBody({ contentType, body }: ObjectCall): ParsedBody {
+export function parseBody({ contentType, body }: ObjectCall): ParsedBody {
   switch (contentType) {
     case "":
     case "application/json": {
       const parsed = parseJsonBody(body);
-      return parsed.ok ? parsed : { ok: false, wrong: typeMetaError(parsed.wrong) };
+      return parsed.ok ? parsed : { ok: false, error: typeMetaError(parsed.error) };
     }
     case "application/yaml":
       return parseYamlBody(body);
     default:
-      throw unknownFormat([
+      throw unsupportedMediaType([
         "application/json",
         "application/yaml",
         "application/vnd.kubernetes.protobuf",
@@ -110,9 +116,9 @@ export function parsedBody({ contentType, body }: ObjectCall): ParsedBody {
   }
 }
 
-function unrecognized(
+function unrecognizedError(
   { body }: ObjectCall,
-  { type, why: reason }: { type: BodyType; why: string },
+  { type, reason }: { type: BodyType; reason: string },
 ): StatusError {
   return badRequest(
     `the object provided is unrecognized (must be of type ${type.kind}): ${reason} (${excerpt(body)})`,
@@ -123,20 +129,20 @@ function unrecognized(
 function excerpt(body: string): string {
   if (body === "") return "<empty>";
   const bytes = Buffer.from(body);
-  const more = bytes.length > SHOWN_MAX ? " ..." : "";
-  const shown = bytes.subarray(0, SHOWN_MAX);
-  return (body.startsWith("{") ? shown.toString() : shown.toString("hex")) + more;
+  const ellipsis = bytes.length > EXCERPT_BYTES_MAX ? " ..." : "";
+  const prefix = bytes.subarray(0, EXCERPT_BYTES_MAX);
+  return (body.startsWith("{") ? prefix.toString() : prefix.toString("hex")) + ellipsis;
 }
 
 /** A missing apiVersion or kind defaults to that of the request's path. */
 function builtInObject(value: Json, { type, catalogue }: DecodeOptions): JsonObject {
-  const { kind: _kind, apiVersion: _version, ...rest } = objectOf(value);
-  const kind = writtenText(value, "kind") ?? type.kind;
-  const apiVersion = writtenText(value, "apiVersion") ?? apiVersionOf(type);
-  const written = { kind, apiVersion, ...rest };
-  const reason = typeMismatchError(written, { type, catalogue });
-  if (reason !== undefined) throw cannotBeHandled(type, { written, why: reason });
-  return written;
+  const { kind: _kind, apiVersion: _version, ...otherFields } = objectOrEmpty(value);
+  const kind = nonEmptyStringAt(value, "kind") ?? type.kind;
+  const apiVersion = nonEmptyStringAt(value, "apiVersion") ?? apiVersionOf(type);
+  const declared = { kind, apiVersion, ...otherFields };
+  const reason = typeMismatchError(declared, { type, catalogue });
+  if (reason !== undefined) throw cannotBeHandledError(type, { declared, reason });
+  return declared;
 }
 
 /** A custom object must declare its own apiVersion and kind. */
@@ -144,37 +150,38 @@ function customObject(
   value: Json,
   { call, type }: { call: ObjectCall; type: BodyType },
 ): JsonObject {
-  const kind = writtenText(value, "kind");
-  const apiVersion = writtenText(value, "apiVersion") ?? "";
-  if (kind === undefined) throw unrecognized(call, { type, why: missingKind(call.body) });
+  const kind = nonEmptyStringAt(value, "kind");
+  const apiVersion = nonEmptyStringAt(value, "apiVersion") ?? "";
+  if (kind === undefined)
+    throw unrecognizedError(call, { type, reason: missingKindMessage(call.body) });
   const expected = apiVersionOf(type);
   if (apiVersion !== expected) {
     throw badRequest(
       `the API version in the data (${apiVersion}) does not match the expected API version (${expected})`,
     );
   }
-  const object = objectOf(value);
-  if (kind !== type.kind) throw wrongKind(object, { type, kind });
+  const object = objectOrEmpty(value);
+  if (kind !== type.kind) throw wrongKindError(object, { type, kind });
   return object;
 }
 
 /** A string field, or `undefined` if it is missing or empty. */
-function writtenText(value: Json, field: string): string | undefined {
+function nonEmptyStringAt(value: Json, field: string): string | undefined {
   const text = textAt(value, field);
   return text === "" ? undefined : text;
 }
 
-function cannotBeHandled(
+function cannotBeHandledError(
   type: BodyType,
-  { written, why: reason }: { written: JsonObject; why: string },
+  { declared, reason }: { declared: JsonObject; reason: string },
 ): StatusError {
-  const [version = ""] = (textAt(written, "apiVersion") ?? "").split("/").slice(-1);
+  const [version = ""] = (textAt(declared, "apiVersion") ?? "").split("/").slice(-1);
   return badRequest(
-    `${textAt(written, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${reason}`,
+    `${textAt(declared, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${reason}`,
   );
 }
 
-interface Expected {
+interface ApplyExpectation {
   readonly apiVersion: string;
   readonly kind: string;
   readonly validation: WriteOptions["fieldValidation"];
@@ -185,32 +192,32 @@ interface Expected {
  *
  * @throws {StatusError} 400 if it is not an object of the kind, or has managedFields.
  */
-export function readApplied(
+export function parseApplyBody(
   call: ObjectCall,
-  { apiVersion, kind, validation }: Expected,
+  { apiVersion, kind, validation }: ApplyExpectation,
 ): { config: JsonObject; warnings: readonly string[] } {
   const parsed = parseYamlBody(call.body);
   if (!parsed.ok) {
-    throw badRequest(`error decoding YAML: error converting YAML to JSON: ${parsed.wrong}`);
+    throw badRequest(`error decoding YAML: error converting YAML to JSON: ${parsed.error}`);
   }
-  const { repeats } = parsed;
-  if (validation === "Strict" && repeats.length > 0) {
-    const [reason = ""] = yamlErrors(repeats);
+  const { duplicateKeyErrors } = parsed;
+  if (validation === "Strict" && duplicateKeyErrors.length > 0) {
+    const [reason = ""] = yamlErrors(duplicateKeyErrors);
     throw badRequest(`error strict decoding YAML: error converting YAML to JSON: ${reason}`);
   }
-  const shape = nonObjectType(parsed.value);
-  if (shape !== undefined) {
+  const jsonType = nonObjectType(parsed.value);
+  if (jsonType !== undefined) {
     throw badRequest(
-      `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${shape} into Go value of type map[string]interface {}`,
+      `error decoding YAML: error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${jsonType} into Go value of type map[string]interface {}`,
     );
   }
-  const object = objectOf(parsed.value);
+  const object = objectOrEmpty(parsed.value);
   checkType(object, { apiVersion, kind });
   const metadata = objectAt(object, "metadata") ?? {};
   if ((metadata["managedFields"] ?? null) !== null) {
     throw badRequest("metadata.managedFields must be nil");
   }
-  return { config: object, warnings: validation === "Warn" ? repeats : [] };
+  return { config: object, warnings: validation === "Warn" ? duplicateKeyErrors : [] };
 }
 
 function checkType(object: JsonObject, expected: { apiVersion: string; kind: string }): void {
@@ -221,12 +228,15 @@ function checkType(object: JsonObject, expected: { apiVersion: string; kind: str
 }
 
 /** The options and the decoded body of a create or an update. @throws {StatusError} */
-export function readWrite(
+export function decodeWriteRequest(
   call: ObjectCall,
   type: BodyType,
   context: ClusterContext,
 ): DecodedBody & { readonly options: WriteOptions } {
-  const options = readOptions(call, call.verb === "create" ? "CreateOptions" : "UpdateOptions");
+  const options = parseWriteOptions(
+    call,
+    call.verb === "create" ? "CreateOptions" : "UpdateOptions",
+  );
   const decodeOptions = { type, validation: options.fieldValidation, catalogue: context.catalogue };
   return { ...decodeObjectBody(call, decodeOptions), options };
 }

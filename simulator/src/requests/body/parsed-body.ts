@@ -19,21 +19,21 @@ export type ParsedBody =
       /**
        * The errors for duplicate keys of a YAML text, such as `line 4: key "b" already set in map`.
        */
-      readonly repeats: readonly string[];
+      readonly duplicateKeyErrors: readonly string[];
     }
-  | { readonly ok: false; readonly wrong: string };
+  | { readonly ok: false; readonly error: string };
 
 /** The token limit for a YAML body. Parsing this many takes up to a second. */
-const YAML_PIECES_MAX = 400_000;
+const YAML_TOKENS_MAX = 400_000;
 /** An integer this long may not fit a double, which the YAML parser rejects. */
 const LONG_NUMBER = /[0-9]{16}/;
 
 /** Parses JSON, with the error messages of Go's decoder. Integers beyond 2^53 lose precision. */
 export function parseJsonBody(text: string): ParsedBody {
-  const { wrong: error, duplicates } = scanJson(text, { withOffsets: false });
-  if (error !== undefined) return { ok: false, wrong: error };
+  const { error, duplicates } = scanJson(text, { withOffsets: false });
+  if (error !== undefined) return { ok: false, error };
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
-  return { ok: true, value: JSON.parse(text) as Json, duplicates, repeats: [] };
+  return { ok: true, value: JSON.parse(text) as Json, duplicates, duplicateKeyErrors: [] };
 }
 
 /**
@@ -44,17 +44,18 @@ export function parseJsonBody(text: string): ParsedBody {
 export function parseYamlBody(text: string): ParsedBody {
   const json = parseAsJson(text);
   if (json !== undefined) return json;
-  const [document] = parseYaml(text, YAML_PIECES_MAX, Number.POSITIVE_INFINITY);
-  if (document === undefined) return { ok: true, value: null, duplicates: new Map(), repeats: [] };
-  const repeats: string[] = [];
-  for (const { what, line, repeatedKey } of document.problems) {
+  const [document] = parseYaml(text, YAML_TOKENS_MAX, Number.POSITIVE_INFINITY);
+  if (document === undefined)
+    return { ok: true, value: null, duplicates: new Map(), duplicateKeyErrors: [] };
+  const duplicateKeyErrors: string[] = [];
+  for (const { what: description, line, repeatedKey } of document.problems) {
     if (repeatedKey === undefined) {
-      return { ok: false, wrong: `yaml: line ${String(line)}: ${what}` };
+      return { ok: false, error: `yaml: line ${String(line)}: ${description}` };
     }
-    repeats.push(`line ${String(line)}: key ${quoted(repeatedKey)} already set in map`);
+    duplicateKeyErrors.push(`line ${String(line)}: key ${quoted(repeatedKey)} already set in map`);
   }
   checkSize(document.value);
-  return { ok: true, value: document.value, duplicates: new Map(), repeats };
+  return { ok: true, value: document.value, duplicates: new Map(), duplicateKeyErrors };
 }
 
 /**
@@ -78,7 +79,7 @@ export function nonObjectType(value: Json): string | undefined {
 }
 
 /** An object, or an empty one for null. */
-export function objectOf(value: Json): JsonObject {
+export function objectOrEmpty(value: Json): JsonObject {
   return isJsonObject(value) ? value : {};
 }
 
@@ -95,17 +96,17 @@ const SIZE_MAX = 3 * 1024 * 1024;
  */
 export function checkSize(value: Json): void {
   let size = 0;
-  const waiting: Json[] = [value];
-  for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
-    size += ownSize(next);
+  const stack: Json[] = [value];
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
+    size += shallowSize(next);
     if (size > SIZE_MAX) throw tooLargeToStore();
-    if (isJsonList(next)) for (const item of next) waiting.push(item);
-    else if (isJsonObject(next)) for (const member of Object.values(next)) waiting.push(member);
+    if (isJsonList(next)) for (const item of next) stack.push(item);
+    else if (isJsonObject(next)) for (const member of Object.values(next)) stack.push(member);
   }
 }
 
 /** The value's approximate JSON length, without its children. */
-function ownSize(value: Json): number {
+function shallowSize(value: Json): number {
   if (typeof value === "string") return value.length + 2;
   if (isJsonList(value)) return value.length + 2;
   if (!isJsonObject(value)) return 1;

@@ -22,18 +22,18 @@ export function locationOf({ resource, namespace, name }: ObjectCall): ObjectLoc
  * Converts a stored object to the resource's version. For a CRD, that version's schema prunes
  * unknown fields and adds its defaults on every read.
  */
-export function inVersion(object: JsonObject, resource: Resource): JsonObject {
+export function convertToVersion(object: JsonObject, resource: Resource): JsonObject {
   const apiVersion = apiVersionOf(resource);
-  const named = object["apiVersion"] === apiVersion ? object : { ...object, apiVersion };
-  if (!resource.isCustom) return named;
+  const converted = object["apiVersion"] === apiVersion ? object : { ...object, apiVersion };
+  if (!resource.isCustom) return converted;
   const { schema, strategy } = resource;
-  return strategy.setDefaults(decodeObject(named, schema).object);
+  return strategy.setDefaults(decodeObject(converted, schema).object);
 }
 
 /** The request's stored object in the request's version, or `undefined`. */
 export function findLive(call: ObjectCall, context: ClusterContext): JsonObject | undefined {
   const stored = context.store.get(locationOf(call));
-  return stored === undefined ? undefined : inVersion(stored, call.resource);
+  return stored === undefined ? undefined : convertToVersion(stored, call.resource);
 }
 
 /**
@@ -51,12 +51,13 @@ export function requireLive(call: ObjectCall, context: ClusterContext): JsonObje
  *
  * @throws {StatusError} 400 if the body names another namespace.
  */
-export function matchNamespace(object: JsonObject, call: ObjectCall): JsonObject {
-  const written = textAt(object, "metadata", "namespace");
+export function ensureNamespaceMatches(object: JsonObject, call: ObjectCall): JsonObject {
+  const bodyNamespace = textAt(object, "metadata", "namespace");
   const { namespace: _, ...metadata } = objectAt(object, "metadata") ?? {};
-  if (!call.resource.isNamespaced) return written === undefined ? object : { ...object, metadata };
-  if (written === call.namespace) return object;
-  if (written !== undefined && written !== "") {
+  if (!call.resource.isNamespaced)
+    return bodyNamespace === undefined ? object : { ...object, metadata };
+  if (bodyNamespace === call.namespace) return object;
+  if (bodyNamespace !== undefined && bodyNamespace !== "") {
     throw badRequest(
       "the namespace of the provided object does not match the namespace sent on the request",
     );
@@ -68,8 +69,8 @@ export function matchNamespace(object: JsonObject, call: ObjectCall): JsonObject
  * Like `ensureNamespaceMatches`, and also checks the name against the path.
  * @throws {StatusError} 400.
  */
-export function matchIdentity(object: JsonObject, call: ObjectCall): JsonObject {
-  const matched = matchNamespace(object, call);
+export function ensureIdentityMatches(object: JsonObject, call: ObjectCall): JsonObject {
+  const matched = ensureNamespaceMatches(object, call);
   const name = textAt(object, "metadata", "name") ?? "";
   if (name === call.name) return matched;
   throw badRequest(
@@ -80,7 +81,7 @@ export function matchIdentity(object: JsonObject, call: ObjectCall): JsonObject 
 }
 
 /** The etcd prefixes that differ from the resource's name. */
-const FOLDERS: ReadonlyMap<string, string> = new Map([
+const ETCD_PREFIXES: ReadonlyMap<string, string> = new Map([
   ["services", "services/specs"],
   ["endpoints", "services/endpoints"],
   ["nodes", "minions"],
@@ -100,21 +101,23 @@ export function checkUid(call: ObjectCall, { uid, live }: { uid: string; live: J
   const { resource, name } = call;
   throw conflict(resource, {
     name,
-    why: `StorageError: invalid object, Code: 4, Key: ${storageKey(call)}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${actual}`,
+    detail: `StorageError: invalid object, Code: 4, Key: ${storageKey(call)}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${actual}`,
   });
 }
 
 /** The error for a body with a uid when the object does not exist. */
-export function missingUid({ resource, name }: ObjectCall, uid: string): StatusError {
+export function uidMismatchError({ resource, name }: ObjectCall, uid: string): StatusError {
   return conflict(resource, {
     name,
-    why: `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`,
+    detail: `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`,
   });
 }
 
 /** The real server's etcd key, which its error message includes. */
 function storageKey({ resource, namespace, name }: ObjectCall): string {
   const { group, plural, isCustom, isNamespaced } = resource;
-  const folder = isCustom ? `${group}/${plural}` : (FOLDERS.get(groupResource(resource)) ?? plural);
-  return ["/registry", folder, ...(isNamespaced ? [namespace] : []), name].join("/");
+  const prefix = isCustom
+    ? `${group}/${plural}`
+    : (ETCD_PREFIXES.get(groupResource(resource)) ?? plural);
+  return ["/registry", prefix, ...(isNamespaced ? [namespace] : []), name].join("/");
 }

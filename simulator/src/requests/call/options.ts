@@ -8,7 +8,7 @@ import {
   required,
   tooManyBytes,
 } from "../../base/field-error.ts";
-import { quotedText } from "../../base/quoted-text.ts";
+import { goQuote } from "../../base/quoted-text.ts";
 import { badRequest } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "./object-call.ts";
@@ -34,30 +34,30 @@ const APPLY_TYPES: ReadonlySet<string> = new Set([APPLY_PATCH, "application/appl
  * @throws {StatusError} 422, listing each invalid option.
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#field-validation
  */
-export function readOptions(call: ObjectCall, kind: OptionsKind): WriteOptions {
+export function parseWriteOptions(call: ObjectCall, kind: OptionsKind): WriteOptions {
   const { query } = call;
   const errors = [
-    ...(kind === "PatchOptions" ? errorsOfPatch(call) : []),
-    ...errorsOfManager(query.get("fieldManager") ?? ""),
-    ...errorsOfDryRun(query.getAll("dryRun")),
-    ...errorsOfValidation(query.get("fieldValidation") ?? ""),
+    ...(kind === "PatchOptions" ? patchOptionErrors(call) : []),
+    ...fieldManagerErrors(query.get("fieldManager") ?? ""),
+    ...dryRunErrors(query.getAll("dryRun")),
+    ...fieldValidationErrors(query.get("fieldValidation") ?? ""),
   ];
   if (errors.length > 0) throw invalidObject({ group: "meta.k8s.io", kind, name: "" }, errors);
   return {
     isDryRun: query.has("dryRun"),
     manager: managerOf(call),
     fieldValidation: validationOf(query.get("fieldValidation")),
-    force: isTrue(query.get("force")),
+    force: parseBooleanParameter(query.get("force")),
   };
 }
 
 /** Validates `dryRun`, which deletes also accept. */
-export function errorsOfDryRun(values: readonly string[]): readonly FieldError[] {
+export function dryRunErrors(values: readonly string[]): readonly FieldError[] {
   if (values.every((value) => value === "All")) return [];
   return [notSupported("dryRun", values, ["All"])];
 }
 
-function errorsOfPatch({ query, contentType }: ObjectCall): readonly FieldError[] {
+function patchOptionErrors({ query, contentType }: ObjectCall): readonly FieldError[] {
   if (!APPLY_TYPES.has(contentType)) {
     return query.has("force")
       ? [forbidden("force", "may not be specified for non-apply patch")]
@@ -67,17 +67,17 @@ function errorsOfPatch({ query, contentType }: ObjectCall): readonly FieldError[
   return [required("fieldManager", "is required for apply patch")];
 }
 
-function errorsOfManager(manager: string): readonly FieldError[] {
+function fieldManagerErrors(manager: string): readonly FieldError[] {
   if (utf8Size(manager) > MANAGER_SIZE_MAX) return [tooManyBytes("fieldManager", MANAGER_SIZE_MAX)];
   let position = 0;
   for (const character of manager) {
-    if (!isPrintable(character)) return [unprintable(manager, { character, position })];
+    if (!isPrintable(character)) return [unprintableError(manager, { character, position })];
     position += utf8Size(character);
   }
   return [];
 }
 
-function unprintable(
+function unprintableError(
   manager: string,
   { character, position }: { character: string; position: number },
 ): FieldError {
@@ -90,7 +90,7 @@ function isPrintable(character: string): boolean {
   return character === " " || !/[\p{C}\p{Z}]/u.test(character);
 }
 
-function errorsOfValidation(value: string): readonly FieldError[] {
+function fieldValidationErrors(value: string): readonly FieldError[] {
   if (VALIDATIONS.includes(value)) return [];
   return [notSupported("fieldValidation", value, VALIDATIONS)];
 }
@@ -100,21 +100,21 @@ function validationOf(value: string | null): WriteOptions["fieldValidation"] {
 }
 
 function managerOf({ query, userAgent }: ObjectCall): string {
-  const named = query.get("fieldManager") ?? "";
-  if (named !== "") return named;
+  const explicitName = query.get("fieldManager") ?? "";
+  if (explicitName !== "") return explicitName;
   const agent = userAgent.split("/", 1)[0] ?? "";
   return Array.from(agent).filter(isPrintable).join("").slice(0, MANAGER_SIZE_MAX);
 }
 
 /** Parses a boolean query parameter. Only `0` and `false` are false. */
-export function isTrue(value: string | null): boolean {
+export function parseBooleanParameter(value: string | null): boolean {
   return value !== null && value !== "0" && value.toLowerCase() !== "false";
 }
 
 /** Parses an integer query parameter. @throws {StatusError} 400. */
 export function parseInteger(text: string): number {
   if (/^[-+]?[0-9]+$/.test(text)) return Number(text);
-  throw badRequest(`strconv.ParseInt: parsing ${quotedText(text)}: invalid syntax`);
+  throw badRequest(`strconv.ParseInt: parsing ${goQuote(text)}: invalid syntax`);
 }
 
 export interface WriteRequest {

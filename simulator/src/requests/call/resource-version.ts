@@ -1,22 +1,22 @@
-import { quotedText } from "../../base/quoted-text.ts";
-import { internalError, StatusError } from "../../base/status-error.ts";
+import { goQuote } from "../../base/quoted-text.ts";
+import { unclassifiedError, StatusError } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 
 /** Digits of a 64-bit number. */
 const VERSION = /^[0-9]{1,20}$/;
 
 /** Go's error message for an invalid resourceVersion. `undefined` if it is valid or empty. */
-export function versionError(resourceVersion: string): string | undefined {
+export function resourceVersionError(resourceVersion: string): string | undefined {
   return resourceVersion === "" || VERSION.test(resourceVersion)
     ? undefined
-    : `strconv.ParseUint: parsing ${quotedText(resourceVersion)}: invalid syntax`;
+    : `strconv.ParseUint: parsing ${goQuote(resourceVersion)}: invalid syntax`;
 }
 
 /** Parses a resourceVersion. An empty one is 0. @throws {StatusError} 500 if it is invalid. */
-export function readVersion(resourceVersion: string): number {
-  const error = versionError(resourceVersion);
+export function parseResourceVersion(resourceVersion: string): number {
+  const error = resourceVersionError(resourceVersion);
   if (error === undefined) return Number(resourceVersion);
-  throw internalError(`resourceVersion: Invalid value: ${quotedText(resourceVersion)}: ${error}`);
+  throw unclassifiedError(`resourceVersion: Invalid value: ${goQuote(resourceVersion)}: ${error}`);
 }
 
 /**
@@ -28,12 +28,12 @@ export function checkNotInFuture(
   resourceVersion: string,
   { store }: Pick<ClusterContext, "store">,
 ): void {
-  const requested = readVersion(resourceVersion);
-  if (requested > store.revision) throw futureVersion(requested, store.revision);
+  const requested = parseResourceVersion(resourceVersion);
+  if (requested > store.revision) throw tooLargeVersionError(requested, store.revision);
 }
 
 /** The error for a resourceVersion that the store has not reached. */
-export function futureVersion(requested: number, current: number): StatusError {
+export function tooLargeVersionError(requested: number, current: number): StatusError {
   return new StatusError(504, {
     reason: "Timeout",
     message: `Timeout: Too large resource version: ${requested}, current: ${current}`,

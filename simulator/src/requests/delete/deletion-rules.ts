@@ -10,7 +10,7 @@ import { isTerminating } from "../../../../src/core/model/object/live-object.ts"
 import { conditionsOf } from "../../base/conditions.ts";
 import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
-import { timeText } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 
 export type Propagation = "Orphan" | "Foreground" | "Background";
@@ -42,7 +42,7 @@ const FINALIZERS: Readonly<Record<Propagation, readonly string[]>> = {
   Background: [],
 };
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
-export const CRD_CLEANUP = "customresourcecleanup.apiextensions.k8s.io";
+export const CRD_CLEANUP_FINALIZER = "customresourcecleanup.apiextensions.k8s.io";
 
 /** Sets the deletion timestamp and finalizers. Returns `live` itself if nothing changes. */
 export function markForDeletion(live: JsonObject, deletion: DeletionContext): JsonObject {
@@ -50,7 +50,9 @@ export function markForDeletion(live: JsonObject, deletion: DeletionContext): Js
     case "Namespace":
       return markNamespace(live, deletion);
     case CRD:
-      return isTerminating(live) ? markFinalizers(live, deletion) : markDefinition(live, deletion);
+      return isTerminating(live)
+        ? setPropagationFinalizer(live, deletion)
+        : markCrd(live, deletion);
     default:
       return markObject(live, deletion);
   }
@@ -67,58 +69,60 @@ export function canBeRemoved(object: JsonObject): boolean {
 
 function markObject(live: JsonObject, deletion: DeletionContext): JsonObject {
   const { resource, options, now } = deletion;
-  const held = markFinalizers(live, deletion);
-  if (isTerminating(live)) return shortenGrace(held, deletion);
-  const grace = graceOf({ object: live, resource }, options.graceSeconds);
-  const end = { deletionTimestamp: timeText(now + grace * 1_000) };
-  const generation = numberAt(held, "metadata", "generation") ?? 0;
+  const current = setPropagationFinalizer(live, deletion);
+  if (isTerminating(live)) return shortenGracePeriod(current, deletion);
+  const graceSeconds = gracePeriodSeconds({ object: live, resource }, options.graceSeconds);
+  const end = { deletionTimestamp: formatTimestamp(now + graceSeconds * 1_000) };
+  const generation = numberAt(current, "metadata", "generation") ?? 0;
   const next = generation > 0 ? { generation: generation + 1 } : {};
-  return withMetadata(held, { ...end, ...next, deletionGracePeriodSeconds: grace });
+  return withMetadata(current, { ...end, ...next, deletionGracePeriodSeconds: graceSeconds });
 }
 
 /**
  * Applies a second delete, which can only shorten the grace period. The period still counts from
  * the first delete.
  */
-function shortenGrace(object: JsonObject, { options, now }: DeletionContext): JsonObject {
+function shortenGracePeriod(object: JsonObject, { options, now }: DeletionContext): JsonObject {
   const previous = numberAt(object, "metadata", "deletionGracePeriodSeconds") ?? 0;
   const requested = options.graceSeconds ?? previous;
-  const grace = requested < 0 ? 1 : requested;
-  if (grace >= previous) return object;
+  const graceSeconds = requested < 0 ? 1 : requested;
+  if (graceSeconds >= previous) return object;
   const end = textAt(object, "metadata", "deletionTimestamp") ?? "";
-  const nextEndMs = Date.parse(end) + (grace - previous) * 1_000;
+  const nextEndMs = Date.parse(end) + (graceSeconds - previous) * 1_000;
   const isExpired = nextEndMs < now;
   return withMetadata(object, {
-    deletionTimestamp: timeText(isExpired ? now : nextEndMs),
-    deletionGracePeriodSeconds: isExpired ? Math.min(grace, 1) : grace,
+    deletionTimestamp: formatTimestamp(isExpired ? now : nextEndMs),
+    deletionGracePeriodSeconds: isExpired ? Math.min(graceSeconds, 1) : graceSeconds,
   });
 }
 
 /** Marks a namespace as terminating. Its `kubernetes` finalizer keeps it until it is empty. */
 function markNamespace(live: JsonObject, deletion: DeletionContext): JsonObject {
-  const held = markFinalizers(live, deletion);
-  if (isTerminating(live)) return held;
-  const marked = withMetadata(held, { deletionTimestamp: timeText(deletion.now) });
+  const current = setPropagationFinalizer(live, deletion);
+  if (isTerminating(live)) return current;
+  const marked = withMetadata(current, { deletionTimestamp: formatTimestamp(deletion.now) });
   return { ...marked, status: { ...objectAt(marked, "status"), phase: "Terminating" } };
 }
 
 /**
  * Marks a CRD as terminating. A cleanup finalizer keeps it until its custom resources are deleted.
  */
-function markDefinition(live: JsonObject, { now }: DeletionContext): JsonObject {
+function markCrd(live: JsonObject, { now }: DeletionContext): JsonObject {
   const finalizers = textsAt(live, "metadata", "finalizers");
   const condition: JsonObject = {
     type: "Terminating",
     status: "True",
-    lastTransitionTime: timeText(now),
+    lastTransitionTime: formatTimestamp(now),
     reason: "InstanceDeletionPending",
     message:
       "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
   };
   const others = conditionsOf(live).filter((each) => each["type"] !== "Terminating");
   const marked = withMetadata(live, {
-    deletionTimestamp: timeText(now),
-    finalizers: finalizers.includes(CRD_CLEANUP) ? finalizers : [...finalizers, CRD_CLEANUP],
+    deletionTimestamp: formatTimestamp(now),
+    finalizers: finalizers.includes(CRD_CLEANUP_FINALIZER)
+      ? finalizers
+      : [...finalizers, CRD_CLEANUP_FINALIZER],
   });
   return {
     ...marked,
@@ -127,12 +131,15 @@ function markDefinition(live: JsonObject, { now }: DeletionContext): JsonObject 
 }
 
 /** Sets the garbage collector's finalizer for the requested propagation policy. */
-function markFinalizers(live: JsonObject, { resource, options }: DeletionContext): JsonObject {
+function setPropagationFinalizer(
+  live: JsonObject,
+  { resource, options }: DeletionContext,
+): JsonObject {
   const propagation = options.propagation ?? defaultPropagation(resource);
-  const held = textsAt(live, "metadata", "finalizers");
-  const others = held.filter((each) => each !== "orphan" && each !== "foregroundDeletion");
+  const current = textsAt(live, "metadata", "finalizers");
+  const others = current.filter((each) => each !== "orphan" && each !== "foregroundDeletion");
   const next = [...others, ...FINALIZERS[propagation]];
-  if (next.join() === held.join()) return live;
+  if (next.join() === current.join()) return live;
   const { finalizers: _, ...metadata } = objectAt(live, "metadata") ?? {};
   return { ...live, metadata: next.length === 0 ? metadata : { ...metadata, finalizers: next } };
 }
@@ -153,9 +160,9 @@ const RETURNS_OBJECT: ReadonlySet<string> = new Set([
 ]);
 
 /** The kinds whose default propagation policy is Orphan. */
-const ORPHANING: ReadonlySet<string> = new Set(["ReplicationController", "Job.batch"]);
+const ORPHAN_BY_DEFAULT: ReadonlySet<string> = new Set(["ReplicationController", "Job.batch"]);
 
-const ORPHANED_PODS =
+const ORPHANED_PODS_WARNING =
   "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
 
 export function returnsDeletedObject(resource: Resource): boolean {
@@ -163,7 +170,7 @@ export function returnsDeletedObject(resource: Resource): boolean {
 }
 
 function defaultPropagation(resource: Resource): Propagation {
-  return ORPHANING.has(groupKind(resource)) ? "Orphan" : "Background";
+  return ORPHAN_BY_DEFAULT.has(groupKind(resource)) ? "Orphan" : "Background";
 }
 
 /** Warns when a Job is deleted without a propagation policy. */
@@ -171,7 +178,9 @@ export function deletionWarnings(
   resource: Resource,
   propagation: Propagation | undefined,
 ): readonly string[] {
-  return propagation === undefined && groupKind(resource) === "Job.batch" ? [ORPHANED_PODS] : [];
+  return propagation === undefined && groupKind(resource) === "Job.batch"
+    ? [ORPHANED_PODS_WARNING]
+    : [];
 }
 
 /** Whether the kind supports graceful deletion. */
@@ -183,7 +192,7 @@ export function isGraceful(resource: Resource): boolean {
  * The grace period in seconds. It is 0 for other kinds than Pod, and for unscheduled or finished
  * pods.
  */
-function graceOf(
+function gracePeriodSeconds(
   { object, resource }: { object: JsonObject; resource: Resource },
   requested: number | undefined,
 ): number {
@@ -192,6 +201,6 @@ function graceOf(
     (textAt(object, "spec", "nodeName") ?? "") === "" ||
     ["Succeeded", "Failed"].includes(textAt(object, "status", "phase") ?? "");
   if (isNotRunning) return 0;
-  const wanted = requested ?? numberAt(object, "spec", "terminationGracePeriodSeconds") ?? 30;
-  return wanted < 0 ? 1 : wanted;
+  const seconds = requested ?? numberAt(object, "spec", "terminationGracePeriodSeconds") ?? 30;
+  return seconds < 0 ? 1 : seconds;
 }

@@ -8,20 +8,20 @@ import {
 import { type FieldError, invalid, invalidObject, notSupported } from "../../base/field-error.ts";
 import {
   conflict,
-  detailsOf,
+  statusDetails,
   forbidden,
   groupKind,
-  internalError,
+  unclassifiedError,
 } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import { typeMetaDecodeError } from "../body/body-errors.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { parsedBody } from "../body/object-body.ts";
-import { objectOf } from "../body/parsed-body.ts";
-import { findLive, inVersion, locationOf, requireLive } from "../call/identity.ts";
+import { parseBody } from "../body/object-body.ts";
+import { objectOrEmpty } from "../body/parsed-body.ts";
+import { findLive, convertToVersion, locationOf, requireLive } from "../call/identity.ts";
 import type { CallResult, ObjectCall } from "../call/object-call.ts";
-import { errorsOfDryRun, isTrue, parseInteger } from "../call/options.ts";
+import { dryRunErrors, parseBooleanParameter, parseInteger } from "../call/options.ts";
 import { listObjects } from "../read/reads.ts";
 import {
   canBeRemoved,
@@ -47,19 +47,19 @@ export function deleteObject(call: ObjectCall, context: ClusterContext): CallRes
     resource.kind === "Namespace" &&
     IMMORTAL_NAMESPACES.has(call.name)
   ) {
-    throw forbidden(resource, { name: call.name, why: "this namespace may not be deleted" });
+    throw forbidden(resource, { name: call.name, detail: "this namespace may not be deleted" });
   }
   const live = requireLive(call, context);
-  const { object, isGone: isRemoved } = removeObject({ call, context, options, live });
+  const { object, isRemoved } = removeObject({ call, context, options, live });
   const returnsObject = !isRemoved || returnsDeletedObject(resource);
   return {
     code: !isRemoved && options.hasOrphanDependentsFalse ? 202 : 200,
-    body: returnsObject ? object : successOf(call, live),
+    body: returnsObject ? object : successStatus(call, live),
     warnings: deletionWarnings(resource, options.propagation),
   };
 }
 
-function successOf({ resource, name }: ObjectCall, live: JsonObject): JsonObject {
+function successStatus({ resource, name }: ObjectCall, live: JsonObject): JsonObject {
   const { group, plural: kind } = resource;
   const uid = textAt(live, "metadata", "uid") ?? "";
   return {
@@ -67,20 +67,20 @@ function successOf({ resource, name }: ObjectCall, live: JsonObject): JsonObject
     apiVersion: "v1",
     metadata: {},
     status: "Success",
-    details: detailsOf({ group, kind, name }, { uid }),
+    details: statusDetails({ group, kind, name }, { uid }),
   };
 }
 
 /** Handles a `DELETE` of a collection, by deleting each selected object. @throws {StatusError} */
 export function deleteCollection(call: ObjectCall, context: ClusterContext): CallResult {
   const options = readDeleteOptions(call);
-  const { items, answer: result } = listObjects(call, context);
+  const { items, result } = listObjects(call, context);
   for (const item of items) {
     const name = textAt(item, "metadata", "name") ?? "";
     const namespace = textAt(item, "metadata", "namespace") ?? "";
-    const one: ObjectCall = { ...call, name, namespace };
-    const live = findLive(one, context);
-    if (live !== undefined) removeObject({ call: one, context, options, live });
+    const itemCall: ObjectCall = { ...call, name, namespace };
+    const live = findLive(itemCall, context);
+    if (live !== undefined) removeObject({ call: itemCall, context, options, live });
   }
   return result;
 }
@@ -93,7 +93,7 @@ interface Removal {
 }
 
 /** The real server checks these kinds' preconditions in storage, with a different message. */
-const COMPARED_IN_STORE: ReadonlySet<string> = new Set([
+const STORAGE_CHECKED_KINDS: ReadonlySet<string> = new Set([
   "Namespace",
   "CustomResourceDefinition.apiextensions.k8s.io",
 ]);
@@ -104,7 +104,7 @@ const COMPARED_IN_STORE: ReadonlySet<string> = new Set([
  * @returns its last state, and whether it was removed from the store.
  * @throws {StatusError} 409 for a failed precondition.
  */
-export function removeObject(removal: Removal): { object: JsonObject; isGone: boolean } {
+export function removeObject(removal: Removal): { object: JsonObject; isRemoved: boolean } {
   const { call, context, options, live } = removal;
   const { resource } = call;
   checkPreconditions(removal);
@@ -113,46 +113,46 @@ export function removeObject(removal: Removal): { object: JsonObject; isGone: bo
   // An object that is removed at once is not marked first, unless its kind supports graceful
   // deletion.
   const isMarked = marked !== live && (!isRemoved || isGraceful(resource));
-  const last = isMarked ? marked : live;
-  if (options.isDryRun) return { object: last, isGone: isRemoved };
+  const lastState = isMarked ? marked : live;
+  if (options.isDryRun) return { object: lastState, isRemoved };
   const stored = isMarked ? context.store.put(locationOf(call), marked) : live;
   const removed = isRemoved ? (context.store.remove(locationOf(call)) ?? stored) : stored;
-  return { object: inVersion(removed, resource), isGone: isRemoved };
+  return { object: convertToVersion(removed, resource), isRemoved };
 }
 
 function checkPreconditions(removal: Removal): void {
   const { call, options, live } = removal;
   const { resource, name } = call;
-  if (COMPARED_IN_STORE.has(groupKind(resource))) {
-    checkAsStored(removal);
+  if (STORAGE_CHECKED_KINDS.has(groupKind(resource))) {
+    checkStoragePreconditions(removal);
     return;
   }
   // The real server names the kind here, and not the resource as in other conflicts.
-  const named = { group: resource.group, plural: resource.kind };
+  const kindAsResource = { group: resource.group, plural: resource.kind };
   const uid = textAt(live, "metadata", "uid") ?? "";
   if (options.uid !== "" && options.uid !== uid) {
     const reason = `the UID in the precondition (${options.uid}) does not match the UID in record (${uid}). The object might have been deleted and then recreated`;
-    throw conflict(named, { name, why: reason });
+    throw conflict(kindAsResource, { name, detail: reason });
   }
   const version = textAt(live, "metadata", "resourceVersion") ?? "";
   if (options.resourceVersion !== "" && options.resourceVersion !== version) {
     const reason = `the ResourceVersion in the precondition (${options.resourceVersion}) does not match the ResourceVersion in record (${version}). The object might have been modified`;
-    throw conflict(named, { name, why: reason });
+    throw conflict(kindAsResource, { name, detail: reason });
   }
 }
 
-function checkAsStored({ call, options, live }: Removal): void {
+function checkStoragePreconditions({ call, options, live }: Removal): void {
   const { resource, name } = call;
-  for (const [field, wanted] of [
+  for (const [field, expected] of [
     ["uid", options.uid],
     ["resourceVersion", options.resourceVersion],
   ] as const) {
     const actual = textAt(live, "metadata", field) ?? "";
-    if (wanted === "" || wanted === actual) continue;
-    const what = field === "uid" ? "UID" : "ResourceVersion";
+    if (expected === "" || expected === actual) continue;
+    const fieldLabel = field === "uid" ? "UID" : "ResourceVersion";
     throw conflict(resource, {
       name,
-      why: `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${actual}`,
+      detail: `Precondition failed: ${fieldLabel} in precondition: ${expected}, ${fieldLabel} in object meta: ${actual}`,
     });
   }
 }
@@ -167,72 +167,77 @@ const PROPAGATIONS: readonly Propagation[] = ["Foreground", "Background", "Orpha
  * not DeleteOptions.
  */
 export function readDeleteOptions(call: ObjectCall): DeleteOptions {
-  const written = call.body === "" ? fromQuery(call.query) : fromBody(call);
-  const errors = faultsOf(written);
+  const rawOptions = call.body === "" ? fromQuery(call.query) : fromBody(call);
+  const errors = deleteOptionErrors(rawOptions);
   if (errors.length > 0) {
     throw invalidObject({ group: "meta.k8s.io", kind: "DeleteOptions", name: "" }, errors);
   }
-  const policy = textAt(written, "propagationPolicy");
+  const policy = textAt(rawOptions, "propagationPolicy");
   return {
-    isDryRun: listAt(written, "dryRun").length > 0,
-    graceSeconds: numberAt(written, "gracePeriodSeconds"),
-    uid: textAt(written, "preconditions", "uid") ?? "",
-    resourceVersion: textAt(written, "preconditions", "resourceVersion") ?? "",
-    propagation: propagationOf(written["orphanDependents"], policy),
-    hasOrphanDependentsFalse: written["orphanDependents"] === false,
+    isDryRun: listAt(rawOptions, "dryRun").length > 0,
+    graceSeconds: numberAt(rawOptions, "gracePeriodSeconds"),
+    uid: textAt(rawOptions, "preconditions", "uid") ?? "",
+    resourceVersion: textAt(rawOptions, "preconditions", "resourceVersion") ?? "",
+    propagation: propagationOf(rawOptions["orphanDependents"], policy),
+    hasOrphanDependentsFalse: rawOptions["orphanDependents"] === false,
   };
 }
 
 function propagationOf(
-  orphans: Json | undefined,
+  orphanDependents: Json | undefined,
   policy: string | undefined,
 ): Propagation | undefined {
-  if (typeof orphans === "boolean") return orphans ? "Orphan" : "Background";
+  if (typeof orphanDependents === "boolean") return orphanDependents ? "Orphan" : "Background";
   return PROPAGATIONS.find((each) => each === policy);
 }
 
 function fromQuery(query: URLSearchParams): JsonObject {
   const seconds = query.get("gracePeriodSeconds");
-  const orphans = query.get("orphanDependents");
+  const orphanDependents = query.get("orphanDependents");
   const policy = query.get("propagationPolicy");
   return {
     dryRun: query.getAll("dryRun"),
     ...(seconds === null ? {} : { gracePeriodSeconds: parseInteger(seconds) }),
-    ...(orphans === null ? {} : { orphanDependents: isTrue(orphans) }),
+    ...(orphanDependents === null
+      ? {}
+      : { orphanDependents: parseBooleanParameter(orphanDependents) }),
     ...(policy === null ? {} : { propagationPolicy: policy }),
   };
 }
 
 function fromBody(call: ObjectCall): JsonObject {
-  const parsed = parsedBody(call);
-  if (!parsed.ok) throw internalError(parsed.wrong);
-  const mistyped = typeMetaDecodeError(parsed.value);
-  if (mistyped !== undefined) throw internalError(mistyped);
-  const value = objectOf(parsed.value);
+  const parsed = parseBody(call);
+  if (!parsed.ok) throw unclassifiedError(parsed.error);
+  const typeError = typeMetaDecodeError(parsed.value);
+  if (typeError !== undefined) throw unclassifiedError(typeError);
+  const value = objectOrEmpty(parsed.value);
   const kind = textAt(value, "kind") ?? "";
   if (kind !== "" && kind !== DELETE_OPTIONS.kind) {
     const version = textAt(value, "apiVersion") ?? "";
-    throw internalError(
+    throw unclassifiedError(
       `no kind "${kind}" is registered for version "${version}" in scheme "pkg/runtime/scheme.go:110"`,
     );
   }
-  const { object, wrong: error } = decodeObject(value, bodyTypeOf(DELETE_OPTIONS).schema);
-  if (error !== undefined) throw internalError(error);
+  const { object, decodeError: error } = decodeObject(value, bodyTypeOf(DELETE_OPTIONS).schema);
+  if (error !== undefined) throw unclassifiedError(error);
   return object;
 }
 
-function faultsOf(written: JsonObject): readonly FieldError[] {
-  const policy = textAt(written, "propagationPolicy");
-  const hasOrphans = typeof written["orphanDependents"] === "boolean";
+function deleteOptionErrors(rawOptions: JsonObject): readonly FieldError[] {
+  const policy = textAt(rawOptions, "propagationPolicy");
+  const hasOrphanDependents = typeof rawOptions["orphanDependents"] === "boolean";
   return [
-    ...(policy === undefined ? [] : errorsOfPolicy(policy, hasOrphans)),
-    ...errorsOfDryRun(listAt(written, "dryRun").map(String)),
+    ...(policy === undefined ? [] : propagationPolicyErrors(policy, hasOrphanDependents)),
+    ...dryRunErrors(listAt(rawOptions, "dryRun").map(String)),
   ];
 }
 
-function errorsOfPolicy(policy: string, hasOrphans: boolean): readonly FieldError[] {
+function propagationPolicyErrors(
+  policy: string,
+  hasOrphanDependents: boolean,
+): readonly FieldError[] {
   const field = "propagationPolicy";
-  if (hasOrphans) {
+  if (hasOrphanDependents) {
     const detail = "orphanDependents and deletionPropagation cannot be both set";
     return [invalid(field, policy, detail)];
   }

@@ -7,13 +7,13 @@ import {
   textsAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, required, tooManyBytes } from "../../base/field-error.ts";
-import { onlyFields } from "../../base/fields.ts";
+import { pickFields } from "../../base/fields.ts";
 import {
-  dns1035LabelName,
+  dns1035LabelErrors,
   labelKeyErrors,
-  labelName,
-  pathSegment,
-  subdomainName,
+  dnsLabelErrors,
+  pathSegmentErrors,
+  dnsSubdomainErrors,
 } from "../../base/name-syntax.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
@@ -53,9 +53,9 @@ export function nameErrors(metadata: JsonObject, rule: NameRule): readonly Field
   const prefix = textAt(metadata, "generateName") ?? "";
   const name = textAt(metadata, "name") ?? "";
   // A prefix may end in a dash, because a suffix follows.
-  const generated = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
+  const prefixErrors = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
   return [
-    ...generated.map((detail) => invalid("metadata.generateName", prefix, detail)),
+    ...prefixErrors.map((detail) => invalid("metadata.generateName", prefix, detail)),
     ...(name === ""
       ? [required("metadata.name", "name or generateName is required")]
       : rule(name).map((detail) => invalid("metadata.name", name, detail))),
@@ -75,12 +75,13 @@ export function commonErrors(metadata: JsonObject): readonly FieldError[] {
 /** The finalizer rules for all kinds. */
 export function finalizerErrors(metadata: JsonObject): readonly FieldError[] {
   const finalizers = textsAt(metadata, "finalizers");
-  const isContrary = finalizers.includes("orphan") && finalizers.includes("foregroundDeletion");
+  const hasConflictingFinalizers =
+    finalizers.includes("orphan") && finalizers.includes("foregroundDeletion");
   return [
     ...finalizers.flatMap((name) =>
       labelKeyErrors(name).map((detail) => invalid("metadata.finalizers", name, detail)),
     ),
-    ...(isContrary
+    ...(hasConflictingFinalizers
       ? [
           invalid(
             "metadata.finalizers",
@@ -126,61 +127,61 @@ function annotationErrors(annotations: JsonObject): readonly FieldError[] {
 /** Returns the real server's error messages for a name. Empty if it is valid. */
 type NameRule = (name: string) => readonly string[];
 
-const RULES: ReadonlyMap<string, NameRule> = new Map<string, NameRule>([
-  ["Namespace", labelName],
-  ["StatefulSet.apps", labelName],
-  ["Service", dns1035LabelName],
-  ["Role.rbac.authorization.k8s.io", pathSegment],
-  ["ClusterRole.rbac.authorization.k8s.io", pathSegment],
-  ["RoleBinding.rbac.authorization.k8s.io", pathSegment],
-  ["ClusterRoleBinding.rbac.authorization.k8s.io", pathSegment],
-  ["APIService.apiregistration.k8s.io", pathSegment],
+const NAME_RULES: ReadonlyMap<string, NameRule> = new Map<string, NameRule>([
+  ["Namespace", dnsLabelErrors],
+  ["StatefulSet.apps", dnsLabelErrors],
+  ["Service", dns1035LabelErrors],
+  ["Role.rbac.authorization.k8s.io", pathSegmentErrors],
+  ["ClusterRole.rbac.authorization.k8s.io", pathSegmentErrors],
+  ["RoleBinding.rbac.authorization.k8s.io", pathSegmentErrors],
+  ["ClusterRoleBinding.rbac.authorization.k8s.io", pathSegmentErrors],
+  ["APIService.apiregistration.k8s.io", pathSegmentErrors],
 ]);
 
 /** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/ */
 function nameRuleOf(resource: Resource): NameRule {
-  return RULES.get(groupKind(resource)) ?? subdomainName;
+  return NAME_RULES.get(groupKind(resource)) ?? dnsSubdomainErrors;
 }
 
-const FIELD = "metadata.ownerReferences";
+const OWNERS_PATH = "metadata.ownerReferences";
 
-const FIELDS = ["apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion"];
+const OWNER_FIELDS = ["apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion"];
 
 /** The kinds that cannot be owners. */
-const NO_OWNERS: ReadonlySet<string> = new Set(["v1/Event"]);
+const BANNED_OWNERS: ReadonlySet<string> = new Set(["v1/Event"]);
 
 /** Validates owner references. At most one may be the controller. */
 function ownerErrors(owners: readonly JsonObject[]): readonly FieldError[] {
   const controllers = owners
     .filter((owner) => owner["controller"] === true)
     .map((owner) => `${textAt(owner, "kind") ?? ""}/${textAt(owner, "name") ?? ""}`);
-  const extra = controllers.slice(1).map((name, index): FieldError => {
+  const extraControllerErrors = controllers.slice(1).map((name, index): FieldError => {
     const detail = `Only one reference can have Controller set to true. Found "true" in references for ${controllers[index] ?? ""} and ${name}`;
-    return invalid(FIELD, owners.map(inOrder), detail);
+    return invalid(OWNERS_PATH, owners.map(inGoFieldOrder), detail);
   });
-  return [...owners.flatMap(errorsOfOwner), ...extra];
+  return [...owners.flatMap(ownerReferenceErrors), ...extraControllerErrors];
 }
 
-function errorsOfOwner(owner: JsonObject): readonly FieldError[] {
+function ownerReferenceErrors(owner: JsonObject): readonly FieldError[] {
   const apiVersion = textAt(owner, "apiVersion") ?? "";
   const kind = textAt(owner, "kind") ?? "";
-  const isVersion = apiVersion !== "" && apiVersion.split("/").length <= 2;
-  const isBanned = NO_OWNERS.has(`${apiVersion}/${kind}`);
-  const banned = `/${apiVersion}, Kind=${kind} is disallowed from being an owner`;
+  const isValidVersion = apiVersion !== "" && apiVersion.split("/").length <= 2;
+  const isBanned = BANNED_OWNERS.has(`${apiVersion}/${kind}`);
+  const bannedMessage = `/${apiVersion}, Kind=${kind} is disallowed from being an owner`;
   return [
-    ...(isVersion ? [] : [ownerError("apiVersion", apiVersion, "version must not be empty")]),
+    ...(isValidVersion ? [] : [ownerError("apiVersion", apiVersion, "version must not be empty")]),
     ...["kind", "name", "uid"].flatMap((field) =>
       (textAt(owner, field) ?? "") === "" ? [ownerError(field, "", "must not be empty")] : [],
     ),
-    ...(isBanned ? [invalid(FIELD, inOrder(owner), banned)] : []),
+    ...(isBanned ? [invalid(OWNERS_PATH, inGoFieldOrder(owner), bannedMessage)] : []),
   ];
 }
 
 /** Orders the fields as in the Go struct, which the error message shows. */
-function inOrder(owner: JsonObject): JsonObject {
-  return onlyFields(owner, FIELDS);
+function inGoFieldOrder(owner: JsonObject): JsonObject {
+  return pickFields(owner, OWNER_FIELDS);
 }
 
 function ownerError(field: string, value: string, detail: string): FieldError {
-  return invalid(`${FIELD}.${field}`, value, detail);
+  return invalid(`${OWNERS_PATH}.${field}`, value, detail);
 }

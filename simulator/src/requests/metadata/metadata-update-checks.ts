@@ -6,8 +6,8 @@ import {
   textsAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, forbidden } from "../../base/field-error.ts";
-import { pathSegment } from "../../base/name-syntax.ts";
-import { quotedText } from "../../base/quoted-text.ts";
+import { pathSegmentErrors } from "../../base/name-syntax.ts";
+import { goQuote } from "../../base/quoted-text.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "../call/object-call.ts";
@@ -19,7 +19,7 @@ import {
   unqualifiedFinalizerErrors,
 } from "./metadata-checks.ts";
 
-const IMMUTABLE = [
+const IMMUTABLE_FIELDS = [
   "name",
   "namespace",
   "uid",
@@ -39,24 +39,27 @@ export function checkMetadataUpdate(
 ): readonly FieldError[] {
   const { resource } = call;
   const metadata = objectAt(next, "metadata") ?? {};
-  const changes = [
+  const updateErrors = [
     ...changeErrors(metadata, objectAt(live, "metadata") ?? {}),
     ...commonErrors(metadata),
   ];
-  const forAll = [
-    ...nameErrors(metadata, pathSegment),
+  const genericErrors = [
+    ...nameErrors(metadata, pathSegmentErrors),
     ...commonErrors(metadata),
     ...finalizerErrors(metadata),
-    ...changes,
+    ...updateErrors,
   ];
-  if (forAll.length === 0 && (resource.isCustom || isValid(next, resource))) return [];
-  const short = unqualifiedFinalizerErrors(metadata, resource);
-  const { asUpdate, asNew } = metadataChecksOf(call);
-  const newErrors = checkMetadata(next, resource);
+  if (genericErrors.length === 0 && (resource.isCustom || isValid(next, resource))) return [];
+  const unqualifiedErrors = unqualifiedFinalizerErrors(metadata, resource);
+  const { updateCheckCount, createCheckCount } = metadataChecksOf(call);
+  const createErrors = checkMetadata(next, resource);
   return [
-    ...forAll,
-    ...Array.from({ length: asUpdate }, () => [...changes, ...short]).flat(),
-    ...Array.from({ length: asNew }, () => newErrors).flat(),
+    ...genericErrors,
+    ...Array.from({ length: updateCheckCount }, () => [
+      ...updateErrors,
+      ...unqualifiedErrors,
+    ]).flat(),
+    ...Array.from({ length: createCheckCount }, () => createErrors).flat(),
   ];
 }
 
@@ -67,7 +70,7 @@ function isValid(object: JsonObject, resource: Resource): boolean {
 function changeErrors(metadata: JsonObject, previous: JsonObject): readonly FieldError[] {
   return [
     ...newFinalizerErrors(metadata, previous),
-    ...IMMUTABLE.flatMap((field): readonly FieldError[] => {
+    ...IMMUTABLE_FIELDS.flatMap((field): readonly FieldError[] => {
       const value: Json | undefined = metadata[field];
       if (isJsonEqual(value, previous[field])) return [];
       return [
@@ -85,10 +88,12 @@ function changeErrors(metadata: JsonObject, previous: JsonObject): readonly Fiel
 /** A terminating object cannot get new finalizers. */
 function newFinalizerErrors(metadata: JsonObject, previous: JsonObject): readonly FieldError[] {
   if (previous["deletionTimestamp"] === undefined) return [];
-  const held = textsAt(previous, "finalizers");
-  const added = textsAt(metadata, "finalizers").filter((each) => !held.includes(each));
+  const existingFinalizers = textsAt(previous, "finalizers");
+  const added = textsAt(metadata, "finalizers").filter(
+    (each) => !existingFinalizers.includes(each),
+  );
   if (added.length === 0) return [];
-  const names = added.map((each) => quotedText(each)).join(", ");
+  const names = added.map((each) => goQuote(each)).join(", ");
   return [
     forbidden(
       "metadata.finalizers",
@@ -98,11 +103,11 @@ function newFinalizerErrors(metadata: JsonObject, previous: JsonObject): readonl
 }
 
 /** How often an update's metadata is validated, in addition to the two generic checks. */
-interface MetadataChecks {
+interface MetadataCheckCounts {
   /** With the kind's update validation. */
-  readonly asUpdate: number;
+  readonly updateCheckCount: number;
   /** With the kind's create validation. */
-  readonly asNew: number;
+  readonly createCheckCount: number;
 }
 
 /** The kinds whose updates also run their create validation, and how often. */
@@ -146,12 +151,12 @@ const SKIPS_METADATA_ON_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"])
  * How often kube-apiserver 1.34 validates the metadata of a write, counted from the causes in its
  * errors.
  */
-function metadataChecksOf({ resource, subresource }: ObjectCall): MetadataChecks {
+function metadataChecksOf({ resource, subresource }: ObjectCall): MetadataCheckCounts {
   const kind = groupKind(resource);
   const isStatus = subresource === "status";
   const isUnchecked = SKIPS_METADATA.has(kind) || (isStatus && SKIPS_METADATA_ON_STATUS.has(kind));
   return {
-    asUpdate: isUnchecked ? 0 : 1,
-    asNew: isStatus || resource.isCustom ? 0 : (CREATE_CHECK_COUNTS.get(kind) ?? 0),
+    updateCheckCount: isUnchecked ? 0 : 1,
+    createCheckCount: isStatus || resource.isCustom ? 0 : (CREATE_CHECK_COUNTS.get(kind) ?? 0),
   };
 }

@@ -11,7 +11,7 @@ import type { ObjectCall } from "../call/object-call.ts";
 import { PatchDocument, PatchFailure } from "./patch-document.ts";
 
 const OPERATIONS_MAX = 10_000;
-const FIELDS: ReadonlySet<string> = new Set(["op", "path", "from", "value"]);
+const OPERATION_FIELDS: ReadonlySet<string> = new Set(["op", "path", "from", "value"]);
 
 /**
  * Applies the JSON patch in a request's body.
@@ -21,9 +21,9 @@ const FIELDS: ReadonlySet<string> = new Set(["op", "path", "from", "value"]);
 export function runJsonPatch(
   live: JsonObject,
   { body }: ObjectCall,
-): { object: JsonObject; leftovers: readonly string[] } {
+): { object: JsonObject; strictFindings: readonly string[] } {
   const parsed = parseJsonBody(body);
-  if (!parsed.ok) throw badRequest(`error decoding patch: ${parsed.wrong}`);
+  if (!parsed.ok) throw badRequest(`error decoding patch: ${parsed.error}`);
   const operations = operationsOf(parsed.value);
   if (operations.length > OPERATIONS_MAX) {
     throw new StatusError(413, {
@@ -31,12 +31,12 @@ export function runJsonPatch(
       message: `Request entity too large: The allowed maximum operations in a JSON patch is ${String(OPERATIONS_MAX)}, got ${String(operations.length)}`,
     });
   }
-  const patched = patchedBy(live, operations);
+  const patched = applyOperations(live, operations);
   if (!isJsonObject(patched)) throw inapplicablePatchError();
-  return { object: patched, leftovers: strictFindingsOf(parsed, body) };
+  return { object: patched, strictFindings: strictFindingsOf(parsed, body) };
 }
 
-function patchedBy(live: JsonObject, operations: readonly PatchOperation[]): Json {
+function applyOperations(live: JsonObject, operations: readonly PatchOperation[]): Json {
   try {
     return jsonPatch(live, operations);
   } catch (error) {
@@ -56,7 +56,10 @@ function inapplicablePatchError(): StatusError {
 function operationsOf(value: Json): readonly PatchOperation[] {
   if (value === null) return [];
   if (!isJsonList(value)) {
-    throw mistyped(nonObjectType(value) ?? "object", "Go value of type []handlers.jsonPatchOp");
+    throw unmarshalError(
+      nonObjectType(value) ?? "object",
+      "Go value of type []handlers.jsonPatchOp",
+    );
   }
   return value.map(operationOf);
 }
@@ -64,38 +67,38 @@ function operationsOf(value: Json): readonly PatchOperation[] {
 /** Reports unknown and duplicate fields in the operations. */
 function strictFindingsOf(
   { value, duplicates }: { value: Json; duplicates: ReadonlyMap<string, number> },
-  text: string,
+  body: string,
 ): readonly string[] {
   const unknownFields = (isJsonList(value) ? value : []).flatMap((operation, index) =>
     Object.keys(isJsonObject(operation) ? operation : {})
-      .filter((field) => !FIELDS.has(field))
+      .filter((field) => !OPERATION_FIELDS.has(field))
       .map((field) => `[${String(index)}].${field}`),
   );
-  const errors = strictErrors({ text, unknownFields, duplicates, isCustom: false });
+  const errors = strictErrors({ body, unknownFields, duplicates, isCustom: false });
   return errors.map((error) => `json patch ${error}`);
 }
 
-function operationOf(written: Json): PatchOperation {
-  if (written !== null && !isJsonObject(written)) {
-    throw mistyped(nonObjectType(written) ?? "object", "Go value of type handlers.jsonPatchOp");
+function operationOf(raw: Json): PatchOperation {
+  if (raw !== null && !isJsonObject(raw)) {
+    throw unmarshalError(nonObjectType(raw) ?? "object", "Go value of type handlers.jsonPatchOp");
   }
   return {
-    op: fieldOf(written, "op") ?? "",
-    path: fieldOf(written, "path"),
-    from: fieldOf(written, "from"),
-    value: written?.["value"],
+    op: fieldOf(raw, "op") ?? "",
+    path: fieldOf(raw, "path"),
+    from: fieldOf(raw, "from"),
+    value: raw?.["value"],
   };
 }
 
-function fieldOf(written: JsonObject | null, field: string): string | undefined {
-  const value = written?.[field] ?? undefined;
+function fieldOf(raw: JsonObject | null, field: string): string | undefined {
+  const value = raw?.[field] ?? undefined;
   if (value === undefined || typeof value === "string") return value;
-  const shape = nonObjectType(value) ?? "object";
-  throw mistyped(shape, `Go struct field jsonPatchOp.${field} of type string`);
+  const jsonType = nonObjectType(value) ?? "object";
+  throw unmarshalError(jsonType, `Go struct field jsonPatchOp.${field} of type string`);
 }
 
-function mistyped(shape: string, where: string): StatusError {
-  return badRequest(`error decoding patch: json: cannot unmarshal ${shape} into ${where}`);
+function unmarshalError(jsonType: string, goTarget: string): StatusError {
+  return badRequest(`error decoding patch: json: cannot unmarshal ${jsonType} into ${goTarget}`);
 }
 
 /** One operation of a JSON patch. Its fields may be missing. */
@@ -108,7 +111,7 @@ export interface PatchOperation {
 }
 
 /** The maximum number of segments in a path. */
-const STEPS_MAX = 1_000;
+const SEGMENTS_MAX = 1_000;
 
 /**
  * Applies a JSON patch like the real server's library, which is more lenient than the RFC:
@@ -128,19 +131,19 @@ export function jsonPatch(document: Json, operations: readonly PatchOperation[])
   return patched.value;
 }
 
-type Apply = (document: PatchDocument, operation: PatchOperation) => void;
+type OperationHandler = (document: PatchDocument, operation: PatchOperation) => void;
 
-const OPERATIONS: ReadonlyMap<string, Apply> = new Map<string, Apply>([
+const OPERATIONS: ReadonlyMap<string, OperationHandler> = new Map<string, OperationHandler>([
   [
     "add",
     (document, { path, value = null }) => {
-      document.add(stepsOf(path), value);
+      document.add(parsePointer(path), value);
     },
   ],
   [
     "remove",
     (document, { path }) => {
-      document.remove(stepsOf(path));
+      document.remove(parsePointer(path));
     },
   ],
   ["replace", applyReplace],
@@ -148,7 +151,7 @@ const OPERATIONS: ReadonlyMap<string, Apply> = new Map<string, Apply>([
   [
     "copy",
     (document, { from, path }) => {
-      document.add(stepsOf(path), document.share(stepsOf(from)));
+      document.add(parsePointer(path), document.readForCopy(parsePointer(from)));
     },
   ],
   ["test", applyTest],
@@ -157,29 +160,30 @@ const OPERATIONS: ReadonlyMap<string, Apply> = new Map<string, Apply>([
 /** Applies `replace`, the only operation that can target the root. */
 function applyReplace(document: PatchDocument, { path, value = null }: PatchOperation): void {
   if (path === "") document.replaceRoot(value);
-  else document.replace(stepsOf(path), value);
+  else document.replace(parsePointer(path), value);
 }
 
 function applyMove(document: PatchDocument, { from, path }: PatchOperation): void {
-  const source = stepsOf(from);
+  const source = parsePointer(from);
   const moved = document.find(source);
   if (moved === undefined) throw new PatchFailure();
   document.remove(source);
-  document.add(stepsOf(path), moved);
+  document.add(parsePointer(path), moved);
 }
 
 function applyTest(document: PatchDocument, { path, value }: PatchOperation): void {
-  if (value === undefined || !document.isAt(stepsOf(path), value)) throw new PatchFailure();
+  if (value === undefined || !document.equalsAt(parsePointer(path), value))
+    throw new PatchFailure();
 }
 
 /** The segments of a JSON pointer. Text before the first slash is dropped. The root is rejected. */
-function stepsOf(pointer: string | undefined): readonly string[] {
-  const steps = (pointer ?? "").split("/").map(unescaped);
-  const own = steps.slice(1);
-  if (own.length === 0 || own.length > STEPS_MAX) throw new PatchFailure();
-  return own;
+function parsePointer(pointer: string | undefined): readonly string[] {
+  const parts = (pointer ?? "").split("/").map(unescapeSegment);
+  const segments = parts.slice(1);
+  if (segments.length === 0 || segments.length > SEGMENTS_MAX) throw new PatchFailure();
+  return segments;
 }
 
-function unescaped(step: string): string {
-  return step.replaceAll("~1", "/").replaceAll("~0", "~");
+function unescapeSegment(segment: string): string {
+  return segment.replaceAll("~1", "/").replaceAll("~0", "~");
 }

@@ -59,40 +59,40 @@ export class PatchDocument {
    * @returns `undefined` for a missing last key.
    * @throws {PatchFailure} if a parent is missing.
    */
-  find(steps: readonly string[]): Json | undefined {
-    let here: Json | undefined = this.#root;
-    for (const step of steps) {
-      if (here === undefined) throw new PatchFailure();
-      here = childOf(here, step);
+  find(segments: readonly string[]): Json | undefined {
+    let current: Json | undefined = this.#root;
+    for (const segment of segments) {
+      if (current === undefined) throw new PatchFailure();
+      current = childOf(current, segment);
     }
-    return here;
+    return current;
   }
 
   /** Sets an object's key, or inserts into a list. */
-  add(steps: readonly string[], value: Json): void {
-    const { parent, key } = this.#mutableParentAt(steps);
+  add(segments: readonly string[], value: Json): void {
+    const { parent, key } = this.#mutableParentAt(segments);
     if (parent.kind === "object") {
       setMember(parent.value, key, value);
       return;
     }
     const { length } = parent.value;
-    const index = key === "-" ? length : indexOf(key, length + 1);
-    this.#spend(Math.ceil((length - index) / BLOCK_ITEMS));
+    const index = key === "-" ? length : parseIndex(key, length + 1);
+    this.#chargeWork(Math.ceil((length - index) / BLOCK_ITEMS));
     parent.value.splice(index, 0, value);
   }
 
   /** Replaces a value. A missing key of an object is added. */
-  replace(steps: readonly string[], value: Json): void {
-    const { parent, key } = this.#mutableParentAt(steps);
+  replace(segments: readonly string[], value: Json): void {
+    const { parent, key } = this.#mutableParentAt(segments);
     setChild(parent, key, value);
   }
 
-  remove(steps: readonly string[]): void {
-    const { parent, key } = this.#mutableParentAt(steps);
+  remove(segments: readonly string[]): void {
+    const { parent, key } = this.#mutableParentAt(segments);
     if (parent.kind === "list") {
       const { length } = parent.value;
-      const index = indexOf(key, length);
-      this.#spend(Math.ceil((length - index) / BLOCK_ITEMS));
+      const index = parseIndex(key, length);
+      this.#chargeWork(Math.ceil((length - index) / BLOCK_ITEMS));
       parent.value.splice(index, 1);
       return;
     }
@@ -104,16 +104,16 @@ export class PatchDocument {
    * Returns a value for `copy`. It will appear twice, so none of its parts may be modified in place
    * any more.
    */
-  share(steps: readonly string[]): Json {
-    const value = this.find(steps) ?? null;
-    const waiting = [value];
-    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+  readForCopy(segments: readonly string[]): Json {
+    const value = this.find(segments) ?? null;
+    const stack = [value];
+    for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
       this.#copiedValues += 1;
       if (this.#copiedValues > COPIED_VALUES_MAX) throw new PatchFailure();
       this.#mutable.delete(next);
-      this.#copiedSize += sizeOf(next);
+      this.#copiedSize += shallowSize(next);
       if (this.#copiedSize > COPIED_SIZE_MAX) throw new PatchFailure();
-      for (const child of childrenOf(next)) waiting.push(child);
+      for (const child of childrenOf(next)) stack.push(child);
     }
     return value;
   }
@@ -121,49 +121,49 @@ export class PatchDocument {
   /**
    * Whether the value at the path equals `expected`. @throws {PatchFailure} over the work limit.
    */
-  isAt(steps: readonly string[], expected: Json): boolean {
-    return this.#isEqual(expected, this.find(steps) ?? null);
+  equalsAt(segments: readonly string[], expected: Json): boolean {
+    return this.#isEqual(expected, this.find(segments) ?? null);
   }
 
   #isEqual(a: Json, b: Json | undefined): boolean {
-    this.#spend(1);
+    this.#chargeWork(1);
     if (a === b) return true;
     if (isJsonList(a) && isJsonList(b)) {
       return a.length === b.length && a.every((item, index) => this.#isEqual(item, b[index]));
     }
     if (!isJsonObject(a) || !isJsonObject(b)) return false;
-    const [keys, others] = [Object.keys(a), Object.keys(b)];
-    this.#spend(keys.length + others.length);
-    if (keys.length !== others.length) return false;
+    const [keys, otherKeys] = [Object.keys(a), Object.keys(b)];
+    this.#chargeWork(keys.length + otherKeys.length);
+    if (keys.length !== otherKeys.length) return false;
     return keys.every((key) => Object.hasOwn(b, key) && this.#isEqual(a[key] ?? null, b[key]));
   }
 
   /** The parent of the path's last segment, after making it and its ancestors mutable. */
-  #mutableParentAt(steps: readonly string[]): {
+  #mutableParentAt(segments: readonly string[]): {
     readonly parent: MutableNode;
     readonly key: string;
   } {
     let parent = this.#toMutable(this.#root);
     this.#root = parent.value;
-    for (const step of steps.slice(0, -1)) {
-      const child = childOf(parent.value, step);
+    for (const segment of segments.slice(0, -1)) {
+      const child = childOf(parent.value, segment);
       if (child === undefined) throw new PatchFailure();
-      const own = this.#toMutable(child);
-      if (own.value !== child) setChild(parent, step, own.value);
-      parent = own;
+      const copy = this.#toMutable(child);
+      if (copy.value !== child) setChild(parent, segment, copy.value);
+      parent = copy;
     }
-    return { parent, key: steps.at(-1) ?? "" };
+    return { parent, key: segments.at(-1) ?? "" };
   }
 
   #toMutable(value: Json): MutableNode {
-    const known = this.#mutable.get(value);
-    if (known !== undefined) return known;
-    const own = copyOf(value);
-    this.#mutable.set(own.value, own);
-    return own;
+    const existing = this.#mutable.get(value);
+    if (existing !== undefined) return existing;
+    const copy = copyOf(value);
+    this.#mutable.set(copy.value, copy);
+    return copy;
   }
 
-  #spend(units: number): void {
+  #chargeWork(units: number): void {
     this.#work += units;
     if (this.#work > WORK_MAX) throw new PatchFailure();
   }
@@ -176,14 +176,14 @@ function copyOf(value: Json): MutableNode {
 }
 
 function childOf(parent: Json, key: string): Json | undefined {
-  if (isJsonList(parent)) return parent[indexOf(key, parent.length)];
+  if (isJsonList(parent)) return parent[parseIndex(key, parent.length)];
   if (!isJsonObject(parent)) throw new PatchFailure();
   return Object.hasOwn(parent, key) ? parent[key] : undefined;
 }
 
 function setChild(parent: MutableNode, key: string, value: Json): void {
   if (parent.kind === "object") setMember(parent.value, key, value);
-  else parent.value[indexOf(key, parent.value.length)] = value;
+  else parent.value[parseIndex(key, parent.value.length)] = value;
 }
 
 /** Creates an own property even for `__proto__`, where an assignment would set the prototype. */
@@ -202,7 +202,7 @@ function childrenOf(value: Json): readonly Json[] {
 }
 
 /** The value's approximate JSON length, without its children. */
-function sizeOf(value: Json): number {
+function shallowSize(value: Json): number {
   if (isJsonList(value)) return value.length + 1;
   if (!isJsonObject(value)) return JSON.stringify(value).length;
   return Object.keys(value).reduce((size, key) => size + key.length + 4, 1);
@@ -212,9 +212,9 @@ function sizeOf(value: Json): number {
  * Parses a list index. A negative one counts from the end.
  * @throws {PatchFailure} unless it is below `length`.
  */
-function indexOf(key: string, length: number): number {
-  const written = /^-?[0-9]+$/.test(key) ? Number(key) : Number.NaN;
-  const index = written < 0 ? written + length : written;
+function parseIndex(key: string, length: number): number {
+  const parsed = /^-?[0-9]+$/.test(key) ? Number(key) : Number.NaN;
+  const index = parsed < 0 ? parsed + length : parsed;
   if (!(index >= 0 && index < length)) throw new PatchFailure();
   return index;
 }

@@ -9,12 +9,17 @@ import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { invalid, invalidObject } from "../../base/field-error.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 import { type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
-import { goText } from "../../schema/scalars/go-text.ts";
+import { formatGoValue } from "../../schema/scalars/go-text.ts";
 import { strategicMerge } from "../../schema/strategic-merge/strategic-merge.ts";
-import { duplicateErrors, missingKind, typeMismatchError, wrongKind } from "../body/body-errors.ts";
+import {
+  duplicateErrors,
+  missingKindMessage,
+  typeMismatchError,
+  wrongKindError,
+} from "../body/body-errors.ts";
 import { type BodyType } from "../body/body-type.ts";
 import { decodeFields } from "../body/object-body.ts";
-import { nonObjectType, objectOf, parseJsonBody } from "../body/parsed-body.ts";
+import { nonObjectType, objectOrEmpty, parseJsonBody } from "../body/parsed-body.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import type { WriteOptions } from "../call/options.ts";
 import {
@@ -22,7 +27,7 @@ import {
   MERGE_PATCH,
   patchTypesOf,
   STRATEGIC_PATCH,
-  wrongPatchType,
+  unsupportedPatchType,
 } from "../call/patch-types.ts";
 import { runJsonPatch } from "./json-patch.ts";
 
@@ -34,18 +39,21 @@ interface PatchContext {
 }
 
 /** The result of a patch, before it is decoded against its type. */
-interface Patched {
+interface PatchResult {
   readonly object: JsonObject;
   /** Builds the error for a result that does not match its type. */
-  readonly refuse: (reason: string) => StatusError;
+  readonly toError: (reason: string) => StatusError;
   /** Strict decoding errors of the patch itself, such as duplicate keys. */
-  readonly leftovers: readonly string[];
+  readonly strictFindings: readonly string[];
 }
 
-type Patch = (live: JsonObject, patchContext: Pick<PatchContext, "call" | "type">) => Patched;
+type PatchHandler = (
+  live: JsonObject,
+  patchContext: Pick<PatchContext, "call" | "type">,
+) => PatchResult;
 
-const PATCHES: ReadonlyMap<string, Patch> = new Map<string, Patch>([
-  [JSON_PATCH, runJson],
+const PATCH_HANDLERS: ReadonlyMap<string, PatchHandler> = new Map<string, PatchHandler>([
+  [JSON_PATCH, runJsonPatchFormat],
   [MERGE_PATCH, runMergePatch],
   [STRATEGIC_PATCH, runStrategicPatch],
 ]);
@@ -63,85 +71,86 @@ export function runPatch(
   const { call, context, type, validation } = patchContext;
   const {
     object: patched,
-    leftovers: strictFindings,
-    refuse,
-  } = patchOf(patchContext)(live, patchContext);
-  const object = type.isCustom ? patched : withType(patched, type);
-  const wrongType = type.isCustom
+    strictFindings,
+    toError,
+  } = patchHandlerOf(patchContext)(live, patchContext);
+  const object = type.isCustom ? patched : withTypeMeta(patched, type);
+  const typeError = type.isCustom
     ? kindError(object, live)
     : typeMismatchError(object, { type, catalogue: context.catalogue });
   const decoded = decodeFields(object, type.schema);
   const reason =
-    wrongType ?? (call.contentType === STRATEGIC_PATCH ? decoded.patchDecodeError : decoded.wrong);
-  if (reason !== undefined) throw refuse(reason);
+    typeError ??
+    (call.contentType === STRATEGIC_PATCH ? decoded.patchDecodeError : decoded.decodeError);
+  if (reason !== undefined) throw toError(reason);
   const unknown = decoded.unknownFields.map((field) => `unknown field "${field}"`);
-  const strict = [...strictFindings, ...unknown];
-  if (validation === "Strict" && strict.length > 0) {
-    throw refuse(`strict decoding error: ${strict.join(", ")}`);
+  const strictMessages = [...strictFindings, ...unknown];
+  if (validation === "Strict" && strictMessages.length > 0) {
+    throw toError(`strict decoding error: ${strictMessages.join(", ")}`);
   }
   if (type.isCustom) checkType(object, type);
-  return { next: decoded.object, warnings: validation === "Warn" ? strict : [] };
+  return { next: decoded.object, warnings: validation === "Warn" ? strictMessages : [] };
 }
 
-function patchOf({ call }: PatchContext): Patch {
+function patchHandlerOf({ call }: PatchContext): PatchHandler {
   const { contentType, resource } = call;
-  const patch = PATCHES.get(contentType);
+  const patch = PATCH_HANDLERS.get(contentType);
   if (patch === undefined || !patchTypesOf(resource).includes(contentType)) {
-    throw wrongPatchType(resource);
+    throw unsupportedPatchType(resource);
   }
   return patch;
 }
 
-function runJson(live: JsonObject, { call }: Pick<PatchContext, "call">): Patched {
-  const { object: changed, leftovers: strictFindings } = runJsonPatch(live, call);
+function runJsonPatchFormat(live: JsonObject, { call }: Pick<PatchContext, "call">): PatchResult {
+  const { object: changed, strictFindings } = runJsonPatch(live, call);
   // The key order determines which error is reported first.
-  const object = sortedWhereTouched(changed, live);
-  return { object, leftovers: strictFindings, refuse: (reason) => badResult(object, reason) };
+  const object = sortChangedKeys(changed, live);
+  return { object, strictFindings, toError: (reason) => invalidResultError(object, reason) };
 }
 
-function runMergePatch(live: JsonObject, { call }: Pick<PatchContext, "call">): Patched {
+function runMergePatch(live: JsonObject, { call }: Pick<PatchContext, "call">): PatchResult {
   const parsed = parseJsonBody(call.body);
-  if (!parsed.ok) throw badRequest(`error decoding patch: ${parsed.wrong}`);
-  const shape = nonObjectType(parsed.value);
-  if (shape !== undefined) throw badRequest(`error decoding patch: ${notMap(shape)}`);
+  if (!parsed.ok) throw badRequest(`error decoding patch: ${parsed.error}`);
+  const jsonType = nonObjectType(parsed.value);
+  if (jsonType !== undefined) throw badRequest(`error decoding patch: ${notMapMessage(jsonType)}`);
   if (parsed.value === null) throw badRequest("Invalid JSON Patch");
-  const object = sortedWhereTouched(objectOf(mergePatch(live, parsed.value)), live);
+  const object = sortChangedKeys(objectOrEmpty(mergePatch(live, parsed.value)), live);
   const strictFindings = duplicateErrors(parsed.duplicates);
-  return { object, leftovers: strictFindings, refuse: (reason) => badResult(object, reason) };
+  return { object, strictFindings, toError: (reason) => invalidResultError(object, reason) };
 }
 
 function runStrategicPatch(
   live: JsonObject,
   { call, type }: Pick<PatchContext, "call" | "type">,
-): Patched {
+): PatchResult {
   const parsed = parseJsonBody(call.body);
-  if (!parsed.ok) throw badRequest(parsed.wrong);
-  const shape = nonObjectType(parsed.value);
-  if (shape !== undefined) throw badRequest(notMap(shape));
-  const patch = objectOf(parsed.value);
+  if (!parsed.ok) throw badRequest(parsed.error);
+  const jsonType = nonObjectType(parsed.value);
+  if (jsonType !== undefined) throw badRequest(notMapMessage(jsonType));
+  const patch = objectOrEmpty(parsed.value);
   // A patch cannot change apiVersion or kind.
   const { kind, apiVersion } = typeMetaOf(live);
   const object = { ...strategicMerge(live, patch, type.schema), kind, apiVersion };
   return {
     object,
-    leftovers: duplicateErrors(parsed.duplicates),
-    refuse: (reason) => badPatch(goText(patch), reason),
+    strictFindings: duplicateErrors(parsed.duplicates),
+    toError: (reason) => invalidPatchError(formatGoValue(patch), reason),
   };
 }
 
-function notMap(shape: string): string {
-  return `json: cannot unmarshal ${shape} into Go value of type map[string]interface {}`;
+function notMapMessage(jsonType: string): string {
+  return `json: cannot unmarshal ${jsonType} into Go value of type map[string]interface {}`;
 }
 
 function kindError(object: JsonObject, live: JsonObject): string | undefined {
   if (typeMetaOf(object).kind !== "") return undefined;
-  return missingKind(JSON.stringify(sortedWhereTouched(object, live)));
+  return missingKindMessage(JSON.stringify(sortChangedKeys(object, live)));
 }
 
 /** A patch cannot change a custom object's apiVersion or kind. @throws {StatusError} 422. */
 function checkType(object: JsonObject, type: BodyType): void {
   const { kind, apiVersion } = typeMetaOf(object);
-  if (kind !== type.kind) throw wrongKind(object, { type, kind });
+  if (kind !== type.kind) throw wrongKindError(object, { type, kind });
   const expected = apiVersionOf(type);
   if (apiVersion === expected) return;
   const [, group = ""] = apiVersion.split("/").toReversed();
@@ -151,7 +160,7 @@ function checkType(object: JsonObject, type: BodyType): void {
 }
 
 /** Restores the apiVersion and kind of a built-in object if the patch removed them. */
-function withType(object: JsonObject, type: BodyType): JsonObject {
+function withTypeMeta(object: JsonObject, type: BodyType): JsonObject {
   const { kind, apiVersion } = typeMetaOf(object);
   if (kind !== "" && apiVersion !== "") return object;
   return {
@@ -162,24 +171,24 @@ function withType(object: JsonObject, type: BodyType): JsonObject {
 }
 
 /** The 422 error that quotes the patched object. */
-function badResult(object: JsonObject, reason: string): StatusError {
-  return badPatch(JSON.stringify(object), reason);
+function invalidResultError(object: JsonObject, reason: string): StatusError {
+  return invalidPatchError(JSON.stringify(object), reason);
 }
 
-function badPatch(value: string, reason: string): StatusError {
+function invalidPatchError(value: string, reason: string): StatusError {
   return invalidObject({ group: "", kind: "", name: "" }, [invalid("patch", value, reason)]);
 }
 
 /**
  * Sorts the keys of each object that the patch changed, as the real server's patch libraries do.
  */
-function sortedWhereTouched(value: JsonObject, live: JsonObject | undefined): JsonObject {
+function sortChangedKeys(value: JsonObject, live: JsonObject | undefined): JsonObject {
   if (value === live) return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(
     entries.map(([key, child]): [string, Json] => [
       key,
-      isJsonObject(child) ? sortedWhereTouched(child, objectAt(live, key)) : child,
+      isJsonObject(child) ? sortChangedKeys(child, objectAt(live, key)) : child,
     ]),
   );
 }

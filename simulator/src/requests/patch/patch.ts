@@ -3,16 +3,21 @@ import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { notFound } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { trackApply } from "../../ownership/tracking.ts";
-import { readApplied } from "../body/object-body.ts";
-import { findLive, matchIdentity, missingUid, requireLive } from "../call/identity.ts";
+import { parseApplyBody } from "../body/object-body.ts";
+import {
+  findLive,
+  ensureIdentityMatches,
+  uidMismatchError,
+  requireLive,
+} from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
-import { readOptions, type WriteRequest } from "../call/options.ts";
+import { parseWriteOptions, type WriteRequest } from "../call/options.ts";
 import { APPLY_PATCH } from "../call/patch-types.ts";
-import { asNew, insertObject, withoutVersion } from "../write/creation.ts";
-import { checkVersion, replaceObject, storeReplacement } from "../write/replacement.ts";
+import { wipeSystemFields, insertObject, withoutResourceVersion } from "../write/creation.ts";
+import { checkResourceVersion, replaceObject, storeReplacement } from "../write/replacement.ts";
 import {
   dedupeOwners,
-  isCreatedByUpdate,
+  allowsCreateOnUpdate,
   trackWithinLimits,
   writerOf,
 } from "../write/write-rules.ts";
@@ -25,7 +30,7 @@ export function handlePatch(call: ObjectCall, context: ClusterContext): CallResu
 
 /** Handles a JSON, merge or strategic merge patch. @throws {StatusError} */
 function patchObject(call: ObjectCall, context: ClusterContext): CallResult {
-  const options = readOptions(call, "PatchOptions");
+  const options = parseWriteOptions(call, "PatchOptions");
   const live = requireLive(call, context);
   const { next, warnings } = runPatch(live, {
     call,
@@ -34,14 +39,14 @@ function patchObject(call: ObjectCall, context: ClusterContext): CallResult {
     validation: options.fieldValidation,
   });
   return withWarnings(warnings, () => {
-    const written = replaceObject({
+    const result = replaceObject({
       call,
       context,
       options,
       live,
-      next: matchIdentity(next, call),
+      next: ensureIdentityMatches(next, call),
     });
-    return { code: 200, body: written.object, warnings: written.warnings };
+    return { code: 200, body: result.object, warnings: result.warnings };
   });
 }
 
@@ -52,8 +57,8 @@ function patchObject(call: ObjectCall, context: ClusterContext): CallResult {
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
 function applyPatch(call: ObjectCall, context: ClusterContext): CallResult {
-  const options = readOptions(call, "PatchOptions");
-  const { config, warnings } = readApplied(call, {
+  const options = parseWriteOptions(call, "PatchOptions");
+  const { config, warnings } = parseApplyBody(call, {
     apiVersion: apiVersionOf(call.resource),
     kind: call.resource.kind,
     validation: options.fieldValidation,
@@ -61,39 +66,44 @@ function applyPatch(call: ObjectCall, context: ClusterContext): CallResult {
   const live = findLive(call, context);
   return withWarnings(warnings, () =>
     live === undefined
-      ? createApplied(config, { call, context, options })
-      : mergeApplied(config, live, { call, context, options }),
+      ? createByApply(config, { call, context, options })
+      : updateByApply(config, live, { call, context, options }),
   );
 }
 
-function createApplied(config: JsonObject, write: WriteRequest): CallResult {
-  const { call } = write;
+function createByApply(config: JsonObject, request: WriteRequest): CallResult {
+  const { call } = request;
   const { resource, subresource } = call;
   // As on the real server, an apply to `status` also creates the object if the kind allows create
   // on update.
-  const isCreated = subresource === "" || (subresource === "status" && isCreatedByUpdate(resource));
-  if (!isCreated) throw notFound(resource, call.name);
+  const mayCreate =
+    subresource === "" || (subresource === "status" && allowsCreateOnUpdate(resource));
+  if (!mayCreate) throw notFound(resource, call.name);
   const tracked = trackWithinLimits(config, () =>
-    trackApply({ ...writerOf(write), live: undefined, config }),
+    trackApply({ ...writerOf(request), live: undefined, config }),
   );
-  const next = matchIdentity(withoutVersion(tracked), call);
+  const next = ensureIdentityMatches(withoutResourceVersion(tracked), call);
   const uid = textAt(config, "metadata", "uid") ?? "";
-  if (uid !== "") throw missingUid(call, uid);
-  const created = insertObject(resource.strategy.setDefaults(asNew(next)), write);
+  if (uid !== "") throw uidMismatchError(call, uid);
+  const created = insertObject(resource.strategy.setDefaults(wipeSystemFields(next)), request);
   return { code: 201, body: created.object, warnings: created.warnings };
 }
 
-function mergeApplied(config: JsonObject, live: JsonObject, write: WriteRequest): CallResult {
-  const { call } = write;
-  const tracked = trackWithinLimits(config, () => trackApply({ ...writerOf(write), live, config }));
-  const { object: next, warnings } = dedupeOwners(matchIdentity(withoutLink(tracked), call));
-  checkVersion({ ...write, live, next });
-  const filled = call.resource.strategy.setDefaults(next);
-  const written = storeReplacement({ ...write, live, next: filled });
-  return { code: 200, body: written.object, warnings: [...warnings, ...written.warnings] };
+function updateByApply(config: JsonObject, live: JsonObject, request: WriteRequest): CallResult {
+  const { call } = request;
+  const tracked = trackWithinLimits(config, () =>
+    trackApply({ ...writerOf(request), live, config }),
+  );
+  const { object: next, warnings } = dedupeOwners(
+    ensureIdentityMatches(withoutSelfLink(tracked), call),
+  );
+  checkResourceVersion({ ...request, live, next });
+  const defaulted = call.resource.strategy.setDefaults(next);
+  const result = storeReplacement({ ...request, live, next: defaulted });
+  return { code: 200, body: result.object, warnings: [...warnings, ...result.warnings] };
 }
 
-function withoutLink(object: JsonObject): JsonObject {
+function withoutSelfLink(object: JsonObject): JsonObject {
   const { selfLink: _, ...metadata } = objectAt(object, "metadata") ?? {};
   return { ...object, metadata };
 }

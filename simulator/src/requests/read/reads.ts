@@ -6,18 +6,18 @@ import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import {
   decodeContinueToken,
   encodeContinueToken,
-  expiredToken,
-  isFrom,
+  expiredTokenError,
+  isAtOrAfter,
   type ListPosition,
   positionAfter,
 } from "../../store/continue-token.ts";
 import type { Listing } from "../../store/object-store.ts";
 import { matchesFields, parseFieldSelector } from "../../store/selectors/field-selector.ts";
 import { matchesLabels, parseLabelSelector } from "../../store/selectors/label-selector.ts";
-import { inVersion, requireLive } from "../call/identity.ts";
+import { convertToVersion, requireLive } from "../call/identity.ts";
 import type { CallResult, ObjectCall } from "../call/object-call.ts";
 import { parseInteger } from "../call/options.ts";
-import { checkNotInFuture, versionError } from "../call/resource-version.ts";
+import { checkNotInFuture, resourceVersionError } from "../call/resource-version.ts";
 
 /**
  * Handles a `GET` of one object. @throws {StatusError} 404, or 504 for a future resourceVersion.
@@ -29,7 +29,7 @@ export function readObject(call: ObjectCall, context: ClusterContext): CallResul
 
 /** A list response, and its items with apiVersion and kind. */
 interface ObjectList {
-  readonly answer: CallResult;
+  readonly result: CallResult;
   readonly items: readonly JsonObject[];
 }
 
@@ -40,30 +40,38 @@ interface ObjectList {
  */
 export function listObjects(call: ObjectCall, context: ClusterContext): ObjectList {
   const { resource } = call;
-  const within = resource.isNamespaced ? call.namespace : "";
+  const listNamespace = resource.isNamespaced ? call.namespace : "";
   const options = readListOptions(call, context);
-  const isWanted = readSelection(call.query, resource);
+  const matchesSelectors = parseSelectors(call.query, resource);
   const { revision, items } = listingOf(call, { context, options });
-  const wanted = items
-    .filter((item) => options.from === undefined || isFrom(options.from, locationIn(item, within)))
-    .filter(isWanted);
-  const page = options.limit === 0 ? wanted : wanted.slice(0, options.limit);
+  const selectedItems = items
+    .filter(
+      (item) =>
+        options.continueFrom === undefined ||
+        isAtOrAfter(options.continueFrom, locationIn(item, listNamespace)),
+    )
+    .filter(matchesSelectors);
+  const page = options.limit === 0 ? selectedItems : selectedItems.slice(0, options.limit);
   const last = page.at(-1);
-  const left = wanted.length - page.length;
+  const remainingCount = selectedItems.length - page.length;
   const hasSelector = ["labelSelector", "fieldSelector"].some(
     (each) => (call.query.get(each) ?? "") !== "",
   );
-  const more: JsonObject =
-    left === 0 || last === undefined
+  const pagination: JsonObject =
+    remainingCount === 0 || last === undefined
       ? {}
       : {
-          continue: encodeContinueToken(positionAfter(revision, locationIn(last, within))),
-          ...(hasSelector ? {} : { remainingItemCount: left }),
+          continue: encodeContinueToken(positionAfter(revision, locationIn(last, listNamespace))),
+          ...(hasSelector ? {} : { remainingItemCount: remainingCount }),
         };
-  const shown = page.map((item) => inVersion(item, resource));
+  const convertedItems = page.map((item) => convertToVersion(item, resource));
   return {
-    items: shown,
-    answer: { code: 200, body: listBody(shown, { resource, revision, more }), warnings: [] },
+    items: convertedItems,
+    result: {
+      code: 200,
+      body: listBody(convertedItems, { resource, revision, pagination }),
+      warnings: [],
+    },
   };
 }
 
@@ -73,22 +81,24 @@ function listingOf(
 ): Listing {
   const { store } = context;
   const { group, plural, isNamespaced } = resource;
-  const within = isNamespaced ? namespace : "";
-  const revision = options.from?.revision ?? options.exactRevision;
+  const listNamespace = isNamespaced ? namespace : "";
+  const revision = options.continueFrom?.revision ?? options.exactRevision;
   if (revision === undefined || revision === store.revision) {
-    return store.list({ group, plural }, within === "" ? undefined : within);
+    return store.list({ group, plural }, listNamespace === "" ? undefined : listNamespace);
   }
-  const listing = store.listAt({ group, plural }, { namespace: within, revision });
+  const listing = store.listAt({ group, plural }, { namespace: listNamespace, revision });
   if (listing !== undefined) return listing;
-  throw options.from === undefined ? options.expired : expiredToken(options.from);
+  throw options.continueFrom === undefined
+    ? options.expiredError
+    : expiredTokenError(options.continueFrom);
 }
 
 function locationIn(
   object: JsonObject,
-  within: string,
-): { within: string; namespace: string; name: string } {
+  listNamespace: string,
+): { listNamespace: string; namespace: string; name: string } {
   const namespace = textAt(object, "metadata", "namespace") ?? "";
-  return { within, namespace, name: textAt(object, "metadata", "name") ?? "" };
+  return { listNamespace, namespace, name: textAt(object, "metadata", "name") ?? "" };
 }
 
 /**
@@ -97,26 +107,30 @@ function locationIn(
  */
 function listBody(
   items: readonly JsonObject[],
-  { resource, revision, more }: { resource: Resource; revision: number; more: JsonObject },
+  {
+    resource,
+    revision,
+    pagination,
+  }: { resource: Resource; revision: number; pagination: JsonObject },
 ): JsonObject {
-  const start = resource.isCustom ? { continue: "" } : {};
+  const baseMetadata = resource.isCustom ? { continue: "" } : {};
   return {
     kind: resource.listKind,
     apiVersion: apiVersionOf(resource),
-    metadata: { ...start, resourceVersion: String(revision), ...more },
-    items: resource.isCustom ? items : items.map(withoutType),
+    metadata: { ...baseMetadata, resourceVersion: String(revision), ...pagination },
+    items: resource.isCustom ? items : items.map(withoutTypeMeta),
   };
 }
 
-function withoutType(object: JsonObject): JsonObject {
-  const { kind: _kind, apiVersion: _version, ...rest } = object;
-  return rest;
+function withoutTypeMeta(object: JsonObject): JsonObject {
+  const { kind: _kind, apiVersion: _version, ...otherFields } = object;
+  return otherFields;
 }
 
 /**
  * Parses a query's `labelSelector` and `fieldSelector` into a predicate. @throws {StatusError} 400.
  */
-export function readSelection(
+export function parseSelectors(
   query: URLSearchParams,
   resource: Resource,
 ): (object: JsonObject) => boolean {
@@ -129,11 +143,11 @@ interface ListOptions {
   /** 0 means no limit. */
   readonly limit: number;
   /** Where the page begins; `undefined` for the first one. */
-  readonly from: ListPosition | undefined;
+  readonly continueFrom: ListPosition | undefined;
   /** The revision to list at, or `undefined` for the current one. */
   readonly exactRevision: number | undefined;
   /** The error to throw if `exactRevision` has been compacted. */
-  readonly expired: StatusError;
+  readonly expiredError: StatusError;
 }
 
 const MATCHES = ["Exact", "NotOlderThan", ""];
@@ -147,20 +161,20 @@ const MATCHES = ["Exact", "NotOlderThan", ""];
 function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOptions {
   const limit = Math.max(0, parseInteger(query.get("limit") ?? "0"));
   parseInteger(query.get("timeoutSeconds") ?? "0");
-  const errors = faultsOf(query);
+  const errors = validateOptions(query);
   if (errors.length > 0) {
     throw invalidObject({ group: "meta.k8s.io", kind: "ListOptions", name: "" }, errors);
   }
   const version = query.get("resourceVersion") ?? "";
-  const from = positionOf(query.get("continue") ?? "", version);
+  const continueFrom = positionOf(query.get("continue") ?? "", version);
   checkVersion(version);
   checkNotInFuture(version, context);
   return {
     // The real server serves version 0 from its watch cache, which ignores `limit`.
     limit: version === "0" ? 0 : limit,
-    from,
+    continueFrom,
     exactRevision: isExact(query, limit) ? Number(version) : undefined,
-    expired: new StatusError(410, {
+    expiredError: new StatusError(410, {
       reason: "Expired",
       message: "The resourceVersion for the provided list is too old.",
     }),
@@ -175,7 +189,7 @@ function positionOf(token: string, version: string): ListPosition | undefined {
 }
 
 function checkVersion(version: string): void {
-  const error = versionError(version);
+  const error = resourceVersionError(version);
   if (error === undefined) return;
   throw badRequest(
     `invalid resource version: resourceVersion: Invalid value: "${version}": ${error}`,
@@ -192,22 +206,22 @@ function isExact(query: URLSearchParams, limit: number): boolean {
   return match === "Exact" || (match === "" && limit > 0 && version !== "" && version !== "0");
 }
 
-function faultsOf(query: URLSearchParams): readonly FieldError[] {
+function validateOptions(query: URLSearchParams): readonly FieldError[] {
   if (query.has("sendInitialEvents")) {
     const field = "sendInitialEvents";
     return [forbidden(field, "sendInitialEvents is forbidden for list")];
   }
   const match = query.get("resourceVersionMatch") ?? "";
-  return match === "" ? [] : errorsOfMatch(match, query);
+  return match === "" ? [] : resourceVersionMatchErrors(match, query);
 }
 
-function errorsOfMatch(match: string, query: URLSearchParams): readonly FieldError[] {
+function resourceVersionMatchErrors(match: string, query: URLSearchParams): readonly FieldError[] {
   const field = "resourceVersionMatch";
   const version = query.get("resourceVersion") ?? "";
-  const isContinued = (query.get("continue") ?? "") !== "";
+  const hasContinueToken = (query.get("continue") ?? "") !== "";
   const rules = [
     [version === "", "resourceVersionMatch is forbidden unless resourceVersion is provided"],
-    [isContinued, "resourceVersionMatch is forbidden when continue is provided"],
+    [hasContinueToken, "resourceVersionMatch is forbidden when continue is provided"],
   ] as const;
   const errors = rules.flatMap(([applies, detail]): FieldError[] =>
     applies ? [forbidden(field, detail)] : [],

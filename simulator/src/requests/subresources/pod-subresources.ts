@@ -11,13 +11,13 @@ import {
   isTerminating,
 } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf } from "../../base/conditions.ts";
-import { badRequest, conflict, internalError, StatusError } from "../../base/status-error.ts";
-import { timeText } from "../../base/time-text.ts";
+import { badRequest, conflict, unclassifiedError, StatusError } from "../../base/status-error.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
 import { DISRUPTION_BUDGETS, PODS } from "../../kinds/model/collections.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { readWrite } from "../body/object-body.ts";
+import { decodeWriteRequest } from "../body/object-body.ts";
 import { locationOf, requireLive } from "../call/identity.ts";
 import type { CallResult, ObjectCall } from "../call/object-call.ts";
 import { readDeleteOptions, removeObject } from "../delete/deletion.ts";
@@ -25,7 +25,7 @@ import { readDeleteOptions, removeObject } from "../delete/deletion.ts";
 const BINDING = { group: "", version: "v1", kind: "Binding" };
 
 /** The response to creating a subresource that is not stored. */
-const CREATED: JsonObject = {
+const CREATED_STATUS: JsonObject = {
   kind: "Status",
   apiVersion: "v1",
   metadata: {},
@@ -38,38 +38,45 @@ const CREATED: JsonObject = {
  * already has one.
  */
 export function bindPod(call: ObjectCall, context: ClusterContext): CallResult {
-  const { object: binding, warnings, options } = readWrite(call, bodyTypeOf(BINDING), context);
+  const {
+    object: binding,
+    warnings,
+    options,
+  } = decodeWriteRequest(call, bodyTypeOf(BINDING), context);
   if (textAt(binding, "metadata", "name") !== call.name) {
     throw badRequest("name in URL does not match name in Binding object");
   }
   const node = textAt(binding, "target", "name") ?? "";
-  if (node === "") throw internalError("target.name: Required value");
+  if (node === "") throw unclassifiedError("target.name: Required value");
   const pod = requireLive(call, context);
   checkUnbound(pod, call);
   if (!options.isDryRun) {
-    context.store.put(locationOf(call), bound(pod, { node, now: context.now() }));
+    context.store.put(locationOf(call), withNodeBinding(pod, { node, now: context.now() }));
   }
-  return { code: 201, body: CREATED, warnings };
+  return { code: 201, body: CREATED_STATUS, warnings };
 }
 
 function checkUnbound(pod: JsonObject, { name }: ObjectCall): void {
   const resource = { group: "", plural: "pods/binding" };
   if (isTerminating(pod)) {
     const reason = `pod ${name} is being deleted, cannot be assigned to a host`;
-    throw conflict(resource, { name, why: reason });
+    throw conflict(resource, { name, detail: reason });
   }
   const node = textAt(pod, "spec", "nodeName") ?? "";
   if (node === "") return;
-  throw conflict(resource, { name, why: `pod ${name} is already assigned to node "${node}"` });
+  throw conflict(resource, { name, detail: `pod ${name} is already assigned to node "${node}"` });
 }
 
-function bound(pod: JsonObject, { node, now }: { node: string; now: number }): JsonObject {
+function withNodeBinding(
+  pod: JsonObject,
+  { node, now }: { node: string; now: number },
+): JsonObject {
   const others = conditionsOf(pod).filter((condition) => condition["type"] !== "PodScheduled");
   const scheduled: JsonObject = {
     type: "PodScheduled",
     status: "True",
     lastProbeTime: null,
-    lastTransitionTime: timeText(now),
+    lastTransitionTime: formatTimestamp(now),
   };
   return {
     ...pod,
@@ -85,20 +92,24 @@ const EVICTION = { group: "policy", version: "v1", kind: "Eviction" };
  * @throws {StatusError}
  */
 export function evictPod(call: ObjectCall, context: ClusterContext): CallResult {
-  const { object: eviction, warnings, options } = readWrite(call, bodyTypeOf(EVICTION), context);
+  const {
+    object: eviction,
+    warnings,
+    options,
+  } = decodeWriteRequest(call, bodyTypeOf(EVICTION), context);
   if (textAt(eviction, "metadata", "name") !== call.name) {
     throw badRequest("name in URL does not match name in Eviction object");
   }
   const live = requireLive(call, context);
-  const requested = readDeleteOptions({
+  const deleteOptions = readDeleteOptions({
     ...call,
     contentType: "application/json",
     body: JSON.stringify(valueAt(eviction, "deleteOptions") ?? {}),
   });
   checkBudget(live, context);
-  const isDryRun = options.isDryRun || requested.isDryRun;
-  removeObject({ call, context, options: { ...requested, isDryRun }, live });
-  return { code: 201, body: CREATED, warnings };
+  const isDryRun = options.isDryRun || deleteOptions.isDryRun;
+  removeObject({ call, context, options: { ...deleteOptions, isDryRun }, live });
+  return { code: 201, body: CREATED_STATUS, warnings };
 }
 
 /**
@@ -115,11 +126,11 @@ export function checkBudget(pod: JsonObject, context: ClusterContext): void {
     .list(DISRUPTION_BUDGETS, namespace)
     .items.filter((each) => isCoveredBy(pod, each));
   if (budgets.length > 1) {
-    throw internalError(
+    throw unclassifiedError(
       "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
     );
   }
-  for (const budget of budgets) checkOne(pod, budget, context);
+  for (const budget of budgets) checkSingleBudget(pod, budget, context);
 }
 
 /** Pending, finished and terminating pods can always be evicted. */
@@ -128,32 +139,37 @@ function isExemptFromBudget(pod: JsonObject): boolean {
   return isTerminating(pod) || ["Succeeded", "Failed", "Pending"].includes(phase);
 }
 
-function checkOne(pod: JsonObject, budget: JsonObject, context: ClusterContext): void {
+function checkSingleBudget(pod: JsonObject, budget: JsonObject, context: ClusterContext): void {
   const { name } = idOf(budget);
   if (!isReady(pod) && allowsUnreadyEviction(budget)) return;
-  if (countAt(budget, "observedGeneration") < (generationOf(budget) ?? 0)) {
-    throw tooMany(`The disruption budget ${name} is still being processed by the server.`);
+  if (statusCount(budget, "observedGeneration") < (generationOf(budget) ?? 0)) {
+    throw evictionBlockedError(
+      `The disruption budget ${name} is still being processed by the server.`,
+    );
   }
-  const wanted = countAt(budget, "desiredHealthy");
-  const healthy = Math.min(countAt(budget, "currentHealthy"), healthyNow(budget, context));
-  if (countAt(budget, "disruptionsAllowed") > 0 && healthy > wanted) return;
-  throw tooMany(
-    `The disruption budget ${name} needs ${String(wanted)} healthy pods and has ${String(healthy)} currently`,
+  const desiredHealthy = statusCount(budget, "desiredHealthy");
+  const healthy = Math.min(
+    statusCount(budget, "currentHealthy"),
+    countHealthyPods(budget, context),
+  );
+  if (statusCount(budget, "disruptionsAllowed") > 0 && healthy > desiredHealthy) return;
+  throw evictionBlockedError(
+    `The disruption budget ${name} needs ${String(desiredHealthy)} healthy pods and has ${String(healthy)} currently`,
   );
 }
 
 /** An unready pod may be evicted with `AlwaysAllow`, or while enough others are healthy. */
 function allowsUnreadyEviction(budget: JsonObject): boolean {
   if (textAt(budget, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow") return true;
-  const wanted = countAt(budget, "desiredHealthy");
-  return wanted > 0 && countAt(budget, "currentHealthy") >= wanted;
+  const desiredHealthy = statusCount(budget, "desiredHealthy");
+  return desiredHealthy > 0 && statusCount(budget, "currentHealthy") >= desiredHealthy;
 }
 
-function countAt(budget: JsonObject, field: string): number {
+function statusCount(budget: JsonObject, field: string): number {
   return numberAt(budget, "status", field) ?? 0;
 }
 
-function healthyNow(budget: JsonObject, { store }: ClusterContext): number {
+function countHealthyPods(budget: JsonObject, { store }: ClusterContext): number {
   const pods = store.list(PODS, idOf(budget).namespace).items;
   return pods.filter((pod) => isCoveredBy(pod, budget) && isReady(pod) && !isTerminating(pod))
     .length;
@@ -169,7 +185,7 @@ function isReady(pod: JsonObject): boolean {
   );
 }
 
-function tooMany(message: string): StatusError {
+function evictionBlockedError(message: string): StatusError {
   return new StatusError(429, {
     reason: "TooManyRequests",
     message: "Cannot evict pod as it would violate the pod's disruption budget.",

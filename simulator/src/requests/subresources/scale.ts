@@ -7,20 +7,24 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { invalid, invalidObject } from "../../base/field-error.ts";
-import { onlyFields, withMetadata } from "../../base/fields.ts";
-import { internalError, internalServerError, methodNotAllowed } from "../../base/status-error.ts";
+import { pickFields, withMetadata } from "../../base/fields.ts";
+import {
+  unclassifiedError,
+  internalServerError,
+  methodNotAllowed,
+} from "../../base/status-error.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { withReplicas } from "../../ownership/scale-tracking.ts";
 import { trackApply, trackUpdate } from "../../ownership/tracking.ts";
-import { labelsText, selectorText } from "../../tables/cells/labels-text.ts";
+import { formatLabels, formatSelector } from "../../tables/cells/labels-text.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { decodeFields, readApplied, readWrite } from "../body/object-body.ts";
-import { checkUid, matchIdentity, requireLive } from "../call/identity.ts";
+import { decodeFields, parseApplyBody, decodeWriteRequest } from "../body/object-body.ts";
+import { checkUid, ensureIdentityMatches, requireLive } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
-import { readOptions, type WriteRequest } from "../call/options.ts";
+import { parseWriteOptions, type WriteRequest } from "../call/options.ts";
 import { APPLY_PATCH } from "../call/patch-types.ts";
 import { runPatch } from "../patch/patch-formats.ts";
-import { checkVersion, storeReplacement } from "../write/replacement.ts";
+import { checkResourceVersion, storeReplacement } from "../write/replacement.ts";
 import type { WriteResult } from "../write/write-rules.ts";
 import { writerOf } from "../write/write-rules.ts";
 
@@ -53,8 +57,8 @@ function readScale(call: ObjectCall, context: ClusterContext): CallResult {
 }
 
 function updateScale(call: ObjectCall, context: ClusterContext): CallResult {
-  const { object, warnings, options } = readWrite(call, bodyTypeOf(SCALE), context);
-  const scale = matchIdentity(object, call);
+  const { object, warnings, options } = decodeWriteRequest(call, bodyTypeOf(SCALE), context);
+  const scale = ensureIdentityMatches(object, call);
   const live = requireLive(call, context);
   checkUid(call, { uid: textAt(scale, "metadata", "uid") ?? "", live });
   return withWarnings(warnings, () =>
@@ -63,7 +67,7 @@ function updateScale(call: ObjectCall, context: ClusterContext): CallResult {
 }
 
 function patchScale(call: ObjectCall, context: ClusterContext): CallResult {
-  const options = readOptions(call, "PatchOptions");
+  const options = parseWriteOptions(call, "PatchOptions");
   const live = requireLive(call, context);
   const { next, warnings } = runPatch(scaleOf(live, call.resource), {
     call,
@@ -71,32 +75,32 @@ function patchScale(call: ObjectCall, context: ClusterContext): CallResult {
     type: bodyTypeOf(SCALE),
     validation: options.fieldValidation,
   });
-  const scale = matchIdentity(next, call);
+  const scale = ensureIdentityMatches(next, call);
   return withWarnings(warnings, () =>
     scaleResult(writeScale(scale, { call, context, options, live }), call),
   );
 }
 
 function applyScale(call: ObjectCall, context: ClusterContext): CallResult {
-  const options = readOptions(call, "PatchOptions");
-  const { config, warnings } = readApplied(call, {
+  const options = parseWriteOptions(call, "PatchOptions");
+  const { config, warnings } = parseApplyBody(call, {
     apiVersion: apiVersionOf(SCALE),
     kind: SCALE.kind,
     validation: options.fieldValidation,
   });
   const live = requireLive(call, context);
-  checkApplied(config, call);
+  checkUnknownFields(config, call);
   return withWarnings(warnings, () =>
     scaleResult(applyToScale(config, { call, context, options, live }), call),
   );
 }
 
-function checkApplied(config: JsonObject, { name }: ObjectCall): void {
+function checkUnknownFields(config: JsonObject, { name }: ObjectCall): void {
   const { unknownFields } = decodeFields(config, bodyTypeOf(SCALE).schema);
   if (unknownFields.length === 0) return;
   const namespace = textAt(config, "metadata", "namespace") ?? "";
   const errors = unknownFields.map((field) => `.${field}: field not declared in schema`);
-  throw internalError(
+  throw unclassifiedError(
     `failed to create typed patch object (${namespace}/${name}; autoscaling/v1, Kind=Scale): ${errors.join("\n")}`,
   );
 }
@@ -108,7 +112,7 @@ function scaleResult({ object, warnings }: WriteResult, { resource }: ObjectCall
 /** An object's `Scale`. `spec.replicas` is omitted when it is 0. */
 function scaleOf(object: JsonObject, resource: Resource): JsonObject {
   const paths = resource.scale;
-  const wanted = valueAt(object, ...(paths?.specReplicas ?? [])) ?? 0;
+  const desired = valueAt(object, ...(paths?.specReplicas ?? [])) ?? 0;
   const actual = valueAt(object, ...(paths?.statusReplicas ?? [])) ?? 0;
   const selector = selectorOf(object, resource);
   const metadata = objectAt(object, "metadata") ?? {};
@@ -116,8 +120,8 @@ function scaleOf(object: JsonObject, resource: Resource): JsonObject {
   return {
     kind: "Scale",
     apiVersion: "autoscaling/v1",
-    metadata: onlyFields(metadata, fields),
-    spec: wanted === 0 ? {} : { replicas: wanted },
+    metadata: pickFields(metadata, fields),
+    spec: desired === 0 ? {} : { replicas: desired },
     status: { replicas: actual, ...(selector === "" ? {} : { selector }) },
   };
 }
@@ -127,7 +131,9 @@ function selectorOf(object: JsonObject, { scale, kind }: Resource): string {
   const path = scale?.selector ?? [];
   const selector = path.length === 0 ? undefined : valueAt(object, ...path);
   if (typeof selector === "string") return selector;
-  return kind === "ReplicationController" ? labelsText(selector, "") : selectorText(selector, "");
+  return kind === "ReplicationController"
+    ? formatLabels(selector, "")
+    : formatSelector(selector, "");
 }
 
 interface ScaleRequest extends WriteRequest {
@@ -143,8 +149,11 @@ function writeScale(scale: JsonObject, scaleRequest: ScaleRequest): WriteResult 
   const { resource } = call;
   const replicas = numberAt(scale, "spec", "replicas") ?? 0;
   checkReplicas(replicas, call);
-  const based = basedOn(live, textAt(scale, "metadata", "resourceVersion") ?? "");
-  checkVersion({ ...scaleRequest, next: based });
+  const withPrecondition = withResourceVersion(
+    live,
+    textAt(scale, "metadata", "resourceVersion") ?? "",
+  );
+  checkResourceVersion({ ...scaleRequest, next: withPrecondition });
   const next = trackUpdate({
     ...writerOf(scaleRequest),
     live,
@@ -159,17 +168,18 @@ function applyToScale(config: JsonObject, scaleRequest: ScaleRequest): WriteResu
   const { resource } = call;
   const replicas = numberAt(config, "spec", "replicas");
   checkReplicas(replicas ?? 0, call);
-  matchIdentity(config, call);
-  checkVersion({
+  ensureIdentityMatches(config, call);
+  checkResourceVersion({
     ...scaleRequest,
-    next: basedOn(live, textAt(config, "metadata", "resourceVersion") ?? ""),
+    next: withResourceVersion(live, textAt(config, "metadata", "resourceVersion") ?? ""),
   });
-  const bare = {
+  const identityFields = {
     apiVersion: apiVersionOf(resource),
     kind: resource.kind,
     metadata: config["metadata"] ?? {},
   };
-  const applied = replicas === undefined ? bare : withReplicas(bare, resource, replicas);
+  const applied =
+    replicas === undefined ? identityFields : withReplicas(identityFields, resource, replicas);
   const next = trackApply({ ...writerOf(scaleRequest), live, config: applied });
   return storeReplacement({ ...scaleRequest, next });
 }
@@ -189,7 +199,7 @@ function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
 }
 
 /** Uses the `Scale`'s resourceVersion as the precondition, if it has one. */
-function basedOn(live: JsonObject, resourceVersion: string): JsonObject {
+function withResourceVersion(live: JsonObject, resourceVersion: string): JsonObject {
   if (resourceVersion === "") return live;
   return withMetadata(live, { resourceVersion });
 }

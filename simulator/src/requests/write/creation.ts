@@ -2,13 +2,13 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/ob
 import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { invalidObject } from "../../base/field-error.ts";
 import { withMetadata } from "../../base/fields.ts";
-import { alreadyExists, forbidden, internalError, notFound } from "../../base/status-error.ts";
-import { timeText } from "../../base/time-text.ts";
+import { alreadyExists, forbidden, unclassifiedError, notFound } from "../../base/status-error.ts";
+import { formatTimestamp } from "../../base/time-text.ts";
 import { NAMESPACES } from "../../kinds/model/collections.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
-import { readWrite } from "../body/object-body.ts";
-import { locationOf, matchNamespace } from "../call/identity.ts";
+import { decodeWriteRequest } from "../body/object-body.ts";
+import { locationOf, ensureNamespaceMatches } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import type { WriteRequest } from "../call/options.ts";
 import { checkMetadata } from "../metadata/metadata-checks.ts";
@@ -23,22 +23,22 @@ import {
 /** Handles a `POST` to a collection. @throws {StatusError} */
 export function createObject(call: ObjectCall, context: ClusterContext): CallResult {
   const { resource } = call;
-  const { object, warnings, options } = readWrite(call, resource, context);
+  const { object, warnings, options } = decodeWriteRequest(call, resource, context);
   return withWarnings(warnings, () => createDecoded(object, { call, context, options }));
 }
 
-function createDecoded(object: JsonObject, write: WriteRequest): CallResult {
-  const { call, context } = write;
+function createDecoded(object: JsonObject, request: WriteRequest): CallResult {
+  const { call, context } = request;
   const { resource } = call;
-  const matched = matchNamespace(object, call);
-  const next = resource.strategy.setDefaults(asNew(matched));
+  const matched = ensureNamespaceMatches(object, call);
+  const next = resource.strategy.setDefaults(wipeSystemFields(matched));
   const tracked = trackWithinLimits(next, () =>
-    trackUpdate({ ...writerOf(write), live: undefined, next }),
+    trackUpdate({ ...writerOf(request), live: undefined, next }),
   );
-  if (resource.answer !== undefined) {
-    return { code: 201, body: resource.answer(tracked, context), warnings: [] };
+  if (resource.handleReview !== undefined) {
+    return { code: 201, body: resource.handleReview(tracked, context), warnings: [] };
   }
-  const created = insertObject(tracked, write);
+  const created = insertObject(tracked, request);
   return { code: 201, body: created.object, warnings: created.warnings };
 }
 
@@ -47,7 +47,7 @@ const SUFFIX_LENGTH = 5;
 /** The prefix is truncated, so that the name stays a valid DNS label. */
 const PREFIX_MAX = 63 - SUFFIX_LENGTH;
 /** The number of attempts to generate an unused name. */
-const NAMES_MAX = 8;
+const NAME_ATTEMPTS_MAX = 8;
 
 /**
  * Sets the system fields of a new object, then admits, validates and stores it.
@@ -63,8 +63,8 @@ export function insertObject(
   const { strategy } = resource;
   checkNamespace(call, { name: textAt(tracked, "metadata", "name") ?? "", context });
   const { object, warnings: ownerWarnings } = dedupeOwners(tracked);
-  const named = withSystemFields(object, call, context);
-  const prepared = withGeneration(strategy.prepareCreate(named, context), resource);
+  const initialized = withSystemFields(object, call, context);
+  const prepared = withGeneration(strategy.prepareCreate(initialized, context), resource);
   const next = strategy.setDefaults(prepared);
   const name = textAt(next, "metadata", "name") ?? "";
   const errors = [
@@ -77,11 +77,11 @@ export function insertObject(
   }
   const warnings = [...ownerWarnings, ...writeWarnings(next, undefined, call)];
   const location = { ...locationOf(call), name };
-  const other = context.store.get(location);
-  if (other !== undefined) throw alreadyExists(resource, other).withWarnings(warnings);
+  const existing = context.store.get(location);
+  if (existing !== undefined) throw alreadyExists(resource, existing).withWarnings(warnings);
   if (options.isDryRun) return { object: next, warnings };
   if ((textAt(next, "metadata", "resourceVersion") ?? "") !== "") {
-    throw internalError("resourceVersion should not be set on objects to be created");
+    throw unclassifiedError("resourceVersion should not be set on objects to be created");
   }
   return { object: context.store.put(location, next), warnings };
 }
@@ -96,12 +96,12 @@ function withSystemFields(
   return withMetadata(object, {
     ...generatedName(metadata, call, context),
     uid: context.newUid(),
-    creationTimestamp: timeText(context.now()),
+    creationTimestamp: formatTimestamp(context.now()),
   });
 }
 
 /** Drops `selfLink` and the deletion fields, which a client cannot set on a new object. */
-export function asNew(object: JsonObject): JsonObject {
+export function wipeSystemFields(object: JsonObject): JsonObject {
   const {
     selfLink: _link,
     deletionTimestamp: _time,
@@ -112,7 +112,7 @@ export function asNew(object: JsonObject): JsonObject {
 }
 
 /** Drops the resourceVersion, which is ignored when the object does not exist. */
-export function withoutVersion(object: JsonObject): JsonObject {
+export function withoutResourceVersion(object: JsonObject): JsonObject {
   const { resourceVersion: _, ...metadata } = objectAt(object, "metadata") ?? {};
   return { ...object, metadata };
 }
@@ -126,8 +126,8 @@ function generatedName(
   if (prefix === "" || (textAt(metadata, "name") ?? "") !== "") return {};
   const location = locationOf(call);
   let name = "";
-  for (let attempt = 0; attempt < NAMES_MAX; attempt += 1) {
-    name = prefix.slice(0, PREFIX_MAX) + context.randomText(SUFFIX_LENGTH);
+  for (let attempt = 0; attempt < NAME_ATTEMPTS_MAX; attempt += 1) {
+    name = prefix.slice(0, PREFIX_MAX) + context.randomString(SUFFIX_LENGTH);
     if (context.store.get({ ...location, name }) === undefined) break;
   }
   return { name };
@@ -144,12 +144,12 @@ function checkNamespace(
   { name, context }: { name: string; context: ClusterContext },
 ): void {
   if (!resource.isNamespaced) return;
-  const found = context.store.get({ ...NAMESPACES, namespace: "", name: namespace });
-  if (found === undefined) throw notFound(NAMESPACES, namespace);
-  if (!isTerminating(found)) return;
+  const namespaceObject = context.store.get({ ...NAMESPACES, namespace: "", name: namespace });
+  if (namespaceObject === undefined) throw notFound(NAMESPACES, namespace);
+  if (!isTerminating(namespaceObject)) return;
   throw forbidden(resource, {
     name,
-    why: `unable to create new content in namespace ${namespace} because it is being terminated`,
+    detail: `unable to create new content in namespace ${namespace} because it is being terminated`,
     causes: [
       {
         reason: "NamespaceTerminating",

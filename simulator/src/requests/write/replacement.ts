@@ -11,20 +11,20 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { type FieldError, invalid, invalidObject } from "../../base/field-error.ts";
-import { onlyFields, withMetadata, withoutStatus } from "../../base/fields.ts";
-import { groupKind, internalError, outdated } from "../../base/status-error.ts";
+import { pickFields, withMetadata, withoutStatus } from "../../base/fields.ts";
+import { groupKind, unclassifiedError, staleVersionConflict } from "../../base/status-error.ts";
 import type { Resource, Strategy } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
 import { locationOf } from "../call/identity.ts";
 import type { ObjectCall } from "../call/object-call.ts";
 import type { WriteRequest } from "../call/options.ts";
-import { versionError } from "../call/resource-version.ts";
+import { resourceVersionError } from "../call/resource-version.ts";
 import { canBeRemoved } from "../delete/deletion-rules.ts";
 import { checkMetadataUpdate } from "../metadata/metadata-update-checks.ts";
 import type { WriteResult } from "./write-rules.ts";
 import {
   dedupeOwners,
-  isUnconditional,
+  allowsUnconditionalUpdate,
   trackWithinLimits,
   writerOf,
   writeWarnings,
@@ -48,15 +48,15 @@ interface Replacement extends WriteRequest {
 export function replaceObject(replacement: Replacement): WriteResult {
   const { call, live } = replacement;
   const { resource } = call;
-  checkVersion(replacement);
+  checkResourceVersion(replacement);
   const { object, warnings } = dedupeOwners(replacement.next);
-  const filled = withManagers(resource.strategy.setDefaults(object), object);
-  const next = resetFields(filled, live, call);
+  const defaulted = keepManagedFieldsReset(resource.strategy.setDefaults(object), object);
+  const next = resetFields(defaulted, live, call);
   const tracked = trackWithinLimits(next, () =>
     trackUpdate({ ...writerOf(replacement), live, next }),
   );
-  const written = storeReplacement({ ...replacement, next: tracked });
-  return { object: written.object, warnings: [...warnings, ...written.warnings] };
+  const result = storeReplacement({ ...replacement, next: tracked });
+  return { object: result.object, warnings: [...warnings, ...result.warnings] };
 }
 
 /**
@@ -68,13 +68,14 @@ export function storeReplacement(replacement: Replacement): WriteResult {
   const { resource } = call;
   const { strategy } = resource;
   const isCustomStatus = resource.isCustom && call.subresource === "status";
-  const own = resetFields(replacement.next, live, call);
-  const reset = isCustomStatus ? resetStatusMetadata(own, live) : own;
+  const writable = resetFields(replacement.next, live, call);
+  const reset = isCustomStatus ? resetStatusMetadata(writable, live) : writable;
   const prepare = replacement.prepare ?? strategy.prepareUpdate;
-  const whole = withSystemFields(reset, live);
-  const prepared = prepare(whole, live, context);
-  const settled = prepared === whole ? whole : strategy.setDefaults(prepared);
-  const next = nextGeneration(settled, { live, call });
+  const withLiveMetadata = withSystemFields(reset, live);
+  const prepared = prepare(withLiveMetadata, live, context);
+  const redefaulted =
+    prepared === withLiveMetadata ? withLiveMetadata : strategy.setDefaults(prepared);
+  const next = withNextGeneration(redefaulted, { live, call });
   const errors = updateErrors(next, replacement);
   if (errors.length > 0) throw invalidObject({ ...resource, name: call.name }, errors);
   const warnings = writeWarnings(next, live, call);
@@ -97,7 +98,7 @@ function updateErrors(
   const isCustomStatus = resource.isCustom && subresource === "status";
   return [
     ...checkMetadataUpdate(next, live, call),
-    ...(isCustomStatus ? errors.map(asOfStatus) : errors),
+    ...(isCustomStatus ? errors.map(relativeToStatus) : errors),
     ...strategy.validateUpdate(next, live),
   ];
 }
@@ -106,30 +107,31 @@ function updateErrors(
  * Makes an error's path relative to `status`, because a custom resource's status is validated on
  * its own.
  */
-function asOfStatus(error: FieldError): FieldError {
+function relativeToStatus(error: FieldError): FieldError {
   return { ...error, detail: error.detail.replace(/^status\.?(?=\S* in body )/, "") };
 }
 
 /** Restores an empty managedFields list, which requests a reset and which defaulting drops. */
-function withManagers(filled: JsonObject, { metadata }: JsonObject): JsonObject {
+function keepManagedFieldsReset(defaulted: JsonObject, { metadata }: JsonObject): JsonObject {
   const managedFields = valueAt(metadata, "managedFields");
-  if (!isJsonEqual(managedFields, [])) return filled;
-  return withMetadata(filled, { managedFields: [] });
+  if (!isJsonEqual(managedFields, [])) return defaulted;
+  return withMetadata(defaulted, { managedFields: [] });
 }
 
 /** @throws {StatusError} 409 for a stale resourceVersion. */
-export function checkVersion({ call, live, next }: Replacement): void {
+export function checkResourceVersion({ call, live, next }: Replacement): void {
   const { resource, name } = call;
-  const based = textAt(next, "metadata", "resourceVersion") ?? "";
-  const error = versionError(based);
-  if (error !== undefined) throw internalError(error);
-  if (based === "" || based === "0") {
-    if (isUnconditional(resource)) return;
+  const requestedVersion = textAt(next, "metadata", "resourceVersion") ?? "";
+  const error = resourceVersionError(requestedVersion);
+  if (error !== undefined) throw unclassifiedError(error);
+  if (requestedVersion === "" || requestedVersion === "0") {
+    if (allowsUnconditionalUpdate(resource)) return;
     throw invalidObject({ group: resource.group, kind: resource.plural, name }, [
       invalid("metadata.resourceVersion", 0, "must be specified for an update"),
     ]);
   }
-  if (based !== textAt(live, "metadata", "resourceVersion")) throw outdated(resource, name);
+  if (requestedVersion !== textAt(live, "metadata", "resourceVersion"))
+    throw staleVersionConflict(resource, name);
 }
 
 /**
@@ -138,13 +140,13 @@ export function checkVersion({ call, live, next }: Replacement): void {
 function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
   const previous = objectAt(live, "metadata") ?? {};
   const metadata = objectAt(next, "metadata") ?? {};
-  const kept = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
+  const preservedFields = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
     (field) => Object.hasOwn(previous, field) && isAbsent(metadata[field]),
   );
-  const forced = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
-  const { generation: _generation, ...rest } = metadata;
-  const own = onlyFields(previous, [...kept, ...forced]);
-  return { ...next, metadata: { ...rest, ...own } };
+  const serverFields = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
+  const { generation: _generation, ...otherFields } = metadata;
+  const writable = pickFields(previous, [...preservedFields, ...serverFields]);
+  return { ...next, metadata: { ...otherFields, ...writable } };
 }
 
 function isAbsent(value: JsonObject[string] | undefined): boolean {
@@ -152,13 +154,13 @@ function isAbsent(value: JsonObject[string] | undefined): boolean {
 }
 
 /** The metadata fields that a status update cannot change, by kind. */
-const KEPT_BY_STATUS: ReadonlyMap<string, readonly string[]> = new Map([
+const STATUS_RESET_METADATA: ReadonlyMap<string, readonly string[]> = new Map([
   ["Deployment.apps", ["labels"]],
   ["Pod", ["ownerReferences"]],
 ]);
 
 /** The metadata fields that a user can update. */
-const ALL_METADATA = ["labels", "annotations", "finalizers", "ownerReferences"];
+const MUTABLE_METADATA = ["labels", "annotations", "finalizers", "ownerReferences"];
 
 /**
  * Resets what this endpoint cannot write to its live value: `status` for the main resource, and
@@ -176,8 +178,10 @@ function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): Json
 
 function statusMetadata(next: JsonObject, live: JsonObject, { resource }: ObjectCall): JsonObject {
   const previous = objectAt(live, "metadata") ?? {};
-  const kept = resource.isCustom ? [] : (KEPT_BY_STATUS.get(groupKind(resource)) ?? []);
-  return kept.reduce<JsonObject>(
+  const preservedFields = resource.isCustom
+    ? []
+    : (STATUS_RESET_METADATA.get(groupKind(resource)) ?? []);
+  return preservedFields.reduce<JsonObject>(
     (metadata, field) => withField(metadata, field, previous[field]),
     objectAt(next, "metadata") ?? {},
   );
@@ -189,8 +193,8 @@ function statusMetadata(next: JsonObject, live: JsonObject, { resource }: Object
  */
 function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
   const previous = objectAt(live, "metadata") ?? {};
-  const metadata = ALL_METADATA.reduce<JsonObject>(
-    (done, field) => withField(done, field, previous[field]),
+  const metadata = MUTABLE_METADATA.reduce<JsonObject>(
+    (partial, field) => withField(partial, field, previous[field]),
     objectAt(next, "metadata") ?? {},
   );
   return { ...next, metadata };
@@ -199,12 +203,12 @@ function resetStatusMetadata(next: JsonObject, live: JsonObject): JsonObject {
 /** Returns a copy with the field set, or removed for `undefined`. */
 function withField(object: JsonObject, field: string, value: Json | undefined): JsonObject {
   if (value !== undefined) return { ...object, [field]: value };
-  const { [field]: _, ...rest } = object;
-  return rest;
+  const { [field]: _, ...otherFields } = object;
+  return otherFields;
 }
 
 /** Increments the generation if the desired state has changed. A status update never does. */
-function nextGeneration(
+function withNextGeneration(
   next: JsonObject,
   { live, call }: { live: JsonObject; call: ObjectCall },
 ): JsonObject {
@@ -242,15 +246,18 @@ function isEqualIgnoringTimes(a: JsonObject, b: JsonObject): boolean {
   const { metadata: aMetadata, ...aRest } = a;
   const { metadata: bMetadata, ...bRest } = b;
   if (!isJsonEqual(aRest, bRest)) return false;
-  const { managedFields: _a, ...aOwn } = objectAt(a, "metadata") ?? {};
-  const { managedFields: _b, ...bOwn } = objectAt(b, "metadata") ?? {};
-  return isJsonEqual(aOwn, bOwn) && isJsonEqual(entriesOf(aMetadata), entriesOf(bMetadata));
+  const { managedFields: _a, ...aOtherMetadata } = objectAt(a, "metadata") ?? {};
+  const { managedFields: _b, ...bOtherMetadata } = objectAt(b, "metadata") ?? {};
+  return (
+    isJsonEqual(aOtherMetadata, bOtherMetadata) &&
+    isJsonEqual(entriesWithoutTime(aMetadata), entriesWithoutTime(bMetadata))
+  );
 }
 
-function entriesOf(metadata: Json | undefined): readonly Json[] {
+function entriesWithoutTime(metadata: Json | undefined): readonly Json[] {
   return listAt(metadata, "managedFields").map((entry) => {
     if (!isJsonObject(entry)) return entry;
-    const { time: _, ...rest } = entry;
-    return rest;
+    const { time: _, ...otherFields } = entry;
+    return otherFields;
   });
 }

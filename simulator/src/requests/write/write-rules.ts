@@ -46,12 +46,12 @@ const REQUIRES_RESOURCE_VERSION: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether a `PUT` of an object that does not exist creates it. */
-export function isCreatedByUpdate(resource: Resource): boolean {
+export function allowsCreateOnUpdate(resource: Resource): boolean {
   return CREATED_BY_UPDATE.has(groupKind(resource));
 }
 
 /** Whether an update may omit the resourceVersion. */
-export function isUnconditional(resource: Resource): boolean {
+export function allowsUnconditionalUpdate(resource: Resource): boolean {
   return !resource.isCustom && !REQUIRES_RESOURCE_VERSION.has(groupKind(resource));
 }
 
@@ -60,20 +60,20 @@ export function dedupeOwners(object: JsonObject): WriteResult {
   const owners = listAt(object, "metadata", "ownerReferences").filter(isJsonObject);
   if (owners.length < 2) return { object, warnings: [] };
   const seen = new Set<string>();
-  const repeated: string[] = [];
-  const kept = owners.filter((owner) => {
-    const text = canonicalText(owner);
-    if (!seen.has(text)) {
-      seen.add(text);
+  const duplicateUids: string[] = [];
+  const uniqueOwners = owners.filter((owner) => {
+    const key = canonicalText(owner);
+    if (!seen.has(key)) {
+      seen.add(key);
       return true;
     }
-    repeated.push(textAt(owner, "uid") ?? "");
+    duplicateUids.push(textAt(owner, "uid") ?? "");
     return false;
   });
-  if (repeated.length === 0) return { object, warnings: [] };
-  const uids = [...new Set(repeated)].join(", ");
+  if (duplicateUids.length === 0) return { object, warnings: [] };
+  const uids = [...new Set(duplicateUids)].join(", ");
   return {
-    object: withMetadata(object, { ownerReferences: kept }),
+    object: withMetadata(object, { ownerReferences: uniqueOwners }),
     warnings: [
       `.metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${uids}`,
     ],
@@ -87,8 +87,8 @@ export function writeWarnings(
   { resource, subresource }: ObjectCall,
 ): readonly string[] {
   const { strategy } = resource;
-  const ofKind = subresource === "status" ? [] : (strategy.warn?.(next, live) ?? []);
-  return [...finalizerWarnings(next, live, resource), ...ofKind];
+  const kindWarnings = subresource === "status" ? [] : (strategy.warnings?.(next, live) ?? []);
+  return [...finalizerWarnings(next, live, resource), ...kindWarnings];
 }
 
 /**
@@ -100,9 +100,9 @@ function finalizerWarnings(
   resource: Resource,
 ): readonly string[] {
   if (!resource.isCustom) return [];
-  const held = textsAt(live, "metadata", "finalizers");
+  const existingFinalizers = textsAt(live, "metadata", "finalizers");
   return textsAt(next, "metadata", "finalizers")
-    .filter((name) => !held.includes(name))
+    .filter((name) => !existingFinalizers.includes(name))
     .filter((name) => !name.includes("/") && name !== "orphan" && name !== "foregroundDeletion")
     .map(
       (name) =>

@@ -20,38 +20,38 @@ export interface DecodeError {
    */
   readonly patchMessage: string;
   /** Whether it aborts decoding, and so takes precedence over earlier errors. */
-  readonly isFinal: boolean;
+  readonly isFatal: boolean;
 }
 
 /** A type mismatch, in the words of Go's JSON decoder. */
 export function typeError(value: Json, schema: Schema, position: DecodePosition): DecodeError {
   const goType = schema.go?.type ?? schema.type;
   const isFraction = typeof value === "number" && schema.type === "integer";
-  const found = isFraction ? `number ${value}` : kindOf(value);
+  const actualType = isFraction ? `number ${value}` : jsonTypeName(value);
   return {
-    message: cannotUnmarshal(found, goType, position),
+    message: cannotUnmarshal(actualType, goType, position),
     patchMessage: cannotConvert(value, schema, goType),
-    isFinal: false,
+    isFatal: false,
   };
 }
 
 /** An error from a Go type with its own `UnmarshalJSON`, which aborts decoding. */
-export function fatalError(message: string, inPatch = message): DecodeError {
-  return { message, patchMessage: inPatch, isFinal: true };
+export function fatalError(message: string, patchMessage = message): DecodeError {
+  return { message, patchMessage, isFatal: true };
 }
 
 function cannotConvert(value: Json, schema: Schema, goType: string): string {
-  const found = reflectKindOf(value);
+  const actualType = reflectKindOf(value);
   const isList = schema.type === "array" || schema.format === "byte";
-  if (isList) return `cannot restore slice from ${found}`;
+  if (isList) return `cannot restore slice from ${actualType}`;
   if (schema.type === "object") {
     return schema.values === undefined
-      ? `cannot restore struct from: ${found}`
-      : `cannot restore map from ${found}`;
+      ? `cannot restore struct from: ${actualType}`
+      : `cannot restore map from ${actualType}`;
   }
   const isNumeric = schema.type === "integer" || schema.type === "number";
   if (typeof value === "number" && (isNumeric || schema.type === "string")) {
-    return `cannot convert ${found} to ${goType}`;
+    return `cannot convert ${actualType} to ${goType}`;
   }
   return `unrecognized type: ${goScalarOf(schema)}`;
 }
@@ -68,14 +68,18 @@ function reflectKindOf(value: Json): string {
  * Go's message for a type mismatch.
  * @param actualType Such as `string` or `number 1.5`.
  */
-export function cannotUnmarshal(found: string, goType: string, position: DecodePosition): string {
-  const where =
+export function cannotUnmarshal(
+  actualType: string,
+  goType: string,
+  position: DecodePosition,
+): string {
+  const target =
     position.goPath === "" ? "value" : `struct field ${position.struct}.${position.goPath}`;
-  return `json: cannot unmarshal ${found} into Go ${where} of type ${goType}`;
+  return `json: cannot unmarshal ${actualType} into Go ${target} of type ${goType}`;
 }
 
 /** Go's name for the type of a JSON value. */
-export function kindOf(value: Json): string {
+export function jsonTypeName(value: Json): string {
   if (value === null) return "null";
   if (isJsonList(value)) return "array";
   return typeof value === "boolean" ? "bool" : typeof value;

@@ -7,7 +7,7 @@ import {
 import { mapFields } from "../../base/fields.ts";
 import { isPrunableNull } from "../default-values.ts";
 import { childPath, type Schema } from "../schema.ts";
-import { cannotUnmarshal, kindOf } from "./decode-error.ts";
+import { cannotUnmarshal, jsonTypeName } from "./decode-error.ts";
 import { type DecodedObject } from "./decoded-object.ts";
 import { decodeTyped } from "./typed-decoder.ts";
 
@@ -19,13 +19,13 @@ export function decodeObject(object: JsonObject, schema: Schema): DecodedObject 
 const TYPE_FIELDS: ReadonlySet<string> = new Set(["apiVersion", "kind"]);
 
 /** Collects unknown fields and errors during the walk. */
-interface Findings {
-  readonly pruned: string[];
+interface DecodeFindings {
+  readonly prunedFields: string[];
   /** Unknown fields of the object's own `metadata`, reported first. */
   readonly metadata: string[];
   /** Unknown metadata fields of embedded objects, reported last. */
   readonly embedded: string[];
-  readonly wrong: string[];
+  readonly errors: string[];
 }
 
 /**
@@ -36,83 +36,86 @@ interface Findings {
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#field-pruning
  */
 export function decodeCustom(object: JsonObject, schema: Schema): DecodedObject {
-  const findings: Findings = { pruned: [], metadata: [], embedded: [], wrong: [] };
-  const decoded = pruneObject(object, { schema, path: "", isWhole: true, findings });
-  const { metadata, pruned, embedded } = findings;
+  const findings: DecodeFindings = { prunedFields: [], metadata: [], embedded: [], errors: [] };
+  const decoded = pruneObject(object, { schema, path: "", isResource: true, findings });
+  const { metadata, prunedFields, embedded } = findings;
   return {
     object: decoded,
-    unknownFields: [...metadata, ...pruned.toSorted(), ...embedded],
-    wrong: findings.wrong[0],
+    unknownFields: [...metadata, ...prunedFields.toSorted(), ...embedded],
+    decodeError: findings.errors[0],
     patchDecodeError: undefined,
   };
 }
 
-interface Walk {
+interface WalkContext {
   readonly schema: Schema;
   readonly path: string;
   /** Whether it is a resource with apiVersion, kind and metadata. */
-  readonly isWhole: boolean;
-  readonly findings: Findings;
+  readonly isResource: boolean;
+  readonly findings: DecodeFindings;
 }
 
-function pruneObject(object: JsonObject, walk: Walk): JsonObject {
+function pruneObject(object: JsonObject, walk: WalkContext): JsonObject {
   return mapFields(object, (value, name) => pruneField(name, value, walk));
 }
 
 /** @returns `undefined` for a pruned field. */
-function pruneField(name: string, value: Json, walk: Walk): Json | undefined {
-  const { schema, findings, isWhole: isResource } = walk;
+function pruneField(name: string, value: Json, walk: WalkContext): Json | undefined {
+  const { schema, findings, isResource } = walk;
   const path = childPath(walk.path, name);
   if (isResource && name === "metadata") return decodeMetadata(value, walk);
   if (isResource && TYPE_FIELDS.has(name)) return checkTypeField(value, path, findings);
-  const inner = schema.properties.get(name) ?? schema.values;
-  if (inner !== undefined) {
-    const isGone = isPrunableNull(value, inner) && inner.defaultValue === undefined;
-    return isGone ? undefined : pruneValue(value, { ...walk, schema: inner, path });
+  const fieldSchema = schema.properties.get(name) ?? schema.values;
+  if (fieldSchema !== undefined) {
+    const isPruned = isPrunableNull(value, fieldSchema) && fieldSchema.defaultValue === undefined;
+    return isPruned ? undefined : pruneValue(value, { ...walk, schema: fieldSchema, path });
   }
-  if (schema.isOpen) return value;
-  findings.pruned.push(path);
+  if (schema.preservesUnknownFields) return value;
+  findings.prunedFields.push(path);
   return undefined;
 }
 
-function pruneValue(value: Json, walk: Walk): Json {
+function pruneValue(value: Json, walk: WalkContext): Json {
   const { schema, path } = walk;
-  if (isJsonObject(value)) return pruneObject(value, { ...walk, isWhole: schema.isEmbeddedObject });
+  if (isJsonObject(value))
+    return pruneObject(value, { ...walk, isResource: schema.isEmbeddedObject });
   const { items } = schema;
-  if (!isJsonList(value) || (items === undefined && schema.isOpen)) return value;
-  const each = items ?? schema;
+  if (!isJsonList(value) || (items === undefined && schema.preservesUnknownFields)) return value;
+  const itemSchema = items ?? schema;
   return value.map((item, index) =>
-    pruneValue(item, { ...walk, schema: each, path: `${path}[${index}]` }),
+    pruneValue(item, { ...walk, schema: itemSchema, path: `${path}[${index}]` }),
   );
 }
 
-function decodeMetadata(value: Json, { schema, path, findings }: Walk): Json | undefined {
+function decodeMetadata(value: Json, { schema, path, findings }: WalkContext): Json | undefined {
   const type = schema.properties.get("metadata");
   if (type === undefined || value === null) return undefined;
-  const own = childPath(path, "metadata");
-  const {
-    object,
-    unknownFields,
-    wrong: decodeError,
-  } = isJsonObject(value)
-    ? decodeTyped(value, type, own)
+  const metadataPath = childPath(path, "metadata");
+  const { object, unknownFields, decodeError } = isJsonObject(value)
+    ? decodeTyped(value, type, metadataPath)
     : {
         object: {},
         unknownFields: [],
-        wrong: cannotUnmarshal(kindOf(value), "v1.ObjectMeta", { struct: "", goPath: "", path }),
+        decodeError: cannotUnmarshal(jsonTypeName(value), "v1.ObjectMeta", {
+          struct: "",
+          goPath: "",
+          path,
+        }),
       };
   (path === "" ? findings.metadata : findings.embedded).push(...unknownFields);
   if (decodeError !== undefined) {
-    findings.wrong.push(
-      path === "" ? decodeError : `${own}: Invalid value: ${JSON.stringify(value)}: ${decodeError}`,
+    findings.errors.push(
+      path === ""
+        ? decodeError
+        : `${metadataPath}: Invalid value: ${JSON.stringify(value)}: ${decodeError}`,
     );
   }
   return object;
 }
 
-function checkTypeField(value: Json, path: string, findings: Findings): Json {
+function checkTypeField(value: Json, path: string, findings: DecodeFindings): Json {
   if (typeof value !== "string") {
-    findings.wrong.push(`${path}: Invalid value: ${JSON.stringify(value)}: must be a string`);
+    findings.errors.push(`${path}: Invalid value: ${JSON.stringify(value)}: must be a string`);
   }
   return value;
 }

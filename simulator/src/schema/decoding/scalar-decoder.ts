@@ -7,11 +7,11 @@ import {
   type DecodeError,
   type DecodePosition,
   fatalError,
-  kindOf,
+  jsonTypeName,
   typeError,
 } from "./decode-error.ts";
 
-type Scalar =
+type ScalarResult =
   | { readonly kind: "read"; readonly value: Json | undefined }
   | { readonly kind: "wrong"; readonly error: DecodeError };
 
@@ -22,14 +22,14 @@ const ZERO_TIME = "0001-01-01T00:00:00";
 /** The position for errors of a Go type with its own `UnmarshalJSON`, which reports none. */
 const NO_POSITION: DecodePosition = { struct: "", goPath: "", path: "" };
 
-type Decode = (value: Json, schema: Schema, position: DecodePosition) => Scalar;
+type Decode = (value: Json, schema: Schema, position: DecodePosition) => ScalarResult;
 
 const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
   boolean: (value, schema, position) => decodeAs("boolean", value, { schema, position }),
   number: (value, schema, position) => decodeAs("number", value, { schema, position }),
   integer: decodeInteger,
-  "int-or-string": decodeIntOrText,
-  string: decodeText,
+  "int-or-string": decodeIntOrString,
+  string: decodeString,
 };
 
 const BYTE = { type: "integer", format: "uint8", go: { type: "uint8", zero: "kept" } } as const;
@@ -37,7 +37,7 @@ const BYTE_MAX = 255;
 const INT32 = { type: "integer", format: "int32", go: { type: "int32", zero: "kept" } } as const;
 
 /** Decodes and normalizes a scalar of a built-in kind. `value` must not be null. */
-export function decodeScalar(value: Json, schema: Schema, position: DecodePosition): Scalar {
+export function decodeScalar(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
   const decode = DECODERS[schema.type];
   return decode === undefined
     ? decodeError(typeError(value, schema, position))
@@ -48,27 +48,29 @@ function decodeAs(
   type: "boolean" | "number" | "string",
   value: Json,
   { schema, position }: { readonly schema: Schema; readonly position: DecodePosition },
-): Scalar {
-  return typeof value === type ? read(value) : decodeError(typeError(value, schema, position));
+): ScalarResult {
+  return typeof value === type
+    ? decodedScalar(value)
+    : decodeError(typeError(value, schema, position));
 }
 
 /** `IntOrString` has its own `UnmarshalJSON`, so an error aborts decoding. */
-function decodeIntOrText(value: Json, schema: Schema, position: DecodePosition): Scalar {
-  if (typeof value === "string") return read(value);
+function decodeIntOrString(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
+  if (typeof value === "string") return decodedScalar(value);
   const scalar = decodeInteger(value, { ...schema, ...INT32 }, position);
   if (scalar.kind === "read") return scalar;
-  const inPatch = typeError(value, { ...schema, ...INT32 }, NO_POSITION).message;
-  return decodeError(fatalError(scalar.error.message, inPatch));
+  const patchMessage = typeError(value, { ...schema, ...INT32 }, NO_POSITION).message;
+  return decodeError(fatalError(scalar.error.message, patchMessage));
 }
 
-function decodeInteger(value: Json, schema: Schema, position: DecodePosition): Scalar {
+function decodeInteger(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
   const max = schema.format === "int32" ? INT32_MAX : INT64_MAX;
-  const isFit =
+  const isValid =
     typeof value === "number" && Number.isInteger(value) && value <= max && value >= -max - 1;
-  return isFit ? read(value) : decodeError(typeError(value, schema, position));
+  return isValid ? decodedScalar(value) : decodeError(typeError(value, schema, position));
 }
 
-function decodeText(value: Json, schema: Schema, position: DecodePosition): Scalar {
+function decodeString(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
   switch (schema.format) {
     case "quantity":
       return decodeQuantity(value);
@@ -83,64 +85,69 @@ function decodeText(value: Json, schema: Schema, position: DecodePosition): Scal
 }
 
 /** Decodes a quantity from a string or a number. */
-function decodeQuantity(value: Json): Scalar {
+function decodeQuantity(value: Json): ScalarResult {
   const parsed = parseQuantity(typeof value === "object" ? "{}" : String(value));
-  if (parsed.kind === "parsed") return read(parsed.text);
+  if (parsed.kind === "parsed") return decodedScalar(parsed.text);
   return decodeError(fatalError(parsed.message));
 }
 
-function decodeTime(value: Json, format: string, position: DecodePosition): Scalar {
+function decodeTime(value: Json, format: string, position: DecodePosition): ScalarResult {
   if (typeof value !== "string") {
-    const found = kindOf(value);
+    const actualType = jsonTypeName(value);
     return decodeError(
       fatalError(
-        cannotUnmarshal(found, "string", position),
-        cannotUnmarshal(found, "string", NO_POSITION),
+        cannotUnmarshal(actualType, "string", position),
+        cannotUnmarshal(actualType, "string", NO_POSITION),
       ),
     );
   }
   const parsed = parseTime(value, format === "date-time" ? "seconds" : "micros");
   if (parsed.kind === "wrong") return decodeError(fatalError(parsed.message));
-  return read(parsed.text.startsWith(ZERO_TIME) ? undefined : parsed.text);
+  return decodedScalar(parsed.text.startsWith(ZERO_TIME) ? undefined : parsed.text);
 }
 
-function decodeBytes(value: Json, schema: Schema, position: DecodePosition): Scalar {
+function decodeBytes(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
   if (isJsonList(value)) return decodeByteList(value, schema, position);
   if (typeof value !== "string") return decodeError(typeError(value, schema, position));
   const error = findBase64Error(value);
-  if (error === undefined) return read(Buffer.from(value, "base64").toString("base64"));
+  if (error === undefined) return decodedScalar(Buffer.from(value, "base64").toString("base64"));
   const message = `illegal base64 data at input byte ${error}`;
   return decodeError({
     message,
     patchMessage: `error decoding from json: ${message}`,
-    isFinal: false,
+    isFatal: false,
   });
 }
 
 /** Decodes bytes from a list of numbers, which Go also accepts. */
-function decodeByteList(list: readonly Json[], schema: Schema, position: DecodePosition): Scalar {
-  const odd = list.find((each) => typeof each !== "number" || !isByte(each));
-  if (odd !== undefined) return decodeError(typeError(odd, { ...schema, ...BYTE }, position));
+function decodeByteList(
+  list: readonly Json[],
+  schema: Schema,
+  position: DecodePosition,
+): ScalarResult {
+  const invalidItem = list.find((each) => typeof each !== "number" || !isByte(each));
+  if (invalidItem !== undefined)
+    return decodeError(typeError(invalidItem, { ...schema, ...BYTE }, position));
   const bytes = list.filter((each) => typeof each === "number");
-  return read(Buffer.from(bytes).toString("base64"));
+  return decodedScalar(Buffer.from(bytes).toString("base64"));
 }
 
 function isByte(value: number): boolean {
   return Number.isInteger(value) && value >= 0 && value <= BYTE_MAX;
 }
 
-function read(value: Json | undefined): Scalar {
+function decodedScalar(value: Json | undefined): ScalarResult {
   return { kind: "read", value };
 }
 
-function decodeError(error: DecodeError): Scalar {
+function decodeError(error: DecodeError): ScalarResult {
   return { kind: "wrong", error };
 }
 
 /** Four base64 characters encode three bytes. */
-const GROUP = 4;
-const SKIPPED = new Set(["\n", "\r"]);
-const DIGIT = /[A-Za-z0-9+/]/;
+const BASE64_GROUP_LENGTH = 4;
+const LINE_BREAKS = new Set(["\n", "\r"]);
+const BASE64_DIGIT = /[A-Za-z0-9+/]/;
 
 /**
  * The byte offset of the first error that Go's base64 decoder reports, or `undefined`. It skips
@@ -150,15 +157,15 @@ const DIGIT = /[A-Za-z0-9+/]/;
  */
 export function findBase64Error(text: string): number | undefined {
   const bytes = Buffer.from(text, "utf8").toString("latin1");
-  const places = Array.from({ length: bytes.length }, (_, index) => index).filter(
-    (index) => !SKIPPED.has(bytes[index] ?? ""),
+  const offsets = Array.from({ length: bytes.length }, (_, index) => index).filter(
+    (index) => !LINE_BREAKS.has(bytes[index] ?? ""),
   );
-  const stop = places.findIndex((index) => !DIGIT.test(bytes[index] ?? ""));
+  const stop = offsets.findIndex((index) => !BASE64_DIGIT.test(bytes[index] ?? ""));
   if (stop === -1) {
-    const open = places.length % GROUP;
-    return open === 0 ? undefined : places.at(-open);
+    const leftoverCount = offsets.length % BASE64_GROUP_LENGTH;
+    return leftoverCount === 0 ? undefined : offsets.at(-leftoverCount);
   }
-  return findPaddingError(bytes, { places, stop });
+  return findPaddingError(bytes, { offsets, stop });
 }
 
 /**
@@ -167,15 +174,15 @@ export function findBase64Error(text: string): number | undefined {
  */
 function findPaddingError(
   bytes: string,
-  { places, stop }: { readonly places: readonly number[]; readonly stop: number },
+  { offsets, stop }: { readonly offsets: readonly number[]; readonly stop: number },
 ): number | undefined {
-  const inGroup = stop % GROUP;
-  if (bytes[places[stop] ?? -1] !== "=" || inGroup < 2) return places[stop];
-  const end = stop - inGroup + GROUP;
+  const inGroup = stop % BASE64_GROUP_LENGTH;
+  if (bytes[offsets[stop] ?? -1] !== "=" || inGroup < 2) return offsets[stop];
+  const end = stop - inGroup + BASE64_GROUP_LENGTH;
   if (inGroup === 2) {
-    const second = places[stop + 1];
+    const second = offsets[stop + 1];
     if (second === undefined) return bytes.length;
     if (bytes[second] !== "=") return second;
   }
-  return places[end];
+  return offsets[end];
 }

@@ -7,7 +7,7 @@ import {
 import { mapFields } from "../../base/fields.ts";
 import { loadKubernetesTypes } from "../kubernetes-types.ts";
 import { childPath, type Schema } from "../schema.ts";
-import { keepField, zeroOf } from "../zero-value.ts";
+import { serializeField, zeroOf } from "../zero-value.ts";
 import { type DecodeError, type DecodePosition, fatalError, typeError } from "./decode-error.ts";
 import type { DecodedObject } from "./decoded-object.ts";
 import { decodeScalar } from "./scalar-decoder.ts";
@@ -16,7 +16,7 @@ import { decodeScalar } from "./scalar-decoder.ts";
 const UNKNOWN_FIELDS_MAX = 100;
 
 /** Collects unknown fields and errors during the walk. */
-interface Findings {
+interface DecodeFindings {
   readonly unknownFields: string[];
   readonly errors: DecodeError[];
 }
@@ -27,25 +27,25 @@ interface Findings {
  * @param path The prefix for the paths of unknown fields. Empty at the root.
  */
 export function decodeTyped(object: JsonObject, schema: Schema, path = ""): DecodedObject {
-  const findings: Findings = { unknownFields: [], errors: [] };
+  const findings: DecodeFindings = { unknownFields: [], errors: [] };
   const position: DecodePosition = { struct: structNameOf(schema), goPath: "", path };
   const decoded = decodeStruct(object, { schema, position, findings });
   const { errors } = findings;
   return {
     object: decoded,
     unknownFields: findings.unknownFields.slice(0, UNKNOWN_FIELDS_MAX),
-    wrong: (errors.find((each) => each.isFinal) ?? errors[0])?.message,
+    decodeError: (errors.find((each) => each.isFatal) ?? errors[0])?.message,
     patchDecodeError: errors[0]?.patchMessage,
   };
 }
 
-interface Walk {
+interface WalkContext {
   readonly schema: Schema;
   readonly position: DecodePosition;
-  readonly findings: Findings;
+  readonly findings: DecodeFindings;
 }
 
-function decodeStruct(object: JsonObject, { schema, position, findings }: Walk): JsonObject {
+function decodeStruct(object: JsonObject, { schema, position, findings }: WalkContext): JsonObject {
   const decoded = new Map<string, Json>();
   for (const [name, value] of Object.entries(object)) {
     const field = schema.properties.get(name);
@@ -54,41 +54,41 @@ function decodeStruct(object: JsonObject, { schema, position, findings }: Walk):
       findings.unknownFields.push(path);
     } else {
       const goPath = childPath(position.goPath, name);
-      const inner: DecodePosition = { struct: structNameOf(schema), goPath, path };
-      const read = decodeValue(value, { schema: field, position: inner, findings });
-      if (read !== undefined) decoded.set(name, read);
+      const childPosition: DecodePosition = { struct: structNameOf(schema), goPath, path };
+      const result = decodeValue(value, { schema: field, position: childPosition, findings });
+      if (result !== undefined) decoded.set(name, result);
     }
   }
-  const shown = [...schema.properties].flatMap(([name, field]) => {
-    const kept = keepField(decoded.get(name), field);
-    return kept === undefined ? [] : [[name, kept] as const];
+  const serializedFields = [...schema.properties].flatMap(([name, field]) => {
+    const serialized = serializeField(decoded.get(name), field);
+    return serialized === undefined ? [] : [[name, serialized] as const];
   });
-  return Object.fromEntries(shown);
+  return Object.fromEntries(serializedFields);
 }
 
 /** @returns `undefined` for null, and after an error. */
-function decodeValue(value: Json, walk: Walk): Json | undefined {
+function decodeValue(value: Json, walk: WalkContext): Json | undefined {
   const { schema, position, findings } = walk;
   if (value === null) return undefined;
   if (schema.type === "any") return decodeAny(value, walk);
   if (schema.type === "object") return decodeMapping(value, walk);
   if (schema.type === "array") return decodeList(value, walk);
-  const read = decodeScalar(value, schema, position);
-  if (read.kind === "read") return read.value;
-  findings.errors.push(read.error);
+  const result = decodeScalar(value, schema, position);
+  if (result.kind === "read") return result.value;
+  findings.errors.push(result.error);
   return undefined;
 }
 
-function decodeAny(value: Json, { schema, position, findings }: Walk): Json | undefined {
-  const read = decodeSchemaProps(value, schema, (props, propsSchema) =>
+function decodeAny(value: Json, { schema, position, findings }: WalkContext): Json | undefined {
+  const result = decodeSchemaProps(value, schema, (props, propsSchema) =>
     decodeTyped(props, propsSchema),
   );
-  if (read.wrong === undefined) return read.value;
-  findings.errors.push(fatalError(read.wrong(position), read.wrong(undefined)));
+  if (result.formatError === undefined) return result.value;
+  findings.errors.push(fatalError(result.formatError(position), result.formatError(undefined)));
   return undefined;
 }
 
-function decodeMapping(value: Json, walk: Walk): Json | undefined {
+function decodeMapping(value: Json, walk: WalkContext): Json | undefined {
   const { schema, position, findings } = walk;
   if (!isJsonObject(value)) {
     findings.errors.push(typeError(value, schema, position));
@@ -97,12 +97,14 @@ function decodeMapping(value: Json, walk: Walk): Json | undefined {
   const { values } = schema;
   if (values === undefined) return decodeStruct(value, walk);
   return mapFields(value, (each, key) => {
-    const inner = { ...position, path: `${position.path}.${key}` };
-    return decodeValue(each, { schema: values, position: inner, findings }) ?? zeroOf(values);
+    const childPosition = { ...position, path: `${position.path}.${key}` };
+    return (
+      decodeValue(each, { schema: values, position: childPosition, findings }) ?? zeroOf(values)
+    );
   });
 }
 
-function decodeList(value: Json, { schema, position, findings }: Walk): Json | undefined {
+function decodeList(value: Json, { schema, position, findings }: WalkContext): Json | undefined {
   const { items } = schema;
   if (!isJsonList(value)) {
     findings.errors.push(typeError(value, schema, position));
@@ -110,8 +112,8 @@ function decodeList(value: Json, { schema, position, findings }: Walk): Json | u
   }
   if (items === undefined) return value;
   return value.map((each, index) => {
-    const inner = { ...position, path: `${position.path}[${index}]` };
-    return decodeValue(each, { schema: items, position: inner, findings }) ?? zeroOf(items);
+    const childPosition = { ...position, path: `${position.path}[${index}]` };
+    return decodeValue(each, { schema: items, position: childPosition, findings }) ?? zeroOf(items);
   });
 }
 
@@ -120,48 +122,49 @@ function structNameOf(schema: Schema): string {
   return schema.typeName.split(".").at(-1) ?? "";
 }
 
-interface Read {
+interface UnionResult {
   readonly value: Json | undefined;
-  readonly wrong: ((position: DecodePosition | undefined) => string) | undefined;
+  readonly formatError: ((position: DecodePosition | undefined) => string) | undefined;
 }
 
 type Decode = (object: JsonObject, schema: Schema) => DecodedObject;
 
-const PROPS = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps";
+const SCHEMA_PROPS_TYPE =
+  "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps";
 
 /**
  * Decodes the union fields of a CRD's schema: `items`, `additionalProperties` and `dependencies`.
  * As on the real server, unknown fields inside them are dropped silently. Other values are returned
  * unchanged.
  */
-function decodeSchemaProps(value: Json, schema: Schema, decode: Decode): Read {
+function decodeSchemaProps(value: Json, schema: Schema, decode: Decode): UnionResult {
   switch (schema.typeName) {
-    case `${PROPS}OrBool`:
-      if (typeof value === "boolean") return { value, wrong: undefined };
+    case `${SCHEMA_PROPS_TYPE}OrBool`:
+      if (typeof value === "boolean") return { value, formatError: undefined };
       return isJsonObject(value)
-        ? readProps(value, decode)
-        : refuse("boolean or JSON schema expected");
-    case `${PROPS}OrArray`:
-      if (isJsonList(value)) return { value, wrong: undefined };
+        ? decodeProps(value, decode)
+        : unionError("boolean or JSON schema expected");
+    case `${SCHEMA_PROPS_TYPE}OrArray`:
+      if (isJsonList(value)) return { value, formatError: undefined };
       return isJsonObject(value)
-        ? readProps(value, decode)
-        : { value: undefined, wrong: undefined };
-    case `${PROPS}OrStringArray`:
-      return isJsonObject(value) ? readProps(value, decode) : { value, wrong: undefined };
+        ? decodeProps(value, decode)
+        : { value: undefined, formatError: undefined };
+    case `${SCHEMA_PROPS_TYPE}OrStringArray`:
+      return isJsonObject(value) ? decodeProps(value, decode) : { value, formatError: undefined };
     default:
-      return { value, wrong: undefined };
+      return { value, formatError: undefined };
   }
 }
 
-function readProps(value: JsonObject, decode: Decode): Read {
-  const type = loadKubernetesTypes().named(PROPS);
-  if (type === undefined) return { value, wrong: undefined };
-  const { object, wrong: decodeError } = decode(value, type);
-  if (decodeError === undefined) return { value: object, wrong: undefined };
+function decodeProps(value: JsonObject, decode: Decode): UnionResult {
+  const type = loadKubernetesTypes().byName(SCHEMA_PROPS_TYPE);
+  if (type === undefined) return { value, formatError: undefined };
+  const { object, decodeError } = decode(value, type);
+  if (decodeError === undefined) return { value: object, formatError: undefined };
   // Go replaces the inner position with the outer one.
   return {
     value: undefined,
-    wrong: (position) =>
+    formatError: (position) =>
       position === undefined
         ? decodeError
         : decodeError.replace(
@@ -171,6 +174,6 @@ function readProps(value: JsonObject, decode: Decode): Read {
   };
 }
 
-function refuse(message: string): Read {
-  return { value: undefined, wrong: () => message };
+function unionError(message: string): UnionResult {
+  return { value: undefined, formatError: () => message };
 }

@@ -11,20 +11,20 @@ const EXPONENT_MIN = 6;
 const FRACTION_EXPONENT_MIN = -4;
 
 /** Formats a value like Go's `%v`, which the real server's errors use: `map[a:1 b:[x y]]`. */
-export function goText(value: Json): string {
-  if (isJsonList(value)) return `[${value.map(goText).join(" ")}]`;
-  if (!isJsonObject(value)) return scalarText(value, String);
-  const members = sortedEntries(value).map(([name, member]) => `${name}:${goText(member)}`);
+export function formatGoValue(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(formatGoValue).join(" ")}]`;
+  if (!isJsonObject(value)) return formatScalar(value, String);
+  const members = sortedEntries(value).map(([name, member]) => `${name}:${formatGoValue(member)}`);
   return `map[${members.join(" ")}]`;
 }
 
 /** A value as Go's `%#v` prints it: `map[string]interface {}{"a":1}`. */
-export function goSyntax(value: Json): string {
+export function formatGoSyntax(value: Json): string {
   const type = goTypeName(value);
-  if (isJsonList(value)) return `${type}{${value.map(syntaxInside).join(", ")}}`;
-  if (!isJsonObject(value)) return scalarText(value, JSON.stringify);
+  if (isJsonList(value)) return `${type}{${value.map(formatNestedSyntax).join(", ")}}`;
+  if (!isJsonObject(value)) return formatScalar(value, JSON.stringify);
   const members = sortedEntries(value).map(
-    ([name, member]) => `${JSON.stringify(name)}:${syntaxInside(member)}`,
+    ([name, member]) => `${JSON.stringify(name)}:${formatNestedSyntax(member)}`,
   );
   return `${type}{${members.join(", ")}}`;
 }
@@ -39,49 +39,49 @@ export function goTypeName(value: Json): string {
   return isInteger(value) ? "int64" : "float64";
 }
 
-function scalarText(
+function formatScalar(
   value: null | boolean | number | string,
-  write: (value: boolean | string) => string,
+  format: (value: boolean | string) => string,
 ): string {
   if (value === null) return "<nil>";
-  return typeof value === "number" ? numberText(value) : write(value);
+  return typeof value === "number" ? formatNumber(value) : format(value);
 }
 
-function syntaxInside(value: Json): string {
-  return value === null ? "interface {}(nil)" : goSyntax(value);
+function formatNestedSyntax(value: Json): string {
+  return value === null ? "interface {}(nil)" : formatGoSyntax(value);
 }
 
 function sortedEntries(value: JsonObject): readonly [string, Json][] {
   return Object.entries(value).toSorted(([a], [b]) => compareText(a, b));
 }
 
-function numberText(number: number): string {
+function formatNumber(number: number): string {
   if (isInteger(number)) return String(number);
   const exponent = Math.floor(Math.log10(Math.abs(number)));
   const isPlain = exponent >= FRACTION_EXPONENT_MIN && exponent < EXPONENT_MIN;
   return isPlain ? String(number) : number.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
 }
 
-const HTML = /[<>&\u2028\u2029]/g;
+const HTML_CHARACTERS = /[<>&\u2028\u2029]/g;
 
 /** Serializes like Go: sorted keys, no spaces, and escaped HTML characters. */
-export function goJsonText(value: Json): string {
-  return escapeHtmlInJson(sortedText(value));
+export function marshalGoJson(value: Json): string {
+  return escapeHtmlInJson(stringifySorted(value));
 }
 
 /** Escapes HTML characters in JSON, as Go's encoder does. */
 export function escapeHtmlInJson(jsonText: string): string {
   return jsonText.replaceAll(
-    HTML,
-    (found) => String.raw`\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    HTML_CHARACTERS,
+    (character) => String.raw`\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }
 
-function sortedText(value: Json): string {
-  if (isJsonList(value)) return `[${value.map(sortedText).join(",")}]`;
+function stringifySorted(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(stringifySorted).join(",")}]`;
   if (!isJsonObject(value)) return JSON.stringify(value);
   const members = sortedEntries(value).map(
-    ([name, member]) => `${JSON.stringify(name)}:${sortedText(member)}`,
+    ([name, member]) => `${JSON.stringify(name)}:${stringifySorted(member)}`,
   );
   return `{${members.join(",")}}`;
 }

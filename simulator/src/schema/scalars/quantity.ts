@@ -15,11 +15,11 @@ const KEPT_BINARY_DIGITS_MAX = 15;
  * Parses a quantity, and returns the text that the real server would store.
  * @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity/
  */
-export function parseQuantity(written: string): ParsedQuantity {
-  const read = readQuantity(written);
-  if (read.kind === "wrong") return read;
-  const { digits, suffix, isNegative } = read;
-  if (isKept(digits, suffix)) return { kind: "parsed", text: written.trim() };
+export function parseQuantity(raw: string): ParsedQuantity {
+  const parts = splitQuantity(raw);
+  if (parts.kind === "wrong") return parts;
+  const { digits, suffix, isNegative } = parts;
+  if (looksCanonical(digits, suffix)) return { kind: "parsed", text: raw.trim() };
   const size = nanosOf(digits, suffix);
   return { kind: "parsed", text: formatQuantity(isNegative ? -size : size, suffix.notation) };
 }
@@ -28,7 +28,7 @@ export function parseQuantity(written: string): ParsedQuantity {
  * Whether the text looks canonical. The real server then keeps it, even if formatting would change
  * it (`+1`, `5.`).
  */
-function isKept({ whole, fraction }: Digits, { notation, exponent }: Suffix): boolean {
+function looksCanonical({ whole, fraction }: Digits, { notation, exponent }: Suffix): boolean {
   const length = whole.length + fraction.length;
   if (notation === "binary") {
     const digitsMax = KEPT_BINARY_DIGITS_MAX - Math.trunc((exponent * 3) / 10) - 1;
@@ -49,25 +49,25 @@ function formatQuantity(nanos: bigint, notation: Notation): string {
 }
 
 function formatBinary(amount: bigint): string {
-  let rest = amount;
+  let mantissa = amount;
   let index = 0;
-  while (rest % 1024n === 0n && index < BINARY_SUFFIXES.length - 1) {
-    rest /= 1024n;
+  while (mantissa % 1024n === 0n && index < BINARY_SUFFIXES.length - 1) {
+    mantissa /= 1024n;
     index += 1;
   }
-  return `${rest}${BINARY_SUFFIXES[index] ?? ""}`;
+  return `${mantissa}${BINARY_SUFFIXES[index] ?? ""}`;
 }
 
 /** Uses powers of 1000. Beyond `E` there is no suffix, and the real server wrongly writes none. */
 function formatDecimal(nanos: bigint, isExponent: boolean): string {
-  let rest = nanos;
+  let mantissa = nanos;
   let exponent = NANO_EXPONENT;
-  while (rest % 1000n === 0n) {
-    rest /= 1000n;
+  while (mantissa % 1000n === 0n) {
+    mantissa /= 1000n;
     exponent += 3;
   }
-  if (!isExponent) return `${rest}${DECIMAL_SUFFIXES[(exponent - NANO_EXPONENT) / 3] ?? ""}`;
-  return exponent === 0 ? `${rest}` : `${rest}e${exponent}`;
+  if (!isExponent) return `${mantissa}${DECIMAL_SUFFIXES[(exponent - NANO_EXPONENT) / 3] ?? ""}`;
+  return exponent === 0 ? `${mantissa}` : `${mantissa}e${exponent}`;
 }
 
 type Notation = "decimal" | "exponent" | "binary";
@@ -79,7 +79,7 @@ interface Suffix {
 }
 
 /** The parts of a quantity, or the parse error. */
-type ReadQuantity =
+type QuantityParts =
   | {
       readonly kind: "read";
       readonly isNegative: boolean;
@@ -92,7 +92,7 @@ const FORMAT_ERROR =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 const SUFFIX_ERROR = "unable to parse quantity's suffix";
 
-const PARTS = /^([+-]?)0*([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[+-]?[0-9]*)$/;
+const QUANTITY_PATTERN = /^([+-]?)0*([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[+-]?[0-9]*)$/;
 const EXPONENT = /^[eE]([+-]?[0-9]+)$/;
 /** Larger exponents and longer inputs are rejected, because they would take minutes to compute. */
 const EXPONENT_MAX = 1_000;
@@ -105,9 +105,9 @@ const NANO_EXPONENT = -9;
 const NANOS = 10n ** 9n;
 const BINARY_MAX = 2n ** 63n - 1n;
 /** Splits a quantity such as `500m` or `1Gi` into sign, digits and suffix. */
-export function readQuantity(written: string): ReadQuantity {
-  const text = written.trim();
-  const parts = text.length > LENGTH_MAX ? null : PARTS.exec(text);
+export function splitQuantity(raw: string): QuantityParts {
+  const text = raw.trim();
+  const parts = text.length > LENGTH_MAX ? null : QUANTITY_PATTERN.exec(text);
   if (parts === null || text === "") return { kind: "wrong", message: FORMAT_ERROR };
   const [, sign = "", whole = "", fraction = "", suffixText = ""] = parts;
   const suffix = readSuffix(suffixText);
@@ -135,16 +135,16 @@ export function nanosOf({ whole, fraction }: Digits, suffix: Suffix): bigint {
   const value = BigInt(whole + fraction);
   if (suffix.notation === "binary") {
     const scaled = value * 2n ** BigInt(suffix.exponent) * NANOS;
-    const nanos = dividedUp(scaled, 10n ** BigInt(fraction.length));
+    const nanos = divideRoundingUp(scaled, 10n ** BigInt(fraction.length));
     const max = BINARY_MAX * NANOS;
     return nanos > max ? max : nanos;
   }
   const exponent = suffix.exponent - fraction.length - NANO_EXPONENT;
   return exponent >= 0
     ? value * 10n ** BigInt(exponent)
-    : dividedUp(value, 10n ** BigInt(-exponent));
+    : divideRoundingUp(value, 10n ** BigInt(-exponent));
 }
 
-function dividedUp(value: bigint, by: bigint): bigint {
-  return (value + by - 1n) / by;
+function divideRoundingUp(value: bigint, divisor: bigint): bigint {
+  return (value + divisor - 1n) / divisor;
 }

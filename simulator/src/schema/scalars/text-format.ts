@@ -2,8 +2,7 @@ import { isIP, isIPv6 } from "node:net";
 import { parseTime } from "./time.ts";
 
 const UUID = /^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i;
-const DIGITS_32 =
-  /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|[A-Za-z0-9+/]{4})$/;
+const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|[A-Za-z0-9+/]{4})$/;
 const HOSTNAME =
   /^(?:[\p{L}\p{S}\d](?:[-\p{L}\p{S}\d]{0,62}[\p{L}\p{S}\d])?|(?:[\p{L}\p{S}\d](?:[-\p{L}\p{S}\d]{0,61}[\p{L}\p{S}\d])?\.)+[A-Za-z\p{L}]{2,63})$/u;
 const DURATION = /^[+-]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/;
@@ -16,16 +15,16 @@ const MAC =
 const DATE = /^\d{4}-\d{2}-\d{2}$/;
 
 /** The string formats that the real server validates in CRDs. It ignores all others. */
-const CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
+const FORMAT_CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["date-time", isDateTime],
   ["datetime", isDateTime],
   ["date", (text: string) => DATE.test(text) && isDateTime(`${text}T00:00:00Z`)],
   ["duration", (text: string) => text === "0" || DURATION.test(text) || LONG_DURATION.test(text)],
-  ["byte", (text: string) => DIGITS_32.test(text)],
+  ["byte", (text: string) => BASE64.test(text)],
   ["email", (text: string) => EMAIL.test(text)],
   ["hostname", (text: string) => HOSTNAME.test(text)],
   ["uri", (text: string) => URI.test(text)],
-  ["ipv4", (text: string) => isIP(withoutZeros(text)) === 4],
+  ["ipv4", (text: string) => isIP(withoutLeadingZeros(text)) === 4],
   ["ipv6", (text: string) => isIPv6(text)],
   ["cidr", isCidr],
   ["mac", (text: string) => MAC.test(text)],
@@ -42,11 +41,11 @@ const CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 export function isCheckedFormat(format: string): boolean {
-  return CHECKS.has(format);
+  return FORMAT_CHECKS.has(format);
 }
 
-export function isOfFormat(text: string, format: string): boolean {
-  return CHECKS.get(format)?.(text) ?? true;
+export function matchesFormat(text: string, format: string): boolean {
+  return FORMAT_CHECKS.get(format)?.(text) ?? true;
 }
 
 /** Whether the text is an RFC 3339 time. A lower-case `t` or `z` is allowed. */
@@ -55,14 +54,14 @@ function isDateTime(text: string): boolean {
 }
 
 function isCidr(text: string): boolean {
-  const [address = "", bits = "", ...more] = text.split("/");
-  const version = isIP(withoutZeros(address));
+  const [address = "", bits = "", ...extra] = text.split("/");
+  const version = isIP(withoutLeadingZeros(address));
   const max = version === 4 ? 32 : 128;
-  return version !== 0 && more.length === 0 && /^\d+$/.test(bits) && Number(bits) <= max;
+  return version !== 0 && extra.length === 0 && /^\d+$/.test(bits) && Number(bits) <= max;
 }
 
 /** Strips leading zeros, because the real server reads `1.2.3.04` as `1.2.3.4`. */
-function withoutZeros(text: string): string {
+function withoutLeadingZeros(text: string): string {
   return text.replaceAll(/(^|\.)0+(?=\d)/g, "$1");
 }
 
@@ -73,10 +72,10 @@ function withoutZeros(text: string): string {
  * @see https://github.com/google/re2/wiki/Syntax
  */
 export function compilePattern(pattern: string): RegExp | undefined {
-  const [, flags = "", rest = ""] = /^(?:\(\?([is]+)\))?(.*)$/s.exec(pattern) ?? [];
+  const [, flags = "", source = ""] = /^(?:\(\?([is]+)\))?(.*)$/s.exec(pattern) ?? [];
   for (const each of [`${flags}u`, flags]) {
     try {
-      return new RegExp(rest, each);
+      return new RegExp(source, each);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
     }

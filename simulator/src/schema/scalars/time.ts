@@ -8,12 +8,12 @@ type TimePrecision = "seconds" | "micros";
 
 interface ParseState {
   /** The unparsed input. */
-  readonly rest: string;
+  readonly remaining: string;
   readonly parts: readonly string[];
   readonly error: string | undefined;
 }
 
-interface Element {
+interface LayoutElement {
   /** Its name in Go's layout, which error texts mention. */
   readonly name: string;
   readonly pattern: RegExp;
@@ -21,7 +21,7 @@ interface Element {
   readonly range?: { readonly name: string; readonly min: number; readonly max: number };
 }
 
-const DATE: readonly Element[] = [
+const DATE: readonly LayoutElement[] = [
   { name: "2006", pattern: /^\d{4}/ },
   { name: "-", pattern: /^-/ },
   { name: "01", pattern: /^\d{2}/, range: { name: "month", min: 1, max: 12 } },
@@ -29,7 +29,7 @@ const DATE: readonly Element[] = [
   { name: "02", pattern: /^\d{2}/ },
 ];
 
-const CLOCK: readonly Element[] = [
+const CLOCK: readonly LayoutElement[] = [
   { name: "T", pattern: /^T/ },
   { name: "15", pattern: /^\d{1,2}/, range: { name: "hour", min: 0, max: 23 } },
   { name: ":", pattern: /^:/ },
@@ -38,10 +38,10 @@ const CLOCK: readonly Element[] = [
   { name: "05", pattern: /^\d{2}/, range: { name: "second", min: 0, max: 59 } },
 ];
 
-const ZONE: Element = { name: "Z07:00", pattern: /^(?:Z|[+-]\d{2}:\d{2})/ };
+const ZONE: LayoutElement = { name: "Z07:00", pattern: /^(?:Z|[+-]\d{2}:\d{2})/ };
 
 const LAYOUTS: Readonly<
-  Record<TimePrecision, { readonly text: string; readonly elements: readonly Element[] }>
+  Record<TimePrecision, { readonly text: string; readonly elements: readonly LayoutElement[] }>
 > = {
   seconds: {
     text: "2006-01-02T15:04:05Z07:00",
@@ -63,56 +63,58 @@ const MICROS_LENGTH = 7;
  *
  * @see https://www.rfc-editor.org/rfc/rfc3339
  */
-export function parseTime(written: string, precision: TimePrecision): ParsedTime {
+export function parseTime(raw: string, precision: TimePrecision): ParsedTime {
   const layout = LAYOUTS[precision];
-  const opening = `parsing time ${JSON.stringify(written)}`;
-  const { rest, parts, error } = layout.elements.reduce<ParseState>(readElement, {
-    rest: written,
+  const messagePrefix = `parsing time ${JSON.stringify(raw)}`;
+  const { remaining, parts, error } = layout.elements.reduce<ParseState>(readElement, {
+    remaining: raw,
     parts: [],
     error: undefined,
   });
   if (error !== undefined) {
-    const as = error.startsWith("cannot parse") ? ` as "${layout.text}"` : "";
-    return { kind: "wrong", message: `${opening}${as}: ${error}` };
+    const layoutPhrase = error.startsWith("cannot parse") ? ` as "${layout.text}"` : "";
+    return { kind: "wrong", message: `${messagePrefix}${layoutPhrase}: ${error}` };
   }
-  const later = trailingErrorOf(parts, rest);
-  if (later !== undefined) return { kind: "wrong", message: `${opening}: ${later}` };
-  return { kind: "parsed", text: inUtc(parts, precision) };
+  const trailingError = trailingErrorOf(parts, remaining);
+  if (trailingError !== undefined)
+    return { kind: "wrong", message: `${messagePrefix}: ${trailingError}` };
+  return { kind: "parsed", text: formatUtc(parts, precision) };
 }
 
-function readElement({ rest, parts, error }: ParseState, element: Element): ParseState {
-  if (error !== undefined) return { rest, parts, error };
-  const found = element.pattern.exec(rest)?.[0];
-  if (found === undefined) {
+function readElement({ remaining, parts, error }: ParseState, element: LayoutElement): ParseState {
+  if (error !== undefined) return { remaining, parts, error };
+  const match = element.pattern.exec(remaining)?.[0];
+  if (match === undefined) {
     return {
-      rest,
+      remaining,
       parts,
-      error: `cannot parse ${JSON.stringify(rest)} as ${JSON.stringify(element.name)}`,
+      error: `cannot parse ${JSON.stringify(remaining)} as ${JSON.stringify(element.name)}`,
     };
   }
   const { range } = element;
-  const isOut = range !== undefined && (Number(found) < range.min || Number(found) > range.max);
+  const isOutOfRange =
+    range !== undefined && (Number(match) < range.min || Number(match) > range.max);
   return {
-    rest: rest.slice(found.length),
-    parts: [...parts, found],
-    error: isOut ? `${range.name} out of range` : undefined,
+    remaining: remaining.slice(match.length),
+    parts: [...parts, match],
+    error: isOutOfRange ? `${range.name} out of range` : undefined,
   };
 }
 
 /** The errors that Go reports only after parsing every element. */
-function trailingErrorOf(parts: readonly string[], rest: string): string | undefined {
+function trailingErrorOf(parts: readonly string[], remaining: string): string | undefined {
   const [zoneHours = 0, zoneMinutes = 0] = zoneOf(parts);
   if (zoneHours > ZONE_HOURS_MAX) return "time zone offset hour out of range";
   if (zoneMinutes >= MINUTES_PER_HOUR) return "time zone offset minute out of range";
-  if (rest !== "") return `extra text: ${JSON.stringify(rest)}`;
+  if (remaining !== "") return `extra text: ${JSON.stringify(remaining)}`;
   return isDayOfMonth(parts) ? undefined : "day out of range";
 }
 
 function isDayOfMonth(parts: readonly string[]): boolean {
   const day = numberAt(parts, 4);
-  const last = new Date(0);
-  last.setUTCFullYear(numberAt(parts, 0), numberAt(parts, 2), 0);
-  return day >= 1 && day <= last.getUTCDate();
+  const lastDayOfMonth = new Date(0);
+  lastDayOfMonth.setUTCFullYear(numberAt(parts, 0), numberAt(parts, 2), 0);
+  return day >= 1 && day <= lastDayOfMonth.getUTCDate();
 }
 
 function zoneOf(parts: readonly string[]): readonly number[] {
@@ -120,19 +122,19 @@ function zoneOf(parts: readonly string[]): readonly number[] {
   return zone === "Z" ? [] : zone.slice(1).split(":").map(Number);
 }
 
-function inUtc(parts: readonly string[], precision: TimePrecision): string {
+function formatUtc(parts: readonly string[], precision: TimePrecision): string {
   const [hours = 0, minutes = 0] = zoneOf(parts);
   const sign = parts.at(-1)?.startsWith("-") === true ? -1 : 1;
   const time = new Date(0);
   time.setUTCFullYear(numberAt(parts, 0), numberAt(parts, 2) - 1, numberAt(parts, 4));
   time.setUTCHours(numberAt(parts, 6), numberAt(parts, 8), numberAt(parts, 10), 0);
   const offsetMs = sign * (hours * MINUTES_PER_HOUR + minutes) * MS_PER_MINUTE;
-  const [whole = ""] = new Date(time.getTime() - offsetMs).toISOString().split(".");
+  const [wholeSeconds = ""] = new Date(time.getTime() - offsetMs).toISOString().split(".");
   const micros = (parts.at(-2) ?? "").slice(0, MICROS_LENGTH);
-  return precision === "micros" ? `${whole}${micros}Z` : `${whole}Z`;
+  return precision === "micros" ? `${wholeSeconds}${micros}Z` : `${wholeSeconds}Z`;
 }
 
 /** The number at an index of the layout, in which every second element is a separator. */
-function numberAt(parts: readonly string[], place: number): number {
-  return Number(parts[place] ?? 0);
+function numberAt(parts: readonly string[], index: number): number {
+  return Number(parts[index] ?? 0);
 }

@@ -5,8 +5,8 @@ import {
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
-import { badRequest, internalError, type StatusError } from "../../base/status-error.ts";
-import { goText, goTypeName } from "../scalars/go-text.ts";
+import { badRequest, unclassifiedError, type StatusError } from "../../base/status-error.ts";
+import { formatGoValue, goTypeName } from "../scalars/go-text.ts";
 
 export const PATCH_DIRECTIVE = "$patch";
 
@@ -30,23 +30,23 @@ export function stripItems(items: readonly Json[]): readonly Json[] {
  * A patch that cannot be applied. The real server reports most of these as a 500 without a reason.
  */
 export function patchError(message: string): StatusError {
-  return internalError(message);
+  return unclassifiedError(message);
 }
 
 /** The 400 error for a malformed directive. */
-export function badDirective(of: string): StatusError {
-  return badRequest(`invalid patch format of ${of}`);
+export function badDirectiveError(directiveName: string): StatusError {
+  return badRequest(`invalid patch format of ${directiveName}`);
 }
 
-export function noMergeKey(item: JsonObject, mergeKey: string): StatusError {
-  return patchError(`map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
+export function noMergeKeyError(item: JsonObject, mergeKey: string): StatusError {
+  return patchError(`map: ${formatGoValue(item)} does not contain declared merge key: ${mergeKey}`);
 }
 
 /**
  * The error for a value of the wrong type.
  * @param expected A Go type, such as `[]interface {}`.
  */
-export function badType(expected: string, actual: Json): StatusError {
+export function badTypeError(expected: string, actual: Json): StatusError {
   return patchError(
     `expected a ${expected}, but received a ${actual === null ? "%!s(<nil>)" : goTypeName(actual)}`,
   );

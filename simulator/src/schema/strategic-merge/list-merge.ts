@@ -7,8 +7,8 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { goText } from "../scalars/go-text.ts";
-import { badType, noMergeKey, PATCH_DIRECTIVE, patchError } from "./directives.ts";
+import { formatGoValue } from "../scalars/go-text.ts";
+import { badTypeError, noMergeKeyError, PATCH_DIRECTIVE, patchError } from "./directives.ts";
 
 interface MergeOptions {
   readonly mergeKey: string | undefined;
@@ -26,10 +26,10 @@ export function mergeItems(
   const objects = patch.filter(isJsonObject);
   if (!isJsonObject(live[0] ?? patch[0])) {
     const all = [...live, ...patch];
-    const texts = new Set<string>();
+    const seenKeys = new Set<string>();
     const merged = all.filter((item) => {
-      const { size } = texts;
-      return texts.add(canonicalText(item)).size > size;
+      const { size } = seenKeys;
+      return seenKeys.add(canonicalText(item)).size > size;
     });
     return orderItems(merged, { mergeKey: undefined, patchOrder: patch, serverOrder: live });
   }
@@ -44,7 +44,7 @@ export function mergeItems(
 function checkTypes(live: readonly Json[], patch: readonly Json[]): void {
   const types = new Set([...live, ...patch].map(typeOf));
   if (types.size > 1 || types.has("nil")) {
-    throw patchError(`list element types are not identical: ${goText([live, patch])}`);
+    throw patchError(`list element types are not identical: ${formatGoValue([live, patch])}`);
   }
 }
 
@@ -60,11 +60,11 @@ function applyDirectives(
   mergeKey: string,
 ): { readonly kept: readonly JsonObject[]; readonly changes: readonly JsonObject[] } {
   const changes = patch.filter((item) => !Object.hasOwn(item, PATCH_DIRECTIVE));
-  const special = patch.filter((item) => Object.hasOwn(item, PATCH_DIRECTIVE));
+  const directiveItems = patch.filter((item) => Object.hasOwn(item, PATCH_DIRECTIVE));
   const deleted = new Set(
-    special.flatMap((item) => deletedKeys(item, mergeKey)).map((key) => canonicalText(key)),
+    directiveItems.flatMap((item) => deletedKeys(item, mergeKey)).map((key) => canonicalText(key)),
   );
-  if (special.some((item) => item[PATCH_DIRECTIVE] === "replace")) {
+  if (directiveItems.some((item) => item[PATCH_DIRECTIVE] === "replace")) {
     return { kept: changes, changes: [] };
   }
   const kept = live.filter((item) => {
@@ -81,10 +81,12 @@ function deletedKeys(item: JsonObject, mergeKey: string): readonly Json[] {
     throw patchError("merging lists cannot yet be specified in the patch");
   }
   if (directive !== "delete") {
-    throw patchError(`unknown patch type: ${goText(directive)} in map: ${goText(item)}`);
+    throw patchError(
+      `unknown patch type: ${formatGoValue(directive)} in map: ${formatGoValue(item)}`,
+    );
   }
   const key = item[mergeKey];
-  if (key === undefined) throw noMergeKey(item, mergeKey);
+  if (key === undefined) throw noMergeKeyError(item, mergeKey);
   return [key];
 }
 
@@ -94,17 +96,17 @@ function mergeObjects(
   { mergeKey, merge }: MergeOptions & { readonly mergeKey: string },
 ): readonly JsonObject[] {
   const merged = [...live];
-  const places = new Map<string, number>();
+  const indices = new Map<string, number>();
   for (const [index, { [mergeKey]: key }] of live.entries()) {
-    const text = key === undefined ? undefined : canonicalText(key);
-    if (text !== undefined && !places.has(text)) places.set(text, index);
+    const keyString = key === undefined ? undefined : canonicalText(key);
+    if (keyString !== undefined && !indices.has(keyString)) indices.set(keyString, index);
   }
   for (const change of patch) {
-    const text = canonicalText(keyOf(change, mergeKey));
-    const index = places.get(text) ?? merged.length;
-    const found = merged[index];
-    merged[index] = found === undefined ? change : merge(found, change);
-    places.set(text, index);
+    const keyString = canonicalText(keyOf(change, mergeKey));
+    const index = indices.get(keyString) ?? merged.length;
+    const liveItem = merged[index];
+    merged[index] = liveItem === undefined ? change : merge(liveItem, change);
+    indices.set(keyString, index);
   }
   return merged;
 }
@@ -131,33 +133,33 @@ interface Orders extends ItemIdentity {
  */
 export function orderItems(merged: readonly Json[], orders: Orders): readonly Json[] {
   const { mergeKey, patchOrder } = orders;
-  const inPatch = new ItemIndex(patchOrder, mergeKey);
-  const onServer = new ItemIndex(orders.serverOrder, mergeKey);
-  const places = merged.map((item) => inPatch.of(item));
-  const patchItems = sorted(
+  const patchIndex = new ItemIndex(patchOrder, mergeKey);
+  const serverIndex = new ItemIndex(orders.serverOrder, mergeKey);
+  const indices = merged.map((item) => patchIndex.indexOf(item));
+  const patchItems = sortByIndex(
     merged.flatMap((item, index) => {
-      const position = places[index] ?? -1;
+      const position = indices[index] ?? -1;
       return position < 0 ? [] : [{ item, index: position }];
     }),
   );
-  const serverItems = sorted(
+  const serverItems = sortByIndex(
     merged
-      .filter((_, index) => (places[index] ?? -1) < 0)
-      .map((item) => ({ item, index: onServer.of(item) })),
+      .filter((_, index) => (indices[index] ?? -1) < 0)
+      .map((item) => ({ item, index: serverIndex.indexOf(item) })),
   );
-  return zip(serverItems, patchItems, onServer);
+  return interleave(serverItems, patchItems, serverIndex);
 }
 
 /** @throws {StatusError} if the patch's items contradict its `$setElementOrder`. */
 export function checkOrder(
   patch: readonly Json[],
-  wanted: readonly Json[],
+  elementOrder: readonly Json[],
   { mergeKey }: ItemIdentity,
 ): void {
-  if (wanted.length === 0 || patch.length === 0) return;
+  if (elementOrder.length === 0 || patch.length === 0) return;
   const items = patch.filter((item) => directiveOf(item) !== "delete");
   let index = 0;
-  for (const each of wanted) {
+  for (const each of elementOrder) {
     while (directiveOf(items[index]) !== undefined) index += 1;
     const item = items[index];
     if (item === undefined) return;
@@ -165,7 +167,7 @@ export function checkOrder(
   }
   if (index >= items.length) return;
   throw patchError(
-    `The order in patch list:\n${goText(patch)}\n doesn't match $setElementOrder list:\n${goText(wanted)}\n`,
+    `The order in patch list:\n${formatGoValue(patch)}\n doesn't match $setElementOrder list:\n${formatGoValue(elementOrder)}\n`,
   );
 }
 
@@ -179,47 +181,47 @@ interface IndexedItem {
   readonly index: number;
 }
 
-function zip(
+function interleave(
   serverItems: readonly IndexedItem[],
   patchItems: readonly IndexedItem[],
-  onServer: ItemIndex,
+  serverIndex: ItemIndex,
 ): readonly Json[] {
   const all: Json[] = [];
-  let server = 0;
+  let serverPosition = 0;
   for (const { item } of patchItems) {
-    const index = onServer.of(item);
+    const index = serverIndex.indexOf(item);
     for (
-      let next = serverItems[server];
+      let next = serverItems[serverPosition];
       next !== undefined && next.index >= 0 && next.index < index;
-      next = serverItems[server]
+      next = serverItems[serverPosition]
     ) {
       all.push(next.item);
-      server += 1;
+      serverPosition += 1;
     }
     all.push(item);
   }
-  return [...all, ...serverItems.slice(server).map(({ item }) => item)];
+  return [...all, ...serverItems.slice(serverPosition).map(({ item }) => item)];
 }
 
 /**
  * An insertion sort that moves items without an index to the front, matching the real server's
  * comparator.
  */
-function sorted(items: readonly IndexedItem[]): readonly IndexedItem[] {
+function sortByIndex(items: readonly IndexedItem[]): readonly IndexedItem[] {
   // If all items have an index, a normal sort gives the same result faster.
   if (items.every(({ index }) => index >= 0)) {
-    return items.toSorted((one, other) => one.index - other.index);
+    return items.toSorted((a, other) => a.index - other.index);
   }
   const result: IndexedItem[] = [];
   for (const item of items) {
     let at = result.length;
-    while (at > 0 && goesBefore(item, result[at - 1])) at -= 1;
+    while (at > 0 && sortsBefore(item, result[at - 1])) at -= 1;
     result.splice(at, 0, item);
   }
   return result;
 }
 
-function goesBefore({ index }: IndexedItem, other: IndexedItem | undefined): boolean {
+function sortsBefore({ index }: IndexedItem, other: IndexedItem | undefined): boolean {
   const before = other?.index ?? -1;
   return index < 0 || before < 0 || index < before;
 }
@@ -227,22 +229,22 @@ function goesBefore({ index }: IndexedItem, other: IndexedItem | undefined): boo
 /** Indexes a list's items by key. */
 class ItemIndex {
   readonly #mergeKey: string | undefined;
-  readonly #places = new Map<string, number>();
+  readonly #indices = new Map<string, number>();
   /**
    * The first item without a key. The real server's search fails there, so later items are not
    * indexed.
    */
-  #keyless: Json | undefined;
+  #firstKeylessItem: Json | undefined;
 
   constructor(list: readonly Json[], mergeKey: string | undefined) {
     this.#mergeKey = mergeKey;
     for (const [index, item] of list.entries()) {
       if (!hasKey(item, mergeKey)) {
-        this.#keyless = item;
+        this.#firstKeylessItem = item;
         break;
       }
-      const text = canonicalText(keyOf(item, mergeKey));
-      if (!this.#places.has(text)) this.#places.set(text, index);
+      const keyString = canonicalText(keyOf(item, mergeKey));
+      if (!this.#indices.has(keyString)) this.#indices.set(keyString, index);
     }
   }
 
@@ -250,9 +252,10 @@ class ItemIndex {
    * The index of the first item with the same key, or -1. @throws {StatusError} if the search
    * reaches an item without a key.
    */
-  of(item: Json): number {
-    const index = this.#places.get(canonicalText(keyOf(item, this.#mergeKey)));
-    if (index === undefined && this.#keyless !== undefined) keyOf(this.#keyless, this.#mergeKey);
+  indexOf(item: Json): number {
+    const index = this.#indices.get(canonicalText(keyOf(item, this.#mergeKey)));
+    if (index === undefined && this.#firstKeylessItem !== undefined)
+      keyOf(this.#firstKeylessItem, this.#mergeKey);
     return index ?? -1;
   }
 }
@@ -260,9 +263,9 @@ class ItemIndex {
 /** @throws {StatusError} if the item is not an object or has no key. */
 function keyOf(item: Json, mergeKey: string | undefined): Json {
   if (mergeKey === undefined) return item;
-  if (!isJsonObject(item)) throw badType("map[string]interface {}", item);
+  if (!isJsonObject(item)) throw badTypeError("map[string]interface {}", item);
   const key = item[mergeKey];
-  if (key === undefined) throw noMergeKey(item, mergeKey);
+  if (key === undefined) throw noMergeKeyError(item, mergeKey);
   return key;
 }
 
@@ -283,12 +286,12 @@ export function serverOrder(
   if (mergeKey === undefined) return live;
   const items = patch.filter(isJsonObject);
   const deleted = items.filter((item) => item[PATCH_DIRECTIVE] === "delete");
-  const { memory, length } = afterDeletes(live, {
-    deleted: deleted.map((item) => keyTextOf(item, mergeKey)),
+  const { backingArray, length } = afterDeletes(live, {
+    deleted: deleted.map((item) => mergeKeyString(item, mergeKey)),
     mergeKey,
   });
-  if (items.some((item) => item[PATCH_DIRECTIVE] === "replace")) return memory;
-  return afterAdditions(memory, length, {
+  if (items.some((item) => item[PATCH_DIRECTIVE] === "replace")) return backingArray;
+  return afterAdditions(backingArray, length, {
     added: items.filter((item) => item[PATCH_DIRECTIVE] === undefined),
     mergeKey,
   });
@@ -301,53 +304,53 @@ export function serverOrder(
 function afterDeletes(
   live: readonly Json[],
   { deleted, mergeKey }: { readonly deleted: readonly string[]; readonly mergeKey: string },
-): { readonly memory: readonly Json[]; readonly length: number } {
-  const places = new Map<string, number[]>();
+): { readonly backingArray: readonly Json[]; readonly length: number } {
+  const indices = new Map<string, number[]>();
   for (const [index, item] of live.entries()) {
-    if (isJsonObject(item)) addTo(places, keyTextOf(item, mergeKey), index);
+    if (isJsonObject(item)) addTo(indices, mergeKeyString(item, mergeKey), index);
   }
-  const gone = new Set<number>();
-  const behind: Json[] = [];
+  const deletedIndices = new Set<number>();
+  const staleTail: Json[] = [];
   let last = live.length - 1;
   for (const key of deleted) {
-    for (const index of places.get(key) ?? []) {
-      while (gone.has(last)) last -= 1;
-      behind.push(live[last] ?? null);
-      gone.add(index);
+    for (const index of indices.get(key) ?? []) {
+      while (deletedIndices.has(last)) last -= 1;
+      staleTail.push(live[last] ?? null);
+      deletedIndices.add(index);
     }
-    places.delete(key);
+    indices.delete(key);
   }
-  const kept = live.filter((_, index) => !gone.has(index));
-  return { memory: [...kept, ...behind.toReversed()], length: kept.length };
+  const kept = live.filter((_, index) => !deletedIndices.has(index));
+  return { backingArray: [...kept, ...staleTail.toReversed()], length: kept.length };
 }
 
 /** Imitates appending to that slice, within its original length. */
 function afterAdditions(
-  memory: readonly Json[],
-  begin: number,
+  backingArray: readonly Json[],
+  initialLength: number,
   { added, mergeKey }: { readonly added: readonly JsonObject[]; readonly mergeKey: string },
 ): readonly Json[] {
-  const filled = [...memory];
-  const known = new Set(
-    memory
-      .slice(0, begin)
+  const result = [...backingArray];
+  const existingKeys = new Set(
+    backingArray
+      .slice(0, initialLength)
       .filter(isJsonObject)
-      .map((item) => keyTextOf(item, mergeKey)),
+      .map((item) => mergeKeyString(item, mergeKey)),
   );
-  let length = begin;
+  let length = initialLength;
   for (const item of added) {
-    const text = keyTextOf(item, mergeKey);
-    if (length >= filled.length) break;
-    if (known.has(text)) continue;
-    filled[length] = item;
-    known.add(text);
+    const keyString = mergeKeyString(item, mergeKey);
+    if (length >= result.length) break;
+    if (existingKeys.has(keyString)) continue;
+    result[length] = item;
+    existingKeys.add(keyString);
     length += 1;
   }
-  return filled;
+  return result;
 }
 
 /** An item's merge key as a string. It is empty for all items without a key. */
-function keyTextOf(item: JsonObject, mergeKey: string): string {
+function mergeKeyString(item: JsonObject, mergeKey: string): string {
   const key = item[mergeKey];
   return key === undefined ? "" : canonicalText(key);
 }

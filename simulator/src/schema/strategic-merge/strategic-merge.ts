@@ -5,11 +5,11 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { goText } from "../scalars/go-text.ts";
+import { formatGoValue } from "../scalars/go-text.ts";
 import type { Schema } from "../schema.ts";
 import {
-  badDirective,
-  badType,
+  badDirectiveError,
+  badTypeError,
   PATCH_DIRECTIVE,
   patchError,
   stripDirectives,
@@ -18,8 +18,8 @@ import {
 import { checkOrder, mergeItems, orderItems, serverOrder } from "./list-merge.ts";
 
 const RETAIN_KEYS = "$retainKeys";
-const DELETE_ITEMS = "$deleteFromPrimitiveList";
-const ORDER = "$setElementOrder";
+const DELETE_FROM_LIST = "$deleteFromPrimitiveList";
+const SET_ELEMENT_ORDER = "$setElementOrder";
 
 /**
  * Applies a strategic merge patch to a built-in object. The result is not decoded yet.
@@ -32,41 +32,43 @@ const ORDER = "$setElementOrder";
 export function strategicMerge(live: JsonObject, patch: JsonObject, schema: Schema): JsonObject {
   if (Object.hasOwn(patch, PATCH_DIRECTIVE)) return applyDirective(patch);
   const fields = new Map(Object.entries(retainKeys(live, patch)));
-  const ordered = orderLists(fields, patch, schema);
+  const orderedKeys = orderLists(fields, patch, schema);
   for (const [key, value] of Object.entries(patch)) {
-    if (key === RETAIN_KEYS || key.startsWith(ORDER) || ordered.has(key)) continue;
-    if (key.startsWith(DELETE_ITEMS)) deleteItems(fields, { key, value, schema });
+    if (key === RETAIN_KEYS || key.startsWith(SET_ELEMENT_ORDER) || orderedKeys.has(key)) continue;
+    if (key.startsWith(DELETE_FROM_LIST)) deleteItems(fields, { key, value, schema });
     else mergeField(fields, { key, value, schema });
   }
   return Object.fromEntries(fields);
 }
 
 function applyDirective(patch: JsonObject): JsonObject {
-  const { [PATCH_DIRECTIVE]: directive, ...rest } = patch;
-  if (directive === "replace") return rest;
+  const { [PATCH_DIRECTIVE]: directive, ...replacement } = patch;
+  if (directive === "replace") return replacement;
   if (directive === "delete") return {};
-  throw patchError(`unknown patch type: ${goText(directive ?? null)} in map: ${goText(patch)}`);
+  throw patchError(
+    `unknown patch type: ${formatGoValue(directive ?? null)} in map: ${formatGoValue(patch)}`,
+  );
 }
 
 /** Drops the live fields that `$retainKeys` does not list. */
 function retainKeys(live: JsonObject, patch: JsonObject): JsonObject {
   const keys = patch[RETAIN_KEYS];
   if (keys === undefined) return live;
-  if (!isJsonList(keys)) throw badDirective("retainKeys");
-  const kept = new Set(keys);
+  if (!isJsonList(keys)) throw badDirectiveError("retainKeys");
+  const retainedKeys = new Set(keys);
   const isUnlisted = Object.entries(patch).some(
     ([key, value]) =>
       value !== null &&
       key !== RETAIN_KEYS &&
-      !key.startsWith(DELETE_ITEMS) &&
-      !key.startsWith(ORDER) &&
-      !kept.has(key),
+      !key.startsWith(DELETE_FROM_LIST) &&
+      !key.startsWith(SET_ELEMENT_ORDER) &&
+      !retainedKeys.has(key),
   );
-  if (isUnlisted) throw badDirective("retainKeys");
-  return Object.fromEntries(Object.entries(live).filter(([key]) => kept.has(key)));
+  if (isUnlisted) throw badDirectiveError("retainKeys");
+  return Object.fromEntries(Object.entries(live).filter(([key]) => retainedKeys.has(key)));
 }
 
-interface Change {
+interface FieldPatch {
   readonly key: string;
   readonly value: Json;
   /** The schema of the object that has the field. */
@@ -79,45 +81,45 @@ function orderLists(
   patch: JsonObject,
   schema: Schema,
 ): ReadonlySet<string> {
-  const done = new Set<string>();
-  for (const [directive, wanted] of Object.entries(patch)) {
-    if (!directive.startsWith(ORDER)) continue;
-    if (!isJsonList(wanted)) throw badType("[]interface {}", wanted);
-    const key = fieldOf(directive, ORDER, "setElementOrder list");
-    const merged = orderList(listIn(fields.get(key)), listIn(patch[key]), {
-      wanted,
+  const mergedKeys = new Set<string>();
+  for (const [directive, elementOrder] of Object.entries(patch)) {
+    if (!directive.startsWith(SET_ELEMENT_ORDER)) continue;
+    if (!isJsonList(elementOrder)) throw badTypeError("[]interface {}", elementOrder);
+    const key = fieldOf(directive, SET_ELEMENT_ORDER, "setElementOrder list");
+    const merged = orderList(expectList(fields.get(key)), expectList(patch[key]), {
+      elementOrder,
       field: findField(schema, key),
     });
     if (merged === undefined) continue;
     fields.set(key, merged);
-    done.add(key);
+    mergedKeys.add(key);
   }
-  return done;
+  return mergedKeys;
 }
 
-function listIn(value: Json | undefined): readonly Json[] | undefined {
+function expectList(value: Json | undefined): readonly Json[] | undefined {
   if (value === undefined || isJsonList(value)) return value;
-  throw badType("[]interface {}", value);
+  throw badTypeError("[]interface {}", value);
 }
 
 function orderList(
   live: readonly Json[] | undefined,
   patch: readonly Json[] | undefined,
-  { wanted, field }: { readonly wanted: readonly Json[]; readonly field: Schema },
+  { elementOrder, field }: { readonly elementOrder: readonly Json[]; readonly field: Schema },
 ): readonly Json[] | undefined {
   const mergeKey = field.patchMergeKey;
-  checkOrder(patch ?? [], wanted, { mergeKey });
+  checkOrder(patch ?? [], elementOrder, { mergeKey });
   if (live === undefined && patch === undefined) return undefined;
   const merged = mergedList(live, patch, field);
-  const before = live ?? [];
+  const liveItems = live ?? [];
   const changes = patch ?? [];
-  if (before.length + changes.length === 0) {
+  if (liveItems.length + changes.length === 0) {
     throw patchError("no elements in any of the given slices");
   }
   return orderItems(merged, {
     mergeKey,
-    patchOrder: wanted,
-    serverOrder: serverOrder(before, changes, mergeKey),
+    patchOrder: elementOrder,
+    serverOrder: serverOrder(liveItems, changes, mergeKey),
   });
 }
 
@@ -135,8 +137,8 @@ function mergedList(
  * Applies `$deleteFromPrimitiveList/…`. Null deletes the field, and other non-list values are
  * ignored.
  */
-function deleteItems(fields: Map<string, Json>, { key, value }: Change): void {
-  const name = fieldOf(key, DELETE_ITEMS, "primitive list");
+function deleteItems(fields: Map<string, Json>, { key, value }: FieldPatch): void {
+  const name = fieldOf(key, DELETE_FROM_LIST, "primitive list");
   const list = fields.get(name);
   if (value === null) fields.delete(name);
   if (!isJsonList(list) || !isJsonList(value)) return;
@@ -148,19 +150,19 @@ function deleteItems(fields: Map<string, Json>, { key, value }: Change): void {
 }
 
 /** `spec` of `$setElementOrder/spec`. */
-function fieldOf(directive: string, prefix: string, what: string): string {
-  if (!directive.startsWith(`${prefix}/`)) throw badDirective(what);
+function fieldOf(directive: string, prefix: string, directiveName: string): string {
+  if (!directive.startsWith(`${prefix}/`)) throw badDirectiveError(directiveName);
   return directive.slice(prefix.length + 1);
 }
 
-function mergeField(fields: Map<string, Json>, { key, value, schema }: Change): void {
+function mergeField(fields: Map<string, Json>, { key, value, schema }: FieldPatch): void {
   const live = fields.get(key);
   const merged = value === null ? undefined : mergedValue(live, { key, value, schema });
   if (merged === undefined) fields.delete(key);
   else fields.set(key, merged);
 }
 
-function mergedValue(live: Json | undefined, { key, value, schema }: Change): Json | undefined {
+function mergedValue(live: Json | undefined, { key, value, schema }: FieldPatch): Json | undefined {
   if (isJsonObject(live) && isJsonObject(value)) {
     const field = findField(schema, key);
     return strategyOf(field) === "replace" ? value : strategicMerge(live, value, field);

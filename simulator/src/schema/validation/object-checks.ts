@@ -8,12 +8,12 @@ import {
   objectAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, required } from "../../base/field-error.ts";
-import { onlyFields } from "../../base/fields.ts";
+import { pickFields } from "../../base/fields.ts";
 import { childPath, type Schema } from "../schema.ts";
 import { checkValue } from "./value-checks.ts";
 
 /** After one of these errors, the real server skips the CEL rules. */
-const BLOCKING: ReadonlySet<FieldError["kind"]> = new Set<FieldError["kind"]>([
+const BLOCKING_ERROR_KINDS: ReadonlySet<FieldError["kind"]> = new Set<FieldError["kind"]>([
   "not-supported",
   "required",
   "too-long",
@@ -37,13 +37,14 @@ const NOT_CHECKED: FieldError = {
  * @see
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
-export function checkValues(object: JsonObject, schema: Schema): readonly FieldError[] {
+export function validateCustomResource(object: JsonObject, schema: Schema): readonly FieldError[] {
   const errors = [
     ...checkValue(object, schema, "").errors,
     ...checkEmbedded(object, schema, ""),
     ...checkListKeys(object, schema, ""),
   ];
-  const isBlocked = errors.some((error) => BLOCKING.has(error.kind)) && hasExpressions(schema);
+  const isBlocked =
+    errors.some((error) => BLOCKING_ERROR_KINDS.has(error.kind)) && hasCelRules(schema);
   return isBlocked ? [...errors, NOT_CHECKED] : errors;
 }
 
@@ -51,11 +52,11 @@ export function checkValues(object: JsonObject, schema: Schema): readonly FieldE
  * Whether the schema has CEL rules. It stops at built-in types such as metadata, so the walk cannot
  * cycle.
  */
-function hasExpressions(schema: Schema): boolean {
+function hasCelRules(schema: Schema): boolean {
   if (schema.go !== undefined) return false;
   if (listAt(schema.rules, "x-kubernetes-validations").some(isJsonObject)) return true;
-  const inner = [...schema.properties.values(), schema.values, schema.items];
-  return inner.some((each) => each !== undefined && hasExpressions(each));
+  const childSchemas = [...schema.properties.values(), schema.values, schema.items];
+  return childSchemas.some((each) => each !== undefined && hasCelRules(each));
 }
 
 const KIND = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
@@ -67,8 +68,9 @@ const KIND_DETAIL =
 /** Embedded resources need an apiVersion and a kind. Their metadata is not validated. */
 function checkEmbedded(value: Json, schema: Schema, path: string): readonly FieldError[] {
   if (schema.go !== undefined) return [];
-  const own = isJsonObject(value) && schema.isEmbeddedObject ? checkTypeFields(value, path) : [];
-  return [...own, ...checkBelow(value, schema, path, checkEmbedded)];
+  const directErrors =
+    isJsonObject(value) && schema.isEmbeddedObject ? checkTypeFields(value, path) : [];
+  return [...directErrors, ...checkChildren(value, schema, path, checkEmbedded)];
 }
 
 function checkTypeFields(object: JsonObject, path: string): readonly FieldError[] {
@@ -88,8 +90,8 @@ function checkTypeFields(object: JsonObject, path: string): readonly FieldError[
 function detailOf(name: "apiVersion" | "kind", value: string): string | undefined {
   if (value === "") return "must not be empty";
   if (name === "kind") {
-    const isGood = KIND.test(value.toLowerCase()) && value.length <= KIND_LENGTH_MAX;
-    return isGood ? undefined : KIND_DETAIL;
+    const isValid = KIND.test(value.toLowerCase()) && value.length <= KIND_LENGTH_MAX;
+    return isValid ? undefined : KIND_DETAIL;
   }
   return value.split("/").length > 2 ? `unexpected GroupVersion string: ${value}` : undefined;
 }
@@ -97,44 +99,44 @@ function detailOf(name: "apiVersion" | "kind", value: string): string | undefine
 /** Set items and map-list keys must be unique. Each duplicate value is reported once. */
 function checkListKeys(value: Json, schema: Schema, path: string): readonly FieldError[] {
   if (schema.go !== undefined) return [];
-  const own = isJsonList(value) ? ownErrors(value, schema, path) : [];
-  return [...own, ...checkBelow(value, schema, path, checkListKeys)];
+  const directErrors = isJsonList(value) ? listKeyErrors(value, schema, path) : [];
+  return [...directErrors, ...checkChildren(value, schema, path, checkListKeys)];
 }
 
-function ownErrors(list: readonly Json[], schema: Schema, path: string): readonly FieldError[] {
-  if (schema.listType === "set") return repeatedIn(list, path);
+function listKeyErrors(list: readonly Json[], schema: Schema, path: string): readonly FieldError[] {
+  if (schema.listType === "set") return duplicateErrors(list, path);
   if (schema.listType !== "map") return [];
-  const wrong = list.findIndex((item) => item !== null && !isJsonObject(item));
-  const item = list[wrong];
+  const invalidIndex = list.findIndex((item) => item !== null && !isJsonObject(item));
+  const item = list[invalidIndex];
   if (item !== undefined) {
     const detail = "must be an object for an array of list-type map";
-    return [invalid(`${path}[${wrong}]`, item, detail)];
+    return [invalid(`${path}[${invalidIndex}]`, item, detail)];
   }
-  return repeatedIn(
+  return duplicateErrors(
     list.map((each) => keysOf(each, schema.mapKeys)),
     path,
   );
 }
 
 function keysOf(item: Json, mapKeys: readonly string[]): JsonObject {
-  return isJsonObject(item) ? onlyFields(item, mapKeys) : {};
+  return isJsonObject(item) ? pickFields(item, mapKeys) : {};
 }
 
-function repeatedIn(values: readonly Json[], path: string): readonly FieldError[] {
-  const times = new Map<string, number>();
+function duplicateErrors(values: readonly Json[], path: string): readonly FieldError[] {
+  const occurrences = new Map<string, number>();
   return values.flatMap((value, index) => {
-    const text = canonicalText(value);
-    const seen = times.get(text) ?? 0;
-    times.set(text, seen + 1);
+    const key = canonicalText(value);
+    const previousCount = occurrences.get(key) ?? 0;
+    occurrences.set(key, previousCount + 1);
     const field = `${path}[${index}]`;
-    return seen === 1 ? [{ kind: "duplicate", field, value, detail: "" } as const] : [];
+    return previousCount === 1 ? [{ kind: "duplicate", field, value, detail: "" } as const] : [];
   });
 }
 
 type Check = (value: Json, schema: Schema, path: string) => readonly FieldError[];
 
 /** Runs `check` on each item or field of a value that the schema describes. */
-function checkBelow(
+function checkChildren(
   value: Json,
   schema: Schema,
   path: string,

@@ -9,29 +9,30 @@ import {
   objectAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
-import { schemaOfValue } from "../crd-schema.ts";
+import { fromOpenApiSchema } from "../crd-schema.ts";
 import { childPath, type Schema } from "../schema.ts";
-import { checkNumber, checkText, checkType } from "./scalar-checks.ts";
+import { checkNumber, checkString, checkType } from "./scalar-checks.ts";
 
 /** Validates a value recursively. `path` looks like `spec.ports[0]`, and is empty at the root. */
-export function checkValue(value: Json, schema: Schema, path: string): Checked {
+export function checkValue(value: Json, schema: Schema, path: string): CheckResult {
   const type = checkType(value, schema, path);
-  const choice = checkEnum(value, schema, path);
-  if (value === null) return { errors: [...type, ...choice], matches: 1 };
+  const enumErrors = checkEnum(value, schema, path);
+  if (value === null) return { errors: [...type, ...enumErrors], matchCount: 1 };
   const branches = checkBranches(schema.rules, path, (branch) =>
-    checkValue(value, schemaOfValue(branch), path),
+    checkValue(value, fromOpenApiSchema(branch), path),
   );
-  const inner = checkInner(value, schema, path);
-  const hasType = schema.type === "any" ? 0 : 1;
+  const inner = checkByType(value, schema, path);
+  const typeMatchCount = schema.type === "any" ? 0 : 1;
   return {
     errors: [
       ...type,
       ...branches.errors,
       ...(isJsonObject(value) ? [] : inner.errors),
-      ...choice,
+      ...enumErrors,
       ...(isJsonObject(value) ? inner.errors : []),
     ],
-    matches: hasType + (type.length === 0 ? 1 : 0) + branches.matches + inner.matches,
+    matchCount:
+      typeMatchCount + (type.length === 0 ? 1 : 0) + branches.matchCount + inner.matchCount,
   };
 }
 
@@ -42,35 +43,35 @@ function checkEnum(value: Json, { rules }: Schema, path: string): readonly Field
   return [notSupported(path, value, supported)];
 }
 
-function checkInner(value: Json, schema: Schema, path: string): Checked {
-  if (typeof value === "string") return { errors: checkText(value, schema, path), matches: 0 };
-  if (typeof value === "number") return { errors: checkNumber(value, schema, path), matches: 0 };
+function checkByType(value: Json, schema: Schema, path: string): CheckResult {
+  if (typeof value === "string") return { errors: checkString(value, schema, path), matchCount: 0 };
+  if (typeof value === "number") return { errors: checkNumber(value, schema, path), matchCount: 0 };
   if (isJsonList(value)) return checkList(value, schema, path);
-  return isJsonObject(value) ? checkObject(value, schema, path) : { errors: [], matches: 0 };
+  return isJsonObject(value) ? checkObject(value, schema, path) : { errors: [], matchCount: 0 };
 }
 
-function checkList(list: readonly Json[], { items, rules }: Schema, path: string): Checked {
+function checkList(list: readonly Json[], { items, rules }: Schema, path: string): CheckResult {
   const checked = list.map((item, index) =>
     items === undefined ? NOTHING_CHECKED : checkValue(item, items, `${path}[${index}]`),
   );
   const min = numberAt(rules, "minItems") ?? 0;
   const max = numberAt(rules, "maxItems") ?? Number.POSITIVE_INFINITY;
-  return joined([
+  return mergeResults([
     ...checked,
-    tooFew(list.length < min, { path, size: list.length, least: min, of: "items" }),
-    tooMany(list.length > max, { path, size: list.length, most: max }),
+    tooFew(list.length < min, { path, size: list.length, min, noun: "items" }),
+    tooMany(list.length > max, { path, size: list.length, max }),
   ]);
 }
 
-function checkObject(object: JsonObject, schema: Schema, path: string): Checked {
+function checkObject(object: JsonObject, schema: Schema, path: string): CheckResult {
   const { rules, properties } = schema;
   const size = Object.keys(object).length;
   const min = numberAt(rules, "minProperties") ?? 0;
   const max = numberAt(rules, "maxProperties") ?? Number.POSITIVE_INFINITY;
   const missing = schema.required.filter((name) => !Object.hasOwn(object, name));
-  return joined([
-    tooFew(size < min, { path, size, least: min, of: "properties" }),
-    tooMany(size > max, { path, size, most: max }),
+  return mergeResults([
+    tooFew(size < min, { path, size, min, noun: "properties" }),
+    tooMany(size > max, { path, size, max }),
     ...Object.entries(object).map(([name, value]) =>
       properties.has(name) || schema.values === undefined
         ? NOTHING_CHECKED
@@ -82,7 +83,7 @@ function checkObject(object: JsonObject, schema: Schema, path: string): Checked 
         ? NOTHING_CHECKED
         : checkProperty(value, field, childPath(path, name));
     }),
-    { errors: missing.map((name) => required(childPath(path, name))), matches: 0 },
+    { errors: missing.map((name) => required(childPath(path, name))), matchCount: 0 },
   ]);
 }
 
@@ -90,54 +91,54 @@ function checkObject(object: JsonObject, schema: Schema, path: string): Checked 
  * Validates a declared property. Metadata was decoded as a built-in type, so only the CRD's extra
  * constraints on names apply to it.
  */
-function checkProperty(value: Json, field: Schema, path: string): Checked {
+function checkProperty(value: Json, field: Schema, path: string): CheckResult {
   if (field.go === undefined) return checkValue(value, field, path);
   if (!isJsonObject(value)) return NOTHING_CHECKED;
-  return joined(
+  return mergeResults(
     [...field.properties].map(([name, inner]) => {
-      const own = value[name];
+      const first = value[name];
       const hasRules = Object.keys(inner.rules).length > 0;
-      if (own === undefined || !hasRules) return NOTHING_CHECKED;
-      return checkValue(own, { ...inner, properties: new Map() }, childPath(path, name));
+      if (first === undefined || !hasRules) return NOTHING_CHECKED;
+      return checkValue(first, { ...inner, properties: new Map() }, childPath(path, name));
     }),
   );
 }
 
-function joined(parts: readonly Checked[]): Checked {
+function mergeResults(parts: readonly CheckResult[]): CheckResult {
   return {
     errors: parts.flatMap((part) => part.errors),
-    matches: parts.reduce((sum, part) => sum + part.matches, 0),
+    matchCount: parts.reduce((sum, part) => sum + part.matchCount, 0),
   };
 }
 
 function tooFew(
-  applies: boolean,
-  { path, size, least: min, of }: { path: string; size: number; least: number; of: string },
-): Checked {
-  const detail = `${path} in body should have at least ${min} ${of}`;
-  return applies ? { errors: [invalid(path, size, detail)], matches: 0 } : NOTHING_CHECKED;
+  isViolated: boolean,
+  { path, size, min, noun }: { path: string; size: number; min: number; noun: string },
+): CheckResult {
+  const detail = `${path} in body should have at least ${min} ${noun}`;
+  return isViolated ? { errors: [invalid(path, size, detail)], matchCount: 0 } : NOTHING_CHECKED;
 }
 
 function tooMany(
-  applies: boolean,
-  { path, size, most: max }: { path: string; size: number; most: number },
-): Checked {
+  isViolated: boolean,
+  { path, size, max }: { path: string; size: number; max: number },
+): CheckResult {
   const detail = `must have at most ${max} items`;
-  return applies
-    ? { errors: [{ kind: "too-many", field: path, value: size, detail }], matches: 0 }
+  return isViolated
+    ? { errors: [{ kind: "too-many", field: path, value: size, detail }], matchCount: 0 }
     : NOTHING_CHECKED;
 }
 
-interface Checked {
+interface CheckResult {
   readonly errors: readonly FieldError[];
   /**
    * The number of checks that ran. If all branches fail, the real server reports the branch with
    * the most.
    */
-  readonly matches: number;
+  readonly matchCount: number;
 }
 
-const NOTHING_CHECKED: Checked = { errors: [], matches: 0 };
+const NOTHING_CHECKED: CheckResult = { errors: [], matchCount: 0 };
 
 /**
  * Checks `anyOf`, `oneOf`, `allOf` and `not`, in this order. `check` validates the value against
@@ -146,8 +147,8 @@ const NOTHING_CHECKED: Checked = { errors: [], matches: 0 };
 function checkBranches(
   rules: JsonObject,
   path: string,
-  check: (branch: JsonObject) => Checked,
-): Checked {
+  check: (branch: JsonObject) => CheckResult,
+): CheckResult {
   const parts = [
     checkAnyOf(branchesOf(rules, "anyOf").map(check), path),
     checkOneOf(branchesOf(rules, "oneOf").map(check), path),
@@ -160,7 +161,7 @@ function checkBranches(
       ...parts.flatMap((part) => part.errors),
       ...(violatesNot ? [schemaError(path, "must not validate the schema (not)")] : []),
     ],
-    matches: parts.reduce((sum, part) => sum + part.matches, 0),
+    matchCount: parts.reduce((sum, part) => sum + part.matchCount, 0),
   };
 }
 
@@ -168,44 +169,45 @@ function branchesOf(rules: JsonObject, keyword: string): readonly JsonObject[] {
   return listAt(rules, keyword).filter(isJsonObject);
 }
 
-function checkAnyOf(branches: readonly Checked[], path: string): Checked {
+function checkAnyOf(branches: readonly CheckResult[], path: string): CheckResult {
   const passed = branches.find(isPassed);
   if (branches.length === 0 || passed !== undefined) return passed ?? NOTHING_CHECKED;
-  return withBest(branches, schemaError(path, "must validate at least one schema (anyOf)"));
+  return withBestBranch(branches, schemaError(path, "must validate at least one schema (anyOf)"));
 }
 
-function checkOneOf(branches: readonly Checked[], path: string): Checked {
+function checkOneOf(branches: readonly CheckResult[], path: string): CheckResult {
   const passed = branches.filter(isPassed);
   if (branches.length === 0 || passed.length === 1) return passed[0] ?? NOTHING_CHECKED;
   const text = "must validate one and only one schema (oneOf).";
-  if (passed.length === 0) return withBest(branches, schemaError(path, `${text} Found none valid`));
+  if (passed.length === 0)
+    return withBestBranch(branches, schemaError(path, `${text} Found none valid`));
   const detail = `${text} Found ${passed.length} valid alternatives`;
-  return { errors: [schemaError(path, detail)], matches: 0 };
+  return { errors: [schemaError(path, detail)], matchCount: 0 };
 }
 
-function checkAllOf(branches: readonly Checked[], path: string): Checked {
+function checkAllOf(branches: readonly CheckResult[], path: string): CheckResult {
   const passed = branches.filter(isPassed);
-  const none = passed.length === 0 ? ". None validated" : "";
-  const detail = `must validate all the schemas (allOf)${none}`;
-  const isWhole = passed.length === branches.length;
+  const noneSuffix = passed.length === 0 ? ". None validated" : "";
+  const detail = `must validate all the schemas (allOf)${noneSuffix}`;
+  const allPassed = passed.length === branches.length;
   return {
     errors: [
       ...branches.flatMap((branch) => branch.errors),
-      ...(isWhole ? [] : [schemaError(path, detail)]),
+      ...(allPassed ? [] : [schemaError(path, detail)]),
     ],
-    matches: branches.reduce((sum, branch) => sum + branch.matches, 0),
+    matchCount: branches.reduce((sum, branch) => sum + branch.matchCount, 0),
   };
 }
 
 /** Adds the errors of the branch with the most checks. The first wins a tie. */
-function withBest(branches: readonly Checked[], own: FieldError): Checked {
-  const best = branches.reduce((found, branch) =>
-    branch.matches > found.matches ? branch : found,
+function withBestBranch(branches: readonly CheckResult[], first: FieldError): CheckResult {
+  const best = branches.reduce((bestSoFar, branch) =>
+    branch.matchCount > bestSoFar.matchCount ? branch : bestSoFar,
   );
-  return { errors: [own, ...best.errors], matches: best.matches };
+  return { errors: [first, ...best.errors], matchCount: best.matchCount };
 }
 
-function isPassed(branch: Checked): boolean {
+function isPassed(branch: CheckResult): boolean {
   return branch.errors.length === 0;
 }
 

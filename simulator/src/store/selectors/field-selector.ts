@@ -19,18 +19,18 @@ interface FieldRequirement {
 type FieldSelector = readonly FieldRequirement[];
 
 /** The operators, longest first so that `==` is not read as `=`. */
-const SIGNS = ["!=", "==", "="];
+const OPERATORS = ["!=", "==", "="];
 
 /**
  * Parses the `fieldSelector` query parameter for a kind. An empty one selects everything.
  * @throws {StatusError} 400 with the API server's message.
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/field-selectors/
  */
-export function parseFieldSelector(text: string, owner: FieldOwner): FieldSelector {
+export function parseFieldSelector(text: string, kind: SelectableKind): FieldSelector {
   const terms = splitTerms(text).filter((term) => term !== "");
-  const written = terms.map((term) => parseTerm(term, text));
-  const { fields, describeUnsupported } = fieldLabelsOf(owner);
-  return written.map((requirement) => {
+  const requirements = terms.map((term) => parseTerm(term, text));
+  const { fields, describeUnsupported } = fieldLabelsOf(kind);
+  return requirements.map((requirement) => {
     const read = fields.get(requirement.label);
     if (read === undefined) throw badRequest(describeUnsupported(requirement.label));
     return { ...requirement, read };
@@ -47,21 +47,21 @@ function splitTerms(text: string): readonly string[] {
 }
 
 function parseTerm(term: string, text: string): Omit<FieldRequirement, "read"> {
-  for (let at = 0; at < term.length; at += term[at] === "\\" ? 2 : 1) {
-    const sign = SIGNS.find((each) => term.startsWith(each, at));
-    if (sign === undefined) continue;
-    const value = unescape(term.slice(at + sign.length));
-    return { label: term.slice(0, at), isEqual: sign !== "!=", value };
+  for (let offset = 0; offset < term.length; offset += term[offset] === "\\" ? 2 : 1) {
+    const operator = OPERATORS.find((each) => term.startsWith(each, offset));
+    if (operator === undefined) continue;
+    const value = unescape(term.slice(offset + operator.length));
+    return { label: term.slice(0, offset), isEqual: operator !== "!=", value };
   }
   throw badRequest(`invalid selector: '${text}'; can't understand '${term}'`);
 }
 
 function unescape(value: string): string {
-  return value.replaceAll(/\\[^]?|[,=]/gu, (found) => {
-    if (["\\\\", "\\,", "\\="].includes(found)) return found.slice(1);
-    const error = found.startsWith("\\")
-      ? `invalid escape sequence: ${found}`
-      : `unescaped character in value: ${String(found.codePointAt(0))}`;
+  return value.replaceAll(/\\[^]?|[,=]/gu, (match) => {
+    if (["\\\\", "\\,", "\\="].includes(match)) return match.slice(1);
+    const error = match.startsWith("\\")
+      ? `invalid escape sequence: ${match}`
+      : `unescaped character in value: ${String(match.codePointAt(0))}`;
     throw badRequest(`invalid field selector: ${error}`);
   });
 }
@@ -76,7 +76,7 @@ interface FieldLabels {
 }
 
 /** The kind that a selector applies to. */
-export interface FieldOwner {
+export interface SelectableKind {
   /** Empty for the core group. */
   readonly group: string;
   readonly kind: string;
@@ -86,90 +86,93 @@ export interface FieldOwner {
   readonly selectableFields?: readonly string[];
 }
 
-const METADATA: Readonly<Record<string, ReadField>> = {
-  "metadata.name": textOf("metadata", "name"),
-  "metadata.namespace": textOf("metadata", "namespace"),
+const METADATA_FIELDS: Readonly<Record<string, ReadField>> = {
+  "metadata.name": stringField("metadata", "name"),
+  "metadata.namespace": stringField("metadata", "namespace"),
 };
 
 const NAME_ONLY: Readonly<Record<string, ReadField>> = {
-  "metadata.name": textOf("metadata", "name"),
+  "metadata.name": stringField("metadata", "name"),
 };
 
-const POD: Readonly<Record<string, ReadField>> = {
-  ...METADATA,
-  "spec.nodeName": textOf("spec", "nodeName"),
-  "spec.restartPolicy": textOf("spec", "restartPolicy"),
-  "spec.schedulerName": textOf("spec", "schedulerName"),
-  "spec.serviceAccountName": textOf("spec", "serviceAccountName"),
-  "spec.hostNetwork": truthOf("spec", "hostNetwork"),
-  "status.phase": textOf("status", "phase"),
+const POD_FIELDS: Readonly<Record<string, ReadField>> = {
+  ...METADATA_FIELDS,
+  "spec.nodeName": stringField("spec", "nodeName"),
+  "spec.restartPolicy": stringField("spec", "restartPolicy"),
+  "spec.schedulerName": stringField("spec", "schedulerName"),
+  "spec.serviceAccountName": stringField("spec", "serviceAccountName"),
+  "spec.hostNetwork": booleanField("spec", "hostNetwork"),
+  "status.phase": stringField("status", "phase"),
   "status.podIP": podAddress,
   // The real server accepts this field but never sets it.
   "status.podIPs": () => "",
-  "status.nominatedNodeName": textOf("status", "nominatedNodeName"),
+  "status.nominatedNodeName": stringField("status", "nominatedNodeName"),
 };
 
-const EVENT: Readonly<Record<string, ReadField>> = {
-  ...METADATA,
+const CORE_EVENT_FIELDS: Readonly<Record<string, ReadField>> = {
+  ...METADATA_FIELDS,
   ...referenceFields("involvedObject"),
-  reason: textOf("reason"),
+  reason: stringField("reason"),
   source: eventSource,
-  type: textOf("type"),
-  reportingComponent: textOf("reportingComponent"),
+  type: stringField("type"),
+  reportingComponent: stringField("reportingComponent"),
 };
 
-const NEW_EVENT: Readonly<Record<string, ReadField>> = {
-  ...METADATA,
+const EVENTS_API_FIELDS: Readonly<Record<string, ReadField>> = {
+  ...METADATA_FIELDS,
   ...referenceFields("regarding"),
-  reason: textOf("reason"),
-  type: textOf("type"),
-  reportingController: textOf("reportingController"),
+  reason: stringField("reason"),
+  type: stringField("type"),
+  reportingController: stringField("reportingController"),
 };
 
 /** The kinds with extra selectable fields, by `Kind` or `Kind.group`. */
-const LABELS: ReadonlyMap<string, Readonly<Record<string, ReadField>>> = new Map([
-  ["Pod", POD],
-  ["Event", EVENT],
-  ["Event.events.k8s.io", NEW_EVENT],
-  ["Secret", { ...METADATA, type: textOf("type") }],
+const FIELDS_BY_KIND: ReadonlyMap<string, Readonly<Record<string, ReadField>>> = new Map([
+  ["Pod", POD_FIELDS],
+  ["Event", CORE_EVENT_FIELDS],
+  ["Event.events.k8s.io", EVENTS_API_FIELDS],
+  ["Secret", { ...METADATA_FIELDS, type: stringField("type") }],
   [
     "Service",
     {
-      ...METADATA,
-      "spec.clusterIP": textOf("spec", "clusterIP"),
-      "spec.type": textOf("spec", "type"),
+      ...METADATA_FIELDS,
+      "spec.clusterIP": stringField("spec", "clusterIP"),
+      "spec.type": stringField("spec", "type"),
     },
   ],
-  ["Namespace", { ...NAME_ONLY, "status.phase": textOf("status", "phase") }],
-  ["Node", { ...NAME_ONLY, "spec.unschedulable": truthOf("spec", "unschedulable") }],
-  ["ReplicationController", { ...METADATA, "status.replicas": countOf("status", "replicas") }],
-  ["Job.batch", { ...METADATA, "status.successful": countOf("status", "succeeded") }],
+  ["Namespace", { ...NAME_ONLY, "status.phase": stringField("status", "phase") }],
+  ["Node", { ...NAME_ONLY, "spec.unschedulable": booleanField("spec", "unschedulable") }],
+  [
+    "ReplicationController",
+    { ...METADATA_FIELDS, "status.replicas": integerField("status", "replicas") },
+  ],
+  ["Job.batch", { ...METADATA_FIELDS, "status.successful": integerField("status", "succeeded") }],
 ]);
 
 /**
  * Which fields of a kind can be selected.
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/field-selectors/#list-of-supported-fields
  */
-function fieldLabelsOf(owner: FieldOwner): FieldLabels {
-  if (owner.isCustom) return customLabels(owner);
-  const name = groupKind(owner);
-  const own = LABELS.get(name);
-  if (own === undefined) {
-    return { fields: mapOf(METADATA), describeUnsupported: unsupportedMetadataLabel };
+function fieldLabelsOf(kind: SelectableKind): FieldLabels {
+  if (kind.isCustom) return customLabels(kind);
+  const name = groupKind(kind);
+  const kindFields = FIELDS_BY_KIND.get(name);
+  if (kindFields === undefined) {
+    return { fields: mapOf(METADATA_FIELDS), describeUnsupported: unsupportedMetadataLabel };
   }
   return {
-    fields: mapOf(own),
+    fields: mapOf(kindFields),
     describeUnsupported: name === "Job.batch" ? unsupportedJobLabel : unsupportedLabel,
   };
 }
 
-function customLabels({ isNamespaced, selectableFields = [] }: FieldOwner): FieldLabels {
-  const own = selectableFields.map((path): [string, ReadField] => {
+function customLabels({ isNamespaced, selectableFields = [] }: SelectableKind): FieldLabels {
+  const kindFields = selectableFields.map((path): [string, ReadField] => {
     const label = path.replace(/^\./, "");
-    return [label, scalarOf(...label.split("."))];
+    return [label, scalarField(...label.split("."))];
   });
   return {
-    fields: new Map([...mapOf(isNamespaced ? METADATA : NAME_ONLY), ...own]),
+    fields: new Map([...mapOf(isNamespaced ? METADATA_FIELDS : NAME_ONLY), ...kindFields]),
     describeUnsupported: unsupportedLabel,
   };
 }
@@ -190,23 +193,23 @@ function unsupportedMetadataLabel(label: string): string {
   return `${JSON.stringify(label)} is not a known field selector: only "metadata.name", "metadata.namespace"`;
 }
 
-function textOf(...steps: readonly string[]): ReadField {
-  return (object) => textAt(object, ...steps) ?? "";
+function stringField(...path: readonly string[]): ReadField {
+  return (object) => textAt(object, ...path) ?? "";
 }
 
-function truthOf(...steps: readonly string[]): ReadField {
-  return (object) => (valueAt(object, ...steps) === true ? "true" : "false");
+function booleanField(...path: readonly string[]): ReadField {
+  return (object) => (valueAt(object, ...path) === true ? "true" : "false");
 }
 
-function countOf(...steps: readonly string[]): ReadField {
-  return (object) => scalarText(valueAt(object, ...steps) ?? 0);
+function integerField(...path: readonly string[]): ReadField {
+  return (object) => formatScalar(valueAt(object, ...path) ?? 0);
 }
 
-function scalarOf(...steps: readonly string[]): ReadField {
-  return (object) => scalarText(valueAt(object, ...steps));
+function scalarField(...path: readonly string[]): ReadField {
+  return (object) => formatScalar(valueAt(object, ...path));
 }
 
-function scalarText(value: Json | undefined): string {
+function formatScalar(value: Json | undefined): string {
   if (typeof value === "string") return value;
   return typeof value === "number" || typeof value === "boolean" ? String(value) : "";
 }
@@ -223,5 +226,5 @@ function eventSource(object: JsonObject): string {
 
 function referenceFields(field: string): Record<string, ReadField> {
   const parts = ["kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath"];
-  return Object.fromEntries(parts.map((part) => [`${field}.${part}`, textOf(field, part)]));
+  return Object.fromEntries(parts.map((part) => [`${field}.${part}`, stringField(field, part)]));
 }

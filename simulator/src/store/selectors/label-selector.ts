@@ -21,11 +21,14 @@ export function matchesLabels(selector: LabelSelector, object: JsonObject): bool
   return selector.every((requirement) => {
     const { key } = requirement;
     const value = Object.hasOwn(labels, key) ? labels[key] : undefined;
-    return isMet(requirement, typeof value === "string" ? value : undefined);
+    return matchesRequirement(requirement, typeof value === "string" ? value : undefined);
   });
 }
 
-function isMet({ operator, values }: LabelRequirement, value: string | undefined): boolean {
+function matchesRequirement(
+  { operator, values }: LabelRequirement,
+  value: string | undefined,
+): boolean {
   const isListed = value !== undefined && values.includes(value);
   switch (operator) {
     case "in":
@@ -38,7 +41,7 @@ function isMet({ operator, values }: LabelRequirement, value: string | undefined
       return value === undefined;
     case ">":
     case "<":
-      return isBeyond(value ?? "", { operator, bound: values[0] ?? "" });
+      return matchesComparison(value ?? "", { operator, bound: values[0] ?? "" });
   }
 }
 
@@ -50,7 +53,7 @@ function isInt64(text: string): boolean {
 }
 
 /** Evaluates `>` or `<`. A label that is not a 64-bit integer does not match. */
-function isBeyond(
+function matchesComparison(
   value: string,
   { operator, bound }: { operator: ">" | "<"; bound: string },
 ): boolean {
@@ -94,100 +97,105 @@ export function parseLabelSelector(text: string): LabelSelector {
 
 class TokenReader {
   readonly #tokens: readonly LabelToken[];
-  #at = 0;
+  #position = 0;
 
   constructor(tokens: readonly LabelToken[]) {
     this.#tokens = tokens;
   }
 
   get next(): LabelToken {
-    return this.#tokens[this.#at] ?? { kind: "end", text: "" };
+    return this.#tokens[this.#position] ?? { kind: "end", text: "" };
   }
 
   take(): LabelToken {
     const token = this.next;
-    this.#at += 1;
+    this.#position += 1;
     return token;
   }
 
   /** Takes the next token if it is of this kind. */
   skip(kind: LabelToken["kind"]): boolean {
-    const isThere = this.next.kind === kind;
-    if (isThere) this.#at += 1;
-    return isThere;
+    const isMatch = this.next.kind === kind;
+    if (isMatch) this.#position += 1;
+    return isMatch;
   }
 }
 
 function startsRequirement(token: LabelToken): boolean {
-  return isWord(token) || token.kind === "!";
+  return isIdentifier(token) || token.kind === "!";
 }
 
 /** `in` and `notin` are ordinary identifiers where no operator is expected. */
-function isWord({ kind }: LabelToken): boolean {
+function isIdentifier({ kind }: LabelToken): boolean {
   return kind === "word" || kind === "in" || kind === "notin";
 }
 
 function readRequirement(reader: TokenReader): LabelRequirement {
   const isAbsent = reader.skip("!");
   const word = reader.take();
-  if (!isWord(word)) throw unparsable(unexpectedToken(word, ", expected: identifier"));
+  if (!isIdentifier(word)) throw parseError(unexpectedToken(word, ", expected: identifier"));
   const key = word.text;
   const errors = labelKeyErrors(key);
-  if (errors.length > 0) throw unparsable(invalid("<nil>", key, errors));
+  if (errors.length > 0) throw parseError(invalid("<nil>", key, errors));
   if (isAbsent) return { key, operator: "absent", values: [] };
   if (["end", ","].includes(reader.next.kind)) return { key, operator: "exists", values: [] };
   return readComparison(reader, key);
 }
 
 function readComparison(reader: TokenReader, key: string): LabelRequirement {
-  const sign = reader.take();
-  const operator = OPERATORS.get(sign.kind);
+  const symbol = reader.take();
+  const operator = OPERATORS.get(symbol.kind);
   if (operator === undefined) {
-    throw unparsable(unexpectedToken(sign, ", expected: in, notin, =, ==, !=, gt, lt"));
+    throw parseError(unexpectedToken(symbol, ", expected: in, notin, =, ==, !=, gt, lt"));
   }
-  const takesList = sign.kind === "in" || sign.kind === "notin";
-  return checked({ key, operator, values: takesList ? readValues(reader) : [readValue(reader)] });
+  const takesList = symbol.kind === "in" || symbol.kind === "notin";
+  return validateRequirement({
+    key,
+    operator,
+    values: takesList ? readValues(reader) : [readValue(reader)],
+  });
 }
 
 function readValue(reader: TokenReader): string {
   if (["end", ","].includes(reader.next.kind)) return "";
   const word = reader.take();
-  if (!isWord(word)) throw unparsable(unexpectedToken(word, ", expected: identifier"));
+  if (!isIdentifier(word)) throw parseError(unexpectedToken(word, ", expected: identifier"));
   return word.text;
 }
 
 /** Reads a parenthesized list. An omitted value is the empty string. */
 function readValues(reader: TokenReader): readonly string[] {
   const open = reader.take();
-  if (open.kind !== "(") throw unparsable(unexpectedToken(open, " expected: '('"));
+  if (open.kind !== "(") throw parseError(unexpectedToken(open, " expected: '('"));
   const first = reader.next;
-  if (!isWord(first) && first.kind !== "," && first.kind !== ")") {
-    throw unparsable(unexpectedToken(first, ", expected: ',', ')' or identifier"));
+  if (!isIdentifier(first) && first.kind !== "," && first.kind !== ")") {
+    throw parseError(unexpectedToken(first, ", expected: ',', ')' or identifier"));
   }
   const values = new Set<string>();
   do {
-    values.add(isWord(reader.next) ? reader.take().text : "");
+    values.add(isIdentifier(reader.next) ? reader.take().text : "");
   } while (reader.skip(","));
   const close = reader.take();
-  if (close.kind !== ")") throw unparsable(unexpectedToken(close, ", expected: ',' or ')'"));
+  if (close.kind !== ")") throw parseError(unexpectedToken(close, ", expected: ',' or ')'"));
   return [...values].toSorted(compareText);
 }
 
-function checked(requirement: LabelRequirement): LabelRequirement {
+function validateRequirement(requirement: LabelRequirement): LabelRequirement {
   const { key, operator, values } = requirement;
   const errors = values.flatMap((value, index) => {
     const field = `values[${String(index)}]`;
     const isNotInteger = (operator === ">" || operator === "<") && !isInt64(value);
-    const malformed = labelValueErrors(value);
+    const valueErrors = labelValueErrors(value);
     return [
       ...(isNotInteger
         ? [invalid(field, value, ["for 'Gt', 'Lt' operators, the value must be an integer"])]
         : []),
-      ...(malformed.length > 0 ? [invalid(`${field}[${key}]`, value, malformed)] : []),
+      ...(valueErrors.length > 0 ? [invalid(`${field}[${key}]`, value, valueErrors)] : []),
     ];
   });
-  const [only = ""] = errors;
-  if (errors.length > 0) throw unparsable(errors.length === 1 ? only : `[${errors.join(", ")}]`);
+  const [firstError = ""] = errors;
+  if (errors.length > 0)
+    throw parseError(errors.length === 1 ? firstError : `[${errors.join(", ")}]`);
   return requirement;
 }
 
@@ -199,8 +207,10 @@ function invalid(field: string, value: string, errors: readonly string[]): strin
   return `${field}: Invalid value: ${JSON.stringify(value)}: ${errors.join("; ")}`;
 }
 
-function unparsable(why: string | StatusError): StatusError {
-  return badRequest(`unable to parse requirement: ${typeof why === "string" ? why : why.message}`);
+function parseError(cause: string | StatusError): StatusError {
+  return badRequest(
+    `unable to parse requirement: ${typeof cause === "string" ? cause : cause.message}`,
+  );
 }
 
 interface LabelToken {
@@ -223,33 +233,33 @@ interface LabelToken {
 }
 
 /** Longest first, so that `==` is not read as `=`. */
-const SIGNS = ["==", "!=", "=", "!", "(", ")", ",", ">", "<"] as const;
+const SYMBOLS = ["==", "!=", "=", "!", "(", ")", ",", ">", "<"] as const;
 
 const WORD = /[^=!(),<> \t\r\n]+/;
-const BLANKS = /[ \t\r\n]*/;
+const WHITESPACE = /[ \t\r\n]*/;
 
 /** Tokenizes a label selector. The last token is always `end`. */
 function readLabelTokens(text: string): readonly LabelToken[] {
   const tokens: LabelToken[] = [];
-  let at = lengthAt(BLANKS, text, 0);
-  while (at < text.length) {
-    const token = readToken(text, at);
+  let offset = matchLength(WHITESPACE, text, 0);
+  while (offset < text.length) {
+    const token = readToken(text, offset);
     tokens.push(token);
-    at += token.text.length;
-    at += lengthAt(BLANKS, text, at);
+    offset += token.text.length;
+    offset += matchLength(WHITESPACE, text, offset);
   }
   return [...tokens, { kind: "end", text: "" }];
 }
 
-function readToken(text: string, at: number): LabelToken {
-  const sign = SIGNS.find((each) => text.startsWith(each, at));
-  if (sign !== undefined) return { kind: sign, text: sign };
-  const word = text.slice(at, at + lengthAt(WORD, text, at));
+function readToken(text: string, offset: number): LabelToken {
+  const symbol = SYMBOLS.find((each) => text.startsWith(each, offset));
+  if (symbol !== undefined) return { kind: symbol, text: symbol };
+  const word = text.slice(offset, offset + matchLength(WORD, text, offset));
   return { kind: word === "in" || word === "notin" ? word : "word", text: word };
 }
 
-function lengthAt(pattern: RegExp, text: string, at: number): number {
+function matchLength(pattern: RegExp, text: string, offset: number): number {
   const sticky = new RegExp(pattern, "y");
-  sticky.lastIndex = at;
+  sticky.lastIndex = offset;
   return sticky.exec(text)?.[0].length ?? 0;
 }

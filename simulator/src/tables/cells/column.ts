@@ -21,8 +21,8 @@ export interface Column {
 type Cell = Column["cell"];
 
 /** A string column. Its description stays empty, because kubectl does not show it. */
-export function column(name: string, cell: Cell, more: Partial<Column> = {}): Column {
-  return { name, type: "string", format: "", description: "", priority: 0, cell, ...more };
+export function column(name: string, cell: Cell, overrides: Partial<Column> = {}): Column {
+  return { name, type: "string", format: "", description: "", priority: 0, cell, ...overrides };
 }
 
 /** A column that is shown with `-o wide` only. */
@@ -35,36 +35,36 @@ export function countColumn(name: string, cell: Cell): Column {
   return column(name, cell, { type: "integer" });
 }
 
-export const NAME_COLUMN = column("Name", textCell("metadata", "name"), { format: "name" });
+export const NAME_COLUMN = column("Name", stringCell("metadata", "name"), { format: "name" });
 
 export const AGE_COLUMN = column("Age", ageCell("metadata", "creationTimestamp"));
 
 /** The text at a path, empty when there is none. */
-export function textCell(...steps: readonly string[]): Cell {
-  return (object) => textAt(object, ...steps) ?? "";
+export function stringCell(...path: readonly string[]): Cell {
+  return (object) => textAt(object, ...path) ?? "";
 }
 
 /** The number at a path, 0 when there is none. */
-export function countCell(...steps: readonly string[]): Cell {
-  return (object) => numberAt(object, ...steps) ?? 0;
+export function countCell(...path: readonly string[]): Cell {
+  return (object) => numberAt(object, ...path) ?? 0;
 }
 
 /** The age of the timestamp at a path. */
-export function ageCell(...steps: readonly string[]): Cell {
-  return (object, now) => ageSince(textAt(object, ...steps), now);
+export function ageCell(...path: readonly string[]): Cell {
+  return (object, now) => ageSince(textAt(object, ...path), now);
 }
 
 /** Formats a number or string, such as a port. Returns `fallback` for anything else. */
-export function scalarText(value: Json | undefined, otherwise: string): string {
-  return typeof value === "string" || typeof value === "number" ? String(value) : otherwise;
+export function formatScalar(value: Json | undefined, fallback: string): string {
+  return typeof value === "string" || typeof value === "number" ? String(value) : fallback;
 }
 
 /** Joins the first `max` strings and counts the rest. Returns `fallback` if there are none. */
-export function someOf(
-  texts: readonly string[],
-  { max, otherwise }: { max: number; otherwise: string },
+export function joinTruncated(
+  parts: readonly string[],
+  { max, fallback }: { max: number; fallback: string },
 ): string {
-  if (texts.length === 0) return otherwise;
-  const shown = texts.slice(0, max).join(",");
-  return texts.length > max ? `${shown} + ${String(texts.length - max)} more...` : shown;
+  if (parts.length === 0) return fallback;
+  const joined = parts.slice(0, max).join(",");
+  return parts.length > max ? `${joined} + ${String(parts.length - max)} more...` : joined;
 }

@@ -4,31 +4,32 @@ const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const YEAR = 365 * DAY;
 
-const SECONDS: Unit = { ms: SECOND, sign: "s" };
-const MINUTES: Unit = { ms: MINUTE, sign: "m" };
-const HOURS: Unit = { ms: HOUR, sign: "h" };
-const DAYS: Unit = { ms: DAY, sign: "d" };
-const YEARS: Unit = { ms: YEAR, sign: "y" };
+const SECONDS: Unit = { ms: SECOND, suffix: "s" };
+const MINUTES: Unit = { ms: MINUTE, suffix: "m" };
+const HOURS: Unit = { ms: HOUR, suffix: "h" };
+const DAYS: Unit = { ms: DAY, suffix: "d" };
+const YEARS: Unit = { ms: YEAR, suffix: "y" };
 
 /**
  * A duration uses the units of the first row that it is below. A second unit is omitted if its
  * count is 0.
  */
-const ROWS: readonly { readonly below: number; readonly units: readonly Unit[] }[] = [
-  { below: 2 * MINUTE, units: [SECONDS] },
-  { below: 10 * MINUTE, units: [MINUTES, SECONDS] },
-  { below: 3 * HOUR, units: [MINUTES] },
-  { below: 8 * HOUR, units: [HOURS, MINUTES] },
-  { below: 2 * DAY, units: [HOURS] },
-  { below: 8 * DAY, units: [DAYS, HOURS] },
-  { below: 2 * YEAR, units: [DAYS] },
-  { below: 8 * YEAR, units: [YEARS, DAYS] },
-  { below: Number.POSITIVE_INFINITY, units: [YEARS] },
-];
+const UNITS_BY_DURATION: readonly { readonly belowMs: number; readonly units: readonly Unit[] }[] =
+  [
+    { belowMs: 2 * MINUTE, units: [SECONDS] },
+    { belowMs: 10 * MINUTE, units: [MINUTES, SECONDS] },
+    { belowMs: 3 * HOUR, units: [MINUTES] },
+    { belowMs: 8 * HOUR, units: [HOURS, MINUTES] },
+    { belowMs: 2 * DAY, units: [HOURS] },
+    { belowMs: 8 * DAY, units: [DAYS, HOURS] },
+    { belowMs: 2 * YEAR, units: [DAYS] },
+    { belowMs: 8 * YEAR, units: [YEARS, DAYS] },
+    { belowMs: Number.POSITIVE_INFINITY, units: [YEARS] },
+  ];
 
 interface Unit {
   readonly ms: number;
-  readonly sign: string;
+  readonly suffix: string;
 }
 
 /**
@@ -38,12 +39,12 @@ interface Unit {
 export function humanDuration(ms: number): string {
   if (Math.trunc(ms / SECOND) < -1) return "<invalid>";
   if (ms < 0) return "0s";
-  const units = ROWS.find(({ below }) => ms < below)?.units ?? [];
-  let rest = ms;
+  const units = UNITS_BY_DURATION.find(({ belowMs }) => ms < belowMs)?.units ?? [];
+  let remainingMs = ms;
   const counts = units.map((unit) => {
-    const count = Math.floor(rest / unit.ms);
-    rest -= count * unit.ms;
-    return { count, text: `${String(count)}${unit.sign}` };
+    const count = Math.floor(remainingMs / unit.ms);
+    remainingMs -= count * unit.ms;
+    return { count, text: `${String(count)}${unit.suffix}` };
   });
   return counts
     .filter(({ count }, index) => index === 0 || count > 0)

@@ -10,38 +10,38 @@ import {
 const NONE = "<none>";
 
 /** Formats labels as `a=b,c=d`, sorted by key. Returns `fallback` if there are none. */
-export function labelsText(labels: Json | undefined, otherwise = NONE): string {
-  const texts = equalities(labels).map(({ text }) => text);
-  return texts.length === 0 ? otherwise : texts.join(",");
+export function formatLabels(labels: Json | undefined, fallback = NONE): string {
+  const parts = equalityTerms(labels).map(({ text }) => text);
+  return parts.length === 0 ? fallback : parts.join(",");
 }
 
 /**
  * Formats a label selector in the syntax of the `labelSelector` parameter. Returns `fallback` if it
  * is empty.
  */
-export function selectorText(selector: Json | undefined, otherwise = NONE): string {
-  const expressions = listAt(selector, "matchExpressions").map(expression);
-  const all = [...equalities(objectAt(selector, "matchLabels")), ...expressions];
-  const texts = all.toSorted((a, b) => compareText(a.key, b.key)).map(({ text }) => text);
-  return texts.length === 0 ? otherwise : texts.join(",");
+export function formatSelector(selector: Json | undefined, fallback = NONE): string {
+  const expressions = listAt(selector, "matchExpressions").map(expressionTerm);
+  const all = [...equalityTerms(objectAt(selector, "matchLabels")), ...expressions];
+  const parts = all.toSorted((a, b) => compareText(a.key, b.key)).map(({ text }) => text);
+  return parts.length === 0 ? fallback : parts.join(",");
 }
 
-interface Part {
+interface SelectorTerm {
   readonly key: string;
   readonly text: string;
 }
 
-function equalities(labels: Json | undefined): readonly Part[] {
+function equalityTerms(labels: Json | undefined): readonly SelectorTerm[] {
   if (!isJsonObject(labels)) return [];
   return Object.keys(labels)
     .toSorted(compareText)
     .map((key) => ({ key, text: `${key}=${textAt(labels, key) ?? ""}` }));
 }
 
-function expression(written: Json): Part {
-  const key = textAt(written, "key") ?? "";
-  const values = listAt(written, "values").map(String).toSorted(compareText);
-  switch (textAt(written, "operator")) {
+function expressionTerm(requirement: Json): SelectorTerm {
+  const key = textAt(requirement, "key") ?? "";
+  const values = listAt(requirement, "values").map(String).toSorted(compareText);
+  switch (textAt(requirement, "operator")) {
     case "In":
       return { key, text: `${key} in (${values.join(",")})` };
     case "NotIn":

@@ -18,7 +18,7 @@ export interface Exchange {
   readonly warnings: readonly string[];
 }
 
-export interface Sent {
+export interface ActorRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** Relative to the server's address. `$ns` is replaced by the scenario's namespace. */
   readonly path: string;
@@ -105,26 +105,26 @@ export class Actor {
   }
 
   /** Sends a request and records it. @returns the body. */
-  async send(sent: Sent): Promise<JsonObject> {
-    const response = await this.#request(sent);
+  async send(input: ActorRequest): Promise<JsonObject> {
+    const response = await this.#request(input);
     const body = parse(await response.body.text());
-    const line = `${sent.method} ${sent.path}`;
+    const line = `${input.method} ${input.path}`;
     const warnings = [response.headers["warning"] ?? []].flat();
     this.exchanges.push({ request: line, status: response.statusCode, body, warnings });
     return isJsonObject(body) ? body : {};
   }
 
   async get(object: JsonObject, query: Query = {}, subresource = ""): Promise<JsonObject> {
-    return this.send({ method: "GET", path: pathOf(object, { subresource }) + queryText(query) });
+    return this.send({ method: "GET", path: pathOf(object, { subresource }) + queryString(query) });
   }
 
   async create(object: JsonObject, query: Query = {}): Promise<JsonObject> {
-    const path = pathOf(object, { name: "" }) + queryText(query);
+    const path = pathOf(object, { name: "" }) + queryString(query);
     return this.send({ method: "POST", path, body: object });
   }
 
   async update(object: JsonObject, query: Query = {}, subresource = ""): Promise<JsonObject> {
-    const path = pathOf(object, { subresource }) + queryText(query);
+    const path = pathOf(object, { subresource }) + queryString(query);
     return this.send({ method: "PUT", path, body: object });
   }
 
@@ -138,30 +138,30 @@ export class Actor {
     { subresource = "", ...query }: Query = {},
   ): Promise<JsonObject> {
     const [type, body] = onlyEntry(patch);
-    const path = pathOf(object, { subresource }) + queryText(query);
+    const path = pathOf(object, { subresource }) + queryString(query);
     return this.send({ method: "PATCH", path, body, contentType: PATCH_TYPES[type] });
   }
 
   async delete(object: JsonObject, options?: JsonObject, query: Query = {}): Promise<JsonObject> {
-    const path = pathOf(object) + queryText(query);
+    const path = pathOf(object) + queryString(query);
     return this.send({ method: "DELETE", path, body: options });
   }
 
   /** Records the first `count` events of a watch. `meanwhile` runs after the watch has started. */
   async watch(
     path: string,
-    take: { readonly count: number; readonly meanwhile?: () => Promise<void> },
+    options: { readonly count: number; readonly meanwhile?: () => Promise<void> },
   ): Promise<void> {
     const response = await this.#request({ method: "GET", path });
     // The response is destroyed midway, which both streams report as an error.
     response.body.on("error", () => {});
-    await take.meanwhile?.();
+    await options.meanwhile?.();
     const events: Json[] = [];
     const lines = createInterface({ input: response.body });
     lines.on("error", () => {});
     for await (const line of lines) {
       events.push(parse(line));
-      if (events.length >= take.count) break;
+      if (events.length >= options.count) break;
     }
     response.body.destroy();
     const { statusCode: status } = response;
@@ -173,35 +173,35 @@ export class Actor {
    * some changes.
    */
   async until(path: string): Promise<void> {
-    await this.#untilAnswer({ method: "GET", path }, ({ status }) => status === 200);
+    await this.#pollUntil({ method: "GET", path }, ({ status }) => status === 200);
   }
 
   /** Polls until the response contains the text, without recording. */
   async untilBody(path: string, text: string): Promise<void> {
-    await this.#untilAnswer({ method: "GET", path }, ({ body }) => body.includes(text));
+    await this.#pollUntil({ method: "GET", path }, ({ body }) => body.includes(text));
   }
 
   /**
    * Repeats a dry-run create until it is rejected, without recording. A real server needs a moment
    * to load a new schema.
    */
-  async untilRefused(object: JsonObject): Promise<void> {
+  async untilRejected(object: JsonObject): Promise<void> {
     const path = `${pathOf(object, { name: "" })}?dryRun=All`;
-    await this.#untilAnswer({ method: "POST", path, body: object }, ({ status }) => status >= 400);
+    await this.#pollUntil({ method: "POST", path, body: object }, ({ status }) => status >= 400);
   }
 
   async untilGone(path: string): Promise<void> {
-    await this.#untilAnswer({ method: "GET", path }, ({ status }) => status === 404);
+    await this.#pollUntil({ method: "GET", path }, ({ status }) => status === 404);
   }
 
   /** Sends concurrent requests without recording them. */
-  async flood(requests: readonly Sent[]): Promise<void> {
-    const answers = await Promise.all(requests.map(async (sent) => this.#request(sent)));
-    await Promise.all(answers.map(async (answer) => answer.body.dump()));
+  async sendConcurrently(requests: readonly ActorRequest[]): Promise<void> {
+    const responses = await Promise.all(requests.map(async (input) => this.#request(input)));
+    await Promise.all(responses.map(async (response) => response.body.dump()));
   }
 
   /** Records a value derived from responses, instead of the responses themselves. */
-  note(title: string, body: Json): void {
+  record(title: string, body: Json): void {
     this.exchanges.push({ request: title, status: 0, body, warnings: [] });
   }
 
@@ -211,29 +211,29 @@ export class Actor {
     return parse(await response.body.text());
   }
 
-  async #untilAnswer(
-    sent: Sent,
-    isEnough: (answer: { readonly status: number; readonly body: string }) => boolean,
+  async #pollUntil(
+    input: ActorRequest,
+    isDone: (response: { readonly status: number; readonly body: string }) => boolean,
   ): Promise<void> {
     for (let tries = 0; tries < TRIES_MAX; tries += 1) {
-      const response = await this.#request(sent);
+      const response = await this.#request(input);
       const body = await response.body.text();
-      if (isEnough({ status: response.statusCode, body })) return;
+      if (isDone({ status: response.statusCode, body })) return;
       await delay(WAIT_MS);
     }
-    throw new Error(`${sent.path} does not answer as it is waited for`);
+    throw new Error(`${input.path} does not answer as it is waited for`);
   }
 
-  async #request(sent: Sent): ReturnType<typeof request> {
-    const text = sent.text ?? (sent.body === undefined ? undefined : JSON.stringify(sent.body));
-    return request(this.#address.url + sent.path.replaceAll("$ns", this.#namespace), {
-      method: sent.method,
+  async #request(input: ActorRequest): ReturnType<typeof request> {
+    const text = input.text ?? (input.body === undefined ? undefined : JSON.stringify(input.body));
+    return request(this.#address.url + input.path.replaceAll("$ns", this.#namespace), {
+      method: input.method,
       dispatcher: agentOf(this.#address),
       headers: {
         authorization: `Bearer ${this.#address.token}`,
         "user-agent": "scenario/1",
-        accept: sent.accept ?? "application/json",
-        ...(text === undefined ? {} : { "content-type": sent.contentType ?? "application/json" }),
+        accept: input.accept ?? "application/json",
+        ...(text === undefined ? {} : { "content-type": input.contentType ?? "application/json" }),
       },
       body: text?.replaceAll("$ns", this.#namespace) ?? null,
     });
@@ -241,16 +241,17 @@ export class Actor {
 }
 
 function agentOf({ url, ca }: KubeAddress): Agent {
-  const known = AGENTS.get(url);
-  const agent = known ?? new Agent({ connect: { ca }, connections: CONNECTIONS_MAX });
-  if (known === undefined) AGENTS.set(url, agent);
+  const cached = AGENTS.get(url);
+  const agent = cached ?? new Agent({ connect: { ca }, connections: CONNECTIONS_MAX });
+  if (cached === undefined) AGENTS.set(url, agent);
   return agent;
 }
 
-function queryText({ as, ...rest }: Query): string {
+function queryString({ as, ...extraFields }: Query): string {
   const query = new URLSearchParams();
   if (as !== undefined) query.set("fieldManager", as);
-  for (const [key, value] of Object.entries(rest)) if (value !== undefined) query.set(key, value);
+  for (const [key, value] of Object.entries(extraFields))
+    if (value !== undefined) query.set(key, value);
   const text = query.toString();
   return text === "" ? "" : `?${text}`;
 }

@@ -1,46 +1,52 @@
 /** Where a server-assigned value appeared. */
-interface Shown {
+interface Occurrence {
   /** The uid of the object. */
   readonly owner: string;
   /** The index of the response that contains the value. */
-  readonly turn: number;
+  readonly responseIndex: number;
 }
 
 /** Replaces random values by placeholders, numbered in order of appearance. */
-export class ChosenNames {
-  readonly #given = new Map<string, string>();
+export class Placeholders {
+  readonly #placeholders = new Map<string, string>();
   readonly #counts = new Map<string, number>();
   /** For each value of an object, the last response that contained it. */
-  readonly #seen = new Map<string, number>();
+  readonly #lastResponseByValue = new Map<string, number>();
   /** For each object, the last two responses that contained it. */
-  readonly #turns = new Map<string, { readonly last: number; readonly before: number }>();
+  readonly #responsesByOwner = new Map<
+    string,
+    { readonly last: number; readonly before: number }
+  >();
 
   /** Returns the placeholder for a value, which is the same on every call. */
-  of(sort: string, value: string): string {
-    const key = `${sort} ${value}`;
-    return this.#given.get(key) ?? this.#rename(sort, key);
+  forValue(category: string, value: string): string {
+    const key = `${category} ${value}`;
+    return this.#placeholders.get(key) ?? this.#assign(category, key);
   }
 
   /**
    * Returns the placeholder for a value allocated to an object, such as a node port. A value that
    * was released and allocated again by chance gets a new placeholder.
    */
-  ofObject(sort: string, value: string, { owner, turn }: Shown): string {
-    const key = `${sort} ${owner} ${value}`;
-    const turns = this.#turns.get(owner) ?? { last: turn, before: turn };
-    const before = turns.last === turn ? turns.before : turns.last;
-    this.#turns.set(owner, { last: turn, before });
-    const isKept = (this.#seen.get(key) ?? -1) >= before;
-    this.#seen.set(key, turn);
-    const known = isKept ? this.#given.get(key) : undefined;
-    return known ?? this.#rename(sort, key);
+  forAllocatedValue(category: string, value: string, { owner, responseIndex }: Occurrence): string {
+    const key = `${category} ${owner} ${value}`;
+    const responses = this.#responsesByOwner.get(owner) ?? {
+      last: responseIndex,
+      before: responseIndex,
+    };
+    const before = responses.last === responseIndex ? responses.before : responses.last;
+    this.#responsesByOwner.set(owner, { last: responseIndex, before });
+    const isStillAllocated = (this.#lastResponseByValue.get(key) ?? -1) >= before;
+    this.#lastResponseByValue.set(key, responseIndex);
+    const existing = isStillAllocated ? this.#placeholders.get(key) : undefined;
+    return existing ?? this.#assign(category, key);
   }
 
-  #rename(sort: string, key: string): string {
-    const count = (this.#counts.get(sort) ?? 0) + 1;
-    const name = `<${sort} ${count}>`;
-    this.#counts.set(sort, count);
-    this.#given.set(key, name);
+  #assign(category: string, key: string): string {
+    const count = (this.#counts.get(category) ?? 0) + 1;
+    const name = `<${category} ${count}>`;
+    this.#counts.set(category, count);
+    this.#placeholders.set(key, name);
     return name;
   }
 }

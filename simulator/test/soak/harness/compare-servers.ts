@@ -31,8 +31,8 @@ export function describeBoth(title: string, body: (servers: () => BothServers) =
  */
 export function compareScenarios(suite: string, scenarios: readonly Scenario[]): void {
   describeBoth(suite, (servers) => {
-    test.concurrent.each(scenarios)("$title", async ({ title, play }) => {
-      const { real, embedded } = await runOnBoth({ title: `${suite}: ${title}`, play }, servers());
+    test.concurrent.each(scenarios)("$title", async ({ title, run }) => {
+      const { real, embedded } = await runOnBoth({ title: `${suite}: ${title}`, run }, servers());
       expect(embedded).toEqual(real);
     });
   });
@@ -51,13 +51,13 @@ export async function runOnBoth(
 }
 
 async function runScenario(
-  { title, play }: Scenario,
+  { title, run }: Scenario,
   address: KubeAddress,
 ): Promise<readonly Exchange[]> {
   const name = `d-${createHash("sha256").update(title).digest("hex").slice(0, 12)}`;
   await prepareNamespace(address, name);
   const actor = new Actor(address, name);
-  await play(actor);
+  await run(actor);
   const transcript = normalizeTranscript(actor.exchanges);
   // Frees the cluster IPs, because all scenarios share about two hundred.
   await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns/services" });
@@ -69,6 +69,6 @@ async function prepareNamespace(address: KubeAddress, name: string): Promise<voi
   const actor = new Actor(address, name);
   await actor.create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
   await actor.create({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
-  const refused = actor.exchanges.find((each) => each.status !== 201);
-  if (refused !== undefined) throw new Error(`${refused.request}: ${JSON.stringify(refused.body)}`);
+  const failed = actor.exchanges.find((each) => each.status !== 201);
+  if (failed !== undefined) throw new Error(`${failed.request}: ${JSON.stringify(failed.body)}`);
 }

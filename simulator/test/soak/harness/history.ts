@@ -1,6 +1,6 @@
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
-import { only } from "../objects/objects.ts";
+import { identityOf } from "../objects/objects.ts";
 import type { Actor } from "./actor.ts";
 
 /**
@@ -35,54 +35,54 @@ export type Verb =
   | "delete";
 
 /** Sends the writes in order, and records each with its response. */
-export async function runHistory(to: Actor, writes: readonly Write[]): Promise<void> {
+export async function runHistory(actor: Actor, writes: readonly Write[]): Promise<void> {
   for (const write of writes) {
-    await send(to, write);
+    await send(actor, write);
   }
 }
 
 // oxlint-disable-next-line complexity -- one line per verb
-async function send(to: Actor, write: Write): Promise<unknown> {
+async function send(actor: Actor, write: Write): Promise<unknown> {
   const { manager: as, content, status } = write;
   switch (write.verb) {
     case "apply":
-      return to.apply(content, { as });
+      return actor.apply(content, { as });
     case "force":
-      return to.apply(content, { as, force: "true" });
+      return actor.apply(content, { as, force: "true" });
     case "try":
-      return to.apply(content, { as, force: "true", dryRun: "All" });
+      return actor.apply(content, { as, force: "true", dryRun: "All" });
     case "create":
-      return to.create(content, { as });
+      return actor.create(content, { as });
     case "merge":
-      return to.patch(content, { merge: content }, { as });
+      return actor.patch(content, { merge: content }, { as });
     case "strategic":
-      return to.patch(content, { strategic: content }, { as });
+      return actor.patch(content, { strategic: content }, { as });
     case "update":
-      return update(to, content, as);
+      return update(actor, content, as);
     case "json":
-      return to.patch(content, { json: write.operations }, { as });
+      return actor.patch(content, { json: write.operations }, { as });
     case "apply-status":
-      return to.apply(status, { as }, "status");
+      return actor.apply(status, { as }, "status");
     case "force-status":
-      return to.apply(status, { as, force: "true" }, "status");
+      return actor.apply(status, { as, force: "true" }, "status");
     case "merge-status":
-      return to.patch(status, { merge: status }, { as, subresource: "status" });
+      return actor.patch(status, { merge: status }, { as, subresource: "status" });
     case "scale":
-      return to.patch(
+      return actor.patch(
         content,
         { merge: { spec: { replicas: write.replicas } } },
         { as, subresource: "scale" },
       );
     case "forget-managers":
-      return to.patch(content, { merge: { metadata: { managedFields: [{}] } } }, { as });
+      return actor.patch(content, { merge: { metadata: { managedFields: [{}] } } }, { as });
     case "delete":
-      return to.delete(only(content));
+      return actor.delete(identityOf(content));
   }
 }
 
 /** Reads, changes and writes back with the resource version that was read, as a client does. */
-async function update(to: Actor, content: JsonObject, as: string): Promise<unknown> {
-  const resourceVersion = resourceVersionOf(await to.get(content));
+async function update(actor: Actor, content: JsonObject, as: string): Promise<unknown> {
+  const resourceVersion = resourceVersionOf(await actor.get(content));
   const metadata = { ...objectAt(content, "metadata"), resourceVersion };
-  return to.update({ ...content, metadata }, { as });
+  return actor.update({ ...content, metadata }, { as });
 }

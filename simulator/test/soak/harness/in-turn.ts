@@ -1,11 +1,11 @@
 /** Runs an action for each item in sequence. */
-export async function inTurn<T>(
+export async function forEachInOrder<T>(
   items: Iterable<T>,
-  play: (item: T, index: number) => Promise<unknown>,
+  action: (item: T, index: number) => Promise<unknown>,
 ): Promise<void> {
   let index = 0;
   for (const item of items) {
-    await play(item, index);
+    await action(item, index);
     index += 1;
   }
 }

@@ -8,11 +8,11 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import type { Exchange } from "./actor.ts";
-import { ChosenNames } from "./chosen-names.ts";
-import { compareTexts, sortCauses } from "./sort-causes.ts";
+import { Placeholders } from "./chosen-names.ts";
+import { compareJson, sortCauses } from "./sort-causes.ts";
 
 /** Patterns of values that a server chooses at random, with the prefix of their placeholder. */
-const CHOSEN_TEXTS: readonly (readonly [sort: string, pattern: RegExp])[] = [
+const RANDOM_VALUE_PATTERNS: readonly (readonly [sort: string, pattern: RegExp])[] = [
   ["uid", /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g],
   ["volume", /kube-api-access-[a-z0-9]{5}/g],
   ["name", /[Gg]enerated[-_][a-z0-9]{5}/g],
@@ -32,20 +32,20 @@ const AGE = /^\d{1,2}s$/;
 const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g;
 
 /** A YAML error's description, which differs between the two parsers. */
-const YAML_FAULT = /(yaml: line \d+: )[^()\n]+(?=$| \()/g;
+const YAML_ERROR = /(yaml: line \d+: )[^()\n]+(?=$| \()/g;
 
 /** The diff of Go structs that the real server prints for a forbidden update of a pod's spec. */
 const STRUCT_DIFF = /\n@@ -\d+(?:,\d+)? \+\d+(?:,\d+)? @@(?:\n[ +@-][^\n]*|\n(?=\n[ +@-]))*\n?/g;
 /** A location in the Kubernetes source, which depends on how the server was built. */
 const SCHEME = /pkg\/[\w/]+\/scheme\.go:\d+/g;
 /** An object in a message; the real server shows its own structs, whose fields have other names. */
-const SHOWN_OBJECT = /(?<=Invalid value: )\{.*?\}(?=: )/g;
+const INLINE_OBJECT = /(?<=Invalid value: )\{.*?\}(?=: )/g;
 
 /** An object as a quoted JSON string, whose keys are in the order of the Go struct. */
 const QUOTED_OBJECT = /"\{(?:[^"\\]|\\.)*\}"/g;
 
 /** Fields whose whole value is chosen by the server. */
-const CHOSEN_FIELDS: ReadonlyMap<string, string> = new Map([
+const SERVER_ASSIGNED_FIELDS: ReadonlyMap<string, string> = new Map([
   ["resourceVersion", "version"],
   ["continue", "token"],
   ["clusterIP", "ip"],
@@ -54,11 +54,11 @@ const CHOSEN_FIELDS: ReadonlyMap<string, string> = new Map([
   ["healthCheckNodePort", "port"],
 ]);
 /** Categories of values that two objects may share by chance. */
-const OF_ONE_OBJECT: readonly string[] = ["ip", "port"];
+const PER_OBJECT_CATEGORIES: readonly string[] = ["ip", "port"];
 /** Continue tokens and resource versions from earlier responses. */
-const CHOSEN_QUERY = /\b(continue|resourceVersion)=[^&]{2,}/g;
+const SERVER_ASSIGNED_QUERY = /\b(continue|resourceVersion)=[^&]{2,}/g;
 /** Values of the server-assigned fields that are not random. */
-const FIXED: readonly string[] = ["", "None", "0"];
+const FIXED_VALUES: readonly string[] = ["", "None", "0"];
 
 /**
  * Replaces uids, resource versions and times by placeholders. The first uid becomes `<uid 1>`
@@ -66,67 +66,72 @@ const FIXED: readonly string[] = ["", "None", "0"];
  * become `<time>`. Entries of managedFields and the managers of a conflict are sorted.
  */
 export function normalizeTranscript(exchanges: readonly Exchange[]): readonly Exchange[] {
-  const names = new ChosenNames();
+  const placeholders = new Placeholders();
   return exchanges.map((each, index) => ({
     ...each,
-    request: each.request.replaceAll(CHOSEN_QUERY, "$1=<chosen>"),
+    request: each.request.replaceAll(SERVER_ASSIGNED_QUERY, "$1=<chosen>"),
     body: sortCauses(
       normalize(each.body, {
-        names,
+        placeholders,
         field: "",
         owner: "",
-        turn: index,
-        isKept: !each.request.includes("dryRun="),
+        responseIndex: index,
+        isPersisted: !each.request.includes("dryRun="),
       }),
     ),
     // The real server orders warnings by the fields of its Go structs.
-    warnings: each.warnings.map((text) => normalizeText(text, names)).toSorted(compareTexts),
+    warnings: each.warnings.map((text) => normalizeText(text, placeholders)).toSorted(compareJson),
   }));
 }
 
-interface Walk {
-  readonly names: ChosenNames;
+interface NormalizeContext {
+  readonly placeholders: Placeholders;
   /** The field that holds the value. */
   readonly field: string;
   /** The uid of the enclosing object. */
   readonly owner: string;
   /** The index of the response. */
-  readonly turn: number;
+  readonly responseIndex: number;
   /** False in a dry run, whose values are not really allocated. */
-  readonly isKept: boolean;
+  readonly isPersisted: boolean;
 }
 
-function normalize(value: Json, walk: Walk): Json {
-  const { names, field } = walk;
+function normalize(value: Json, context: NormalizeContext): Json {
+  const { placeholders, field } = context;
   if (isJsonList(value)) {
-    const items = value.map((item) => normalize(item, walk));
+    const items = value.map((item) => normalize(item, context));
     // The server orders the entries by time, which differs between the two servers.
-    return field === "managedFields" ? items.toSorted(compareTexts) : items;
+    return field === "managedFields" ? items.toSorted(compareJson) : items;
   }
   if (isJsonObject(value)) {
     // Sorted, so that the placeholders do not depend on the order of fields.
     const entries = Object.entries(withoutListVersion(value)).toSorted(([a], [b]) =>
       a < b ? -1 : 1,
     );
-    const owner = textAt(value, "metadata", "uid") ?? walk.owner;
+    const owner = textAt(value, "metadata", "uid") ?? context.owner;
     return Object.fromEntries(
       entries.map(([key, item]) => [
-        normalizeText(key, names),
-        normalize(item, { ...walk, field: key, owner }),
+        normalizeText(key, placeholders),
+        normalize(item, { ...context, field: key, owner }),
       ]),
     );
   }
   // The real server's descriptions are its API documentation.
   if (field === "description") return "<prose>";
-  const sort = FIXED.includes(String(value)) ? undefined : CHOSEN_FIELDS.get(field);
-  if (sort !== undefined) return nameOf(sort, String(value), walk);
-  return typeof value === "string" ? normalizeText(value, names) : value;
+  const category = FIXED_VALUES.includes(String(value))
+    ? undefined
+    : SERVER_ASSIGNED_FIELDS.get(field);
+  if (category !== undefined) return placeholderFor(category, String(value), context);
+  return typeof value === "string" ? normalizeText(value, placeholders) : value;
 }
 
-function nameOf(sort: string, value: string, walk: Walk): string {
-  const { names, turn, isKept } = walk;
-  if (!OF_ONE_OBJECT.includes(sort)) return names.of(sort, value);
-  return names.ofObject(sort, value, { owner: isKept ? walk.owner : `run ${turn}`, turn });
+function placeholderFor(category: string, value: string, context: NormalizeContext): string {
+  const { placeholders, responseIndex, isPersisted } = context;
+  if (!PER_OBJECT_CATEGORIES.includes(category)) return placeholders.forValue(category, value);
+  return placeholders.forAllocatedValue(category, value, {
+    owner: isPersisted ? context.owner : `run ${responseIndex}`,
+    responseIndex,
+  });
 }
 
 /**
@@ -143,27 +148,33 @@ function withoutListVersion(value: JsonObject): JsonObject {
   return { ...value, metadata: { ...metadata, resourceVersion: "" } };
 }
 
-function normalizeText(text: string, names: ChosenNames): string {
-  let here = text;
-  for (const [sort, pattern] of CHOSEN_TEXTS) {
-    here = here.replaceAll(pattern, (chosen) => names.of(sort, chosen));
+function normalizeText(text: string, placeholders: Placeholders): string {
+  let result = text;
+  for (const [category, pattern] of RANDOM_VALUE_PATTERNS) {
+    result = result.replaceAll(pattern, (match) => placeholders.forValue(category, match));
   }
-  here = here.replaceAll(QUOTED_OBJECT, (quoted) => quotedKeysInOrder(quoted, names));
-  return here
+  result = result.replaceAll(QUOTED_OBJECT, (quoted) => quotedKeysInOrder(quoted, placeholders));
+  return result
     .replaceAll(STRUCT_DIFF, "")
     .replaceAll(SCHEME, "<scheme>")
-    .replaceAll(SHOWN_OBJECT, "<object>")
+    .replaceAll(INLINE_OBJECT, "<object>")
     .replace(AGE, "<age>")
     .replaceAll(TIME, "<time>")
-    .replaceAll(YAML_FAULT, "$1<fault>");
+    .replaceAll(YAML_ERROR, "$1<fault>");
 }
 
-function quotedKeysInOrder(quoted: string, names: ChosenNames): string {
+function quotedKeysInOrder(quoted: string, placeholders: Placeholders): string {
   try {
     const text: unknown = JSON.parse(quoted);
     const object = z.json().parse(JSON.parse(String(text)));
     return canonicalText(
-      normalize(object, { names, field: "", owner: "", turn: -1, isKept: true }),
+      normalize(object, {
+        placeholders,
+        field: "",
+        owner: "",
+        responseIndex: -1,
+        isPersisted: true,
+      }),
     );
   } catch {
     return quoted;

@@ -4,7 +4,7 @@ import type { Actor } from "./actor.ts";
 export const WIDGETS = "/apis/$ns.example.com/v1/namespaces/$ns/widgets";
 
 /** Registers the CRD and waits until it is served. Only the response to the create is recorded. */
-export async function serveWidgets(to: Actor, crd: JsonObject): Promise<void> {
-  await to.create(crd);
-  await to.until(WIDGETS);
+export async function serveWidgets(actor: Actor, crd: JsonObject): Promise<void> {
+  await actor.create(crd);
+  await actor.until(WIDGETS);
 }

@@ -18,11 +18,11 @@ export function sortCauses(body: Json): Json {
   const parts = message.split(NEXT_CAUSE).map((part) => part.replace(/(\n|, |\])$/, ""));
   return {
     ...body,
-    message: parts.toSorted(compareTexts),
-    details: { ...details, causes: causes.toSorted(compareTexts) },
+    message: parts.toSorted(compareJson),
+    details: { ...details, causes: causes.toSorted(compareJson) },
   };
 }
 
-export function compareTexts(a: Json, b: Json): number {
+export function compareJson(a: Json, b: Json): number {
   return canonicalText(a) < canonicalText(b) ? -1 : 1;
 }

@@ -10,11 +10,11 @@ export function metadataParts(): fc.Arbitrary<JsonObject> {
     .record({
       labels: optional(orNull(mapOf("a", "b"))),
       annotations: optional(mapOf("n", "o")),
-      finalizers: seldom(
+      finalizers: rarely(
         fc.constantFrom<Json[]>(["example.com/a"], ["example.com/b", "example.com/a"], []),
       ),
     })
-    .map(withoutNone);
+    .map(omitUndefined);
 }
 
 /**
@@ -31,16 +31,16 @@ export function plainMetadata(): fc.Arbitrary<JsonObject> {
           fc.record({ a: VALUE, b: VALUE }),
         ),
       ),
-      finalizers: seldom(fc.constant<Json[]>(["example.com/a"])),
+      finalizers: rarely(fc.constant<Json[]>(["example.com/a"])),
     })
-    .map(withoutNone);
+    .map(omitUndefined);
 }
 
 /** A map with some of the keys. Each has one of two values or, rarely, null. */
 export function mapOf(...keys: readonly string[]): fc.Arbitrary<JsonObject> {
   return fc
     .record(Object.fromEntries(keys.map((key) => [key, optional(orNull(VALUE))] as const)))
-    .map(withoutNone);
+    .map(omitUndefined);
 }
 
 /** Items for some of the names, in any order. */
@@ -50,7 +50,7 @@ export function listOf<T>(
 ): fc.Arbitrary<T[]> {
   return fc
     .shuffledSubarray([...names], { minLength: 1 })
-    .chain((chosen) => fc.tuple(...chosen.map(item)));
+    .chain((subset) => fc.tuple(...subset.map(item)));
 }
 
 /** The value, or `undefined` half of the time. */
@@ -59,7 +59,7 @@ export function optional<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined>
 }
 
 /** The value one time in nine, otherwise `undefined`. */
-export function seldom<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
+export function rarely<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   return fc.oneof(
     { weight: 8, arbitrary: fc.constant(undefined) },
     { weight: 1, arbitrary: value },
@@ -71,7 +71,7 @@ export function orNull<T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | null> {
   return fc.option(value, { freq: 16 });
 }
 
-export function withoutNone(record: Readonly<Record<string, Json | undefined>>): JsonObject {
+export function omitUndefined(record: Readonly<Record<string, Json | undefined>>): JsonObject {
   return Object.fromEntries(
     Object.entries(record).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])),
   );

@@ -5,12 +5,12 @@ export function configMap(data: JsonObject, metadata: JsonObject = {}): JsonObje
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "x", ...metadata }, data };
 }
 
-export function secret(data: JsonObject, rest: JsonObject = {}): JsonObject {
-  return { apiVersion: "v1", kind: "Secret", metadata: { name: "x" }, data, ...rest };
+export function secret(data: JsonObject, extraFields: JsonObject = {}): JsonObject {
+  return { apiVersion: "v1", kind: "Secret", metadata: { name: "x" }, data, ...extraFields };
 }
 
-export function container(name: string, rest: JsonObject = {}): JsonObject {
-  return { name, image: `${name}:1.0.0`, ...rest };
+export function container(name: string, extraFields: JsonObject = {}): JsonObject {
+  return { name, image: `${name}:1.0.0`, ...extraFields };
 }
 
 /** A pod template with label `app: x`. */
@@ -25,7 +25,7 @@ export function pod(containers: readonly Json[], spec: JsonObject = {}): JsonObj
 /** A Deployment with these containers and extra fields. */
 export function deployment(
   containers: readonly Json[] = [container("web")],
-  rest: {
+  extraFields: {
     readonly spec?: JsonObject;
     readonly metadata?: JsonObject;
     readonly pod?: JsonObject;
@@ -34,11 +34,11 @@ export function deployment(
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    metadata: { name: "x", ...rest.metadata },
+    metadata: { name: "x", ...extraFields.metadata },
     spec: {
       selector: { matchLabels: { app: "x" } },
-      template: template(containers, rest.pod),
-      ...rest.spec,
+      template: template(containers, extraFields.pod),
+      ...extraFields.spec,
     },
   };
 }
@@ -79,15 +79,15 @@ export function job(spec: JsonObject = {}): JsonObject {
 }
 
 /** Only the object's identity, as the base of an applied configuration. */
-export function only(object: JsonObject, rest: JsonObject = {}): JsonObject {
+export function identityOf(object: JsonObject, extraFields: JsonObject = {}): JsonObject {
   const { apiVersion = "", kind = "" } = object;
-  return { apiVersion, kind, metadata: { name: "x" }, ...rest };
+  return { apiVersion, kind, metadata: { name: "x" }, ...extraFields };
 }
 
 /** A CRD of group `$ns.example.com`, kind `Widget`, with this schema of `spec`. */
 export function widgetCrd(
   spec: JsonObject,
-  rest: {
+  extraFields: {
     readonly version?: JsonObject;
     readonly root?: JsonObject;
     readonly status?: JsonObject;
@@ -111,42 +111,50 @@ export function widgetCrd(
               type: "object",
               properties: {
                 spec,
-                status: rest.status ?? {
+                status: extraFields.status ?? {
                   type: "object",
                   "x-kubernetes-preserve-unknown-fields": true,
                 },
               },
-              ...rest.root,
+              ...extraFields.root,
             },
           },
-          ...rest.version,
+          ...extraFields.version,
         },
       ],
     },
   };
 }
 
-export function widget(spec: Json, rest: JsonObject = {}): JsonObject {
+export function widget(spec: Json, extraFields: JsonObject = {}): JsonObject {
   return {
     apiVersion: "$ns.example.com/v1",
     kind: "Widget",
     metadata: { name: "x" },
     spec,
-    ...rest,
+    ...extraFields,
   };
 }
 
 /** An object of any namespaced kind. */
-export function made(apiVersion: string, kind: string, rest: JsonObject): JsonObject {
-  return { apiVersion, kind, metadata: { name: "x" }, ...rest };
+export function namespacedObject(
+  apiVersion: string,
+  kind: string,
+  extraFields: JsonObject,
+): JsonObject {
+  return { apiVersion, kind, metadata: { name: "x" }, ...extraFields };
 }
 
 /** A cluster-scoped object, named after the scenario's namespace. */
-export function clusterWide(apiVersion: string, kind: string, rest: JsonObject): JsonObject {
-  return { apiVersion, kind, metadata: { name: "$ns-wide" }, ...rest };
+export function clusterScopedObject(
+  apiVersion: string,
+  kind: string,
+  extraFields: JsonObject,
+): JsonObject {
+  return { apiVersion, kind, metadata: { name: "$ns-wide" }, ...extraFields };
 }
 
 /** A Deployment with one container that has these extra fields. */
-export function withContainer(rest: JsonObject): JsonObject {
-  return deployment([container("web", rest)]);
+export function deploymentWithContainer(extraFields: JsonObject): JsonObject {
+  return deployment([container("web", extraFields)]);
 }

@@ -7,12 +7,12 @@ import {
   optional,
   orNull,
   plainMetadata,
-  seldom,
+  rarely,
   VALUE,
-  withoutNone,
+  omitUndefined,
 } from "./content-parts.ts";
 import type { KindContent } from "./kind-content.ts";
-import { configMap, only, service, widget } from "./objects.ts";
+import { configMap, identityOf, service, widget } from "./objects.ts";
 
 export const CONFIG_MAPS: KindContent = {
   title: "ConfigMaps",
@@ -41,18 +41,18 @@ export const SERVICES: KindContent = {
       ports: listOf([...PORTS.keys()], port),
       selector: orNull(mapOf("app", "tier")),
       metadata: metadataParts(),
-      type: seldom(fc.constantFrom("NodePort", "LoadBalancer", "ClusterIP")),
-      sessionAffinity: seldom(fc.constantFrom("ClientIP", "None", null)),
+      type: rarely(fc.constantFrom("NodePort", "LoadBalancer", "ClusterIP")),
+      sessionAffinity: rarely(fc.constantFrom("ClientIP", "None", null)),
     })
     .map(({ ports, metadata, ...spec }) => ({
-      ...service(ports, withoutNone(spec)),
+      ...service(ports, omitUndefined(spec)),
       metadata: { name: "x", ...metadata },
     })),
   status: fc
     .record({
       conditions: optional(listOf(["A", "B"], condition)),
     })
-    .map((status) => only(service([]), { status: withoutNone(status) })),
+    .map((status) => identityOf(service([]), { status: omitUndefined(status) })),
   pointers: ["/spec/ports/0", "/spec/ports/-", "/spec/selector", "/spec/selector/app"],
   values: [{ port: 81, name: "more" }, {}, "1"],
   hasScale: false,
@@ -74,7 +74,7 @@ function condition(type: string): fc.Arbitrary<JsonObject> {
   }));
 }
 
-const TEXTS = fc.shuffledSubarray(["a", "b", "c"]);
+const STRING_LISTS = fc.shuffledSubarray(["a", "b", "c"]);
 
 /** Random custom objects, with a field of each type. */
 export const WIDGETS: KindContent = {
@@ -85,12 +85,12 @@ export const WIDGETS: KindContent = {
       spec: fc
         .record({
           keyed: optional(listOf(["a", "b", "c"], item)),
-          set: optional(TEXTS),
-          atomic: optional(TEXTS),
+          set: optional(STRING_LISTS),
+          atomic: optional(STRING_LISTS),
           labels: optional(orNull(mapOf("a", "b"))),
           whole: optional(mapOf("a", "b")),
           size: optional(orNull(fc.constantFrom(3, 4))),
-          nested: seldom(fc.constantFrom<Json>({}, { deep: "up" }, null)),
+          nested: rarely(fc.constantFrom<Json>({}, { deep: "up" }, null)),
           open: optional(
             fc.constantFrom<JsonObject>(
               { a: { b: 1 } },
@@ -100,19 +100,19 @@ export const WIDGETS: KindContent = {
             ),
           ),
         })
-        .map(withoutNone),
+        .map(omitUndefined),
     })
-    .map(({ metadata, spec }) => ofHistories({ metadata: { name: "x", ...metadata }, spec })),
-  status: mapOf("a", "b").map((status) => ofHistories({ metadata: { name: "x" }, status })),
+    .map(({ metadata, spec }) => historyWidget({ metadata: { name: "x", ...metadata }, spec })),
+  status: mapOf("a", "b").map((status) => historyWidget({ metadata: { name: "x" }, status })),
   pointers: ["/spec", "/spec/set/0", "/spec/keyed/-", "/spec/keyed/0/value", "/spec/open/a"],
   values: ["a", "z", { name: "c" }, { name: "d", value: "1" }, {}],
   hasScale: false,
 };
 
-function ofHistories(rest: JsonObject): JsonObject {
-  return { ...only(widget({})), apiVersion: "histories.example.com/v1", ...rest };
+function historyWidget(extraFields: JsonObject): JsonObject {
+  return { ...identityOf(widget({})), apiVersion: "histories.example.com/v1", ...extraFields };
 }
 
 function item(name: string): fc.Arbitrary<JsonObject> {
-  return fc.record({ name: fc.constant(name), value: optional(orNull(VALUE)) }).map(withoutNone);
+  return fc.record({ name: fc.constant(name), value: optional(orNull(VALUE)) }).map(omitUndefined);
 }

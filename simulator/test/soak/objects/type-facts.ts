@@ -4,7 +4,7 @@ import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/
  * Descriptions, Go's zero values, and keys that the embedded cluster omits; see
  * docs/development/embedded-cluster.md.
  */
-const LEFT_OUT: readonly string[] = [
+const IGNORED_KEYWORDS: readonly string[] = [
   "description",
   "default",
   "enum",
@@ -15,19 +15,21 @@ const LEFT_OUT: readonly string[] = [
 /**
  * The parts of an OpenAPI type that affect merging and field ownership, with references by name.
  */
-export function typeFacts(schema: Json): Json {
-  if (isJsonList(schema)) return schema.map(typeFacts);
+export function comparableSchema(schema: Json): Json {
+  if (isJsonList(schema)) return schema.map(comparableSchema);
   if (!isJsonObject(schema)) return schema;
   const { allOf } = schema;
-  const [only, ...others] = isJsonList(allOf) ? allOf : [];
+  const [firstSchema, ...others] = isJsonList(allOf) ? allOf : [];
   // A reference with a description or a default is wrapped in an `allOf` with one item.
   const merged =
-    isJsonObject(only) && others.length === 0 ? { ...schema, allOf: undefined, ...only } : schema;
+    isJsonObject(firstSchema) && others.length === 0
+      ? { ...schema, allOf: undefined, ...firstSchema }
+      : schema;
   return Object.fromEntries(
     Object.entries(merged).flatMap(([key, value]) =>
-      value === undefined || value === "granular" || LEFT_OUT.includes(key)
+      value === undefined || value === "granular" || IGNORED_KEYWORDS.includes(key)
         ? []
-        : [[key, factOf(key, value)]],
+        : [[key, comparableKeyword(key, value)]],
     ),
   );
 }
@@ -36,9 +38,9 @@ export function typeFacts(schema: Json): Json {
  * Reduces the value of one schema keyword. Keys under `properties` are all kept, because a field
  * may be called `description`.
  */
-function factOf(key: string, value: Json): Json {
-  if (key !== "properties" || !isJsonObject(value)) return typeFacts(value);
+function comparableKeyword(key: string, value: Json): Json {
+  if (key !== "properties" || !isJsonObject(value)) return comparableSchema(value);
   return Object.fromEntries(
-    Object.entries(value).map(([field, type]): [string, Json] => [field, typeFacts(type)]),
+    Object.entries(value).map(([field, type]): [string, Json] => [field, comparableSchema(type)]),
   );
 }

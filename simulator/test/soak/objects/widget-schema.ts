@@ -1,14 +1,14 @@
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 
-export const TEXT = { type: "string" };
-const LIST_OF_TEXT = { type: "array", items: TEXT };
+export const STRING = { type: "string" };
+const STRING_LIST = { type: "array", items: STRING };
 
-export function objectOf(properties: JsonObject, rest: JsonObject = {}): JsonObject {
-  return { type: "object", properties, ...rest };
+export function objectOf(properties: JsonObject, extraFields: JsonObject = {}): JsonObject {
+  return { type: "object", properties, ...extraFields };
 }
 
 const ITEM = objectOf(
-  { name: TEXT, value: TEXT, port: { type: "integer" } },
+  { name: STRING, value: STRING, port: { type: "integer" } },
   { required: ["name"] },
 );
 /** The schema of a spec with a field of each type. */
@@ -27,11 +27,11 @@ export const RICH_SPEC = objectOf({
     "x-kubernetes-list-map-keys": ["name"],
     maxItems: 4,
   },
-  set: { ...LIST_OF_TEXT, "x-kubernetes-list-type": "set" },
-  atomic: { ...LIST_OF_TEXT, "x-kubernetes-list-type": "atomic" },
-  plain: LIST_OF_TEXT,
-  labels: { type: "object", additionalProperties: TEXT },
-  whole: objectOf({ a: TEXT, b: TEXT }, { "x-kubernetes-map-type": "atomic" }),
+  set: { ...STRING_LIST, "x-kubernetes-list-type": "set" },
+  atomic: { ...STRING_LIST, "x-kubernetes-list-type": "atomic" },
+  plain: STRING_LIST,
+  labels: { type: "object", additionalProperties: STRING },
+  whole: objectOf({ a: STRING, b: STRING }, { "x-kubernetes-map-type": "atomic" }),
   open: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
   nested: objectOf({ deep: { type: "string", default: "down" } }),
   defaulted: objectOf({ deep: { type: "string", default: "down" } }, { default: {} }),

@@ -6,12 +6,12 @@ import {
   metadataParts,
   optional,
   orNull,
-  seldom,
+  rarely,
   VALUE,
-  withoutNone,
+  omitUndefined,
 } from "./content-parts.ts";
 import type { KindContent } from "./kind-content.ts";
-import { deployment, only, pod, workload } from "./objects.ts";
+import { deployment, identityOf, pod, workload } from "./objects.ts";
 
 const CONTAINERS = "/spec/template/spec/containers";
 
@@ -38,8 +38,8 @@ export const DEPLOYMENTS: KindContent = {
 export const STATEFUL_SETS: KindContent = {
   title: "StatefulSets",
   content: workloads(({ containers, metadata, pod: podSpec, ...spec }) => {
-    const made = deployment(containers, { pod: podSpec, metadata });
-    return { ...workload("StatefulSet", { ...spec, ...templateOf(made) }), ...metadataOf(made) };
+    const base = deployment(containers, { pod: podSpec, metadata });
+    return { ...workload("StatefulSet", { ...spec, ...templateOf(base) }), ...metadataOf(base) };
   }),
   status: statuses(workload("StatefulSet"), ["Odd", "Even"]),
   pointers: ["/spec/replicas", "/spec/serviceName", `${CONTAINERS}/0/env/0`, `${CONTAINERS}/-`],
@@ -54,19 +54,19 @@ export const PODS: KindContent = {
     .record({
       metadata: metadataParts(),
       containers: listOf(["a"], container),
-      activeDeadlineSeconds: seldom(fc.constantFrom(10, 20)),
+      activeDeadlineSeconds: rarely(fc.constantFrom(10, 20)),
     })
     .map(({ metadata, containers, ...spec }) => ({
-      ...pod(containers, withoutNone(spec)),
+      ...pod(containers, omitUndefined(spec)),
       metadata: { name: "x", ...metadata },
     })),
   status: fc
     .record({
       phase: optional(fc.constantFrom("Pending", "Running")),
       conditions: optional(listOf(["Ready", "Initialized"], podCondition)),
-      podIPs: seldom(fc.constantFrom<Json[]>([{ ip: "10.0.0.1" }], [{ ip: "10.0.0.2" }])),
+      podIPs: rarely(fc.constantFrom<Json[]>([{ ip: "10.0.0.1" }], [{ ip: "10.0.0.2" }])),
     })
-    .map((status) => only(pod([]), { status: withoutNone(status) })),
+    .map((status) => identityOf(pod([]), { status: omitUndefined(status) })),
   pointers: ["/spec/containers/0/image", "/metadata/labels", "/metadata/labels/a"],
   values: ["i:3", "1", {}],
   hasScale: false,
@@ -87,17 +87,17 @@ function workloads(build: (parts: WorkloadParts) => JsonObject): fc.Arbitrary<Js
       containers: listOf(["a", "b", "c"], container),
       pod: fc
         .record({
-          volumes: seldom(listOf(["v", "w"], volume)),
-          tolerations: seldom(fc.constantFrom<Json[]>([{ key: "a" }], [{ key: "a" }, {}])),
-          nodeSelector: seldom(mapOf("a", "b")),
+          volumes: rarely(listOf(["v", "w"], volume)),
+          tolerations: rarely(fc.constantFrom<Json[]>([{ key: "a" }], [{ key: "a" }, {}])),
+          nodeSelector: rarely(mapOf("a", "b")),
         })
-        .map(withoutNone),
+        .map(omitUndefined),
       spec: fc
         .record({
           replicas: optional(orNull(fc.constantFrom(1, 2))),
-          minReadySeconds: seldom(fc.constantFrom(0, 5)),
+          minReadySeconds: rarely(fc.constantFrom(0, 5)),
         })
-        .map(withoutNone),
+        .map(omitUndefined),
     })
     .map(({ spec, ...parts }) => build({ ...parts, ...spec }));
 }
@@ -120,10 +120,10 @@ function container(name: string): fc.Arbitrary<JsonObject> {
       image: fc.constantFrom("i:1", "i:2"),
       env: optional(orNull(environment())),
       args: optional(fc.constantFrom<Json[]>(["x"], ["y"], ["x", "y"], [])),
-      ports: seldom(listOf(["80", "81"], (port) => fc.constant({ containerPort: Number(port) }))),
-      resources: seldom(fc.constantFrom<Json>({ limits: { cpu: "1000m" } }, {}, null)),
+      ports: rarely(listOf(["80", "81"], (port) => fc.constant({ containerPort: Number(port) }))),
+      resources: rarely(fc.constantFrom<Json>({ limits: { cpu: "1000m" } }, {}, null)),
     })
-    .map(withoutNone);
+    .map(omitUndefined);
 }
 
 /** A random `env` list. It sometimes has a duplicate name, which only an update can introduce. */
@@ -154,16 +154,16 @@ function statuses(object: JsonObject, types: readonly string[]): fc.Arbitrary<Js
     .record({
       replicas: fc.constantFrom(0, 1, 2),
       readyReplicas: optional(fc.constantFrom(0, 1)),
-      observedGeneration: seldom(fc.constantFrom(1, 2)),
+      observedGeneration: rarely(fc.constantFrom(1, 2)),
       conditions: optional(listOf(types, condition)),
     })
-    .map((status) => only(object, { status: withoutNone(status) }));
+    .map((status) => identityOf(object, { status: omitUndefined(status) }));
 }
 
 function condition(type: string): fc.Arbitrary<JsonObject> {
   return fc
     .record({ status: fc.constantFrom("True", "False"), reason: optional(fc.constant("R")) })
-    .map((rest) => ({ type, ...withoutNone(rest) }));
+    .map((extraFields) => ({ type, ...omitUndefined(extraFields) }));
 }
 
 function podCondition(type: string): fc.Arbitrary<JsonObject> {

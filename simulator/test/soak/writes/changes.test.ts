@@ -1,32 +1,34 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { compareScenarios } from "../harness/compare-servers.ts";
-import { inTurn } from "../harness/in-turn.ts";
+import { forEachInOrder } from "../harness/in-turn.ts";
 import { type Scenario, scenario } from "../harness/scenario.ts";
 import {
-  clusterWide,
+  clusterScopedObject,
   container,
   deployment,
   job,
-  made,
+  namespacedObject,
   service,
   workload,
 } from "../objects/objects.ts";
 
 /** Tests which fields are immutable, with one merge patch of the spec per change. */
-function changes(object: JsonObject, specs: readonly JsonObject[]): Scenario {
-  return scenario(`of a ${textAt(object, "kind") ?? ""}`, async (to) => {
-    await to.create(object, { as: "alice" });
-    await inTurn(specs, async (spec) => to.patch(object, { merge: { spec } }, { as: "bob" }));
+function specChangeScenario(object: JsonObject, specs: readonly JsonObject[]): Scenario {
+  return scenario(`of a ${textAt(object, "kind") ?? ""}`, async (actor) => {
+    await actor.create(object, { as: "alice" });
+    await forEachInOrder(specs, async (spec) =>
+      actor.patch(object, { merge: { spec } }, { as: "bob" }),
+    );
   });
 }
 
-const CLAIM = made("v1", "PersistentVolumeClaim", {
+const CLAIM = namespacedObject("v1", "PersistentVolumeClaim", {
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
 });
 const RBAC = "rbac.authorization.k8s.io";
 
 compareScenarios("changes", [
-  changes(deployment(), [
+  specChangeScenario(deployment(), [
     { replicas: 5, paused: true },
     { selector: { matchLabels: { app: "y" } } },
     { strategy: { type: "Recreate" } },
@@ -39,7 +41,7 @@ compareScenarios("changes", [
     { template: { spec: { restartPolicy: "OnFailure" } } },
     { template: { spec: { activeDeadlineSeconds: 5 } } },
   ]),
-  changes(workload("StatefulSet", { serviceName: "x" }), [
+  specChangeScenario(workload("StatefulSet", { serviceName: "x" }), [
     { replicas: 5 },
     { serviceName: "y" },
     { podManagementPolicy: "Parallel" },
@@ -49,14 +51,14 @@ compareScenarios("changes", [
     { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } },
     { minReadySeconds: 5, ordinals: { start: 2 } },
   ]),
-  changes(workload("DaemonSet"), [
+  specChangeScenario(workload("DaemonSet"), [
     { template: { spec: { containers: [container("other")] } } },
     { selector: { matchLabels: { app: "y" } } },
     { updateStrategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 0 } } },
     { updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } },
     { minReadySeconds: -1 },
   ]),
-  changes(job({ completions: 2 }), [
+  specChangeScenario(job({ completions: 2 }), [
     { completions: 3 },
     { parallelism: 2, suspend: true },
     { backoffLimit: 1, activeDeadlineSeconds: 5, ttlSecondsAfterFinished: 5 },
@@ -65,8 +67,8 @@ compareScenarios("changes", [
     { completionMode: "Indexed" },
     { manualSelector: true },
   ]),
-  changes(
-    made("batch/v1", "CronJob", {
+  specChangeScenario(
+    namespacedObject("batch/v1", "CronJob", {
       spec: { schedule: "@daily", jobTemplate: { spec: job()["spec"] ?? {} } },
     }),
     [
@@ -80,14 +82,14 @@ compareScenarios("changes", [
       { startingDeadlineSeconds: -1, successfulJobsHistoryLimit: -1 },
     ],
   ),
-  changes(CLAIM, [
+  specChangeScenario(CLAIM, [
     { resources: { requests: { storage: "2Gi" } } },
     { accessModes: ["ReadWriteMany"] },
     { storageClassName: "x" },
     { volumeName: "v" },
     { volumeMode: "Block" },
   ]),
-  changes(service([{ port: 80, name: "http" }]), [
+  specChangeScenario(service([{ port: 80, name: "http" }]), [
     { ports: [{ port: 81, name: "http" }] },
     { clusterIP: "10.0.0.9" },
     { clusterIP: "None" },
@@ -103,8 +105,8 @@ compareScenarios("changes", [
     { ipFamilyPolicy: "RequireDualStack" },
     { type: "ExternalName", externalName: "example.com" },
   ]),
-  changes(
-    made("networking.k8s.io/v1", "Ingress", {
+  specChangeScenario(
+    namespacedObject("networking.k8s.io/v1", "Ingress", {
       spec: { defaultBackend: { service: { name: "x", port: { number: 80 } } } },
     }),
     [
@@ -117,16 +119,19 @@ compareScenarios("changes", [
       { tls: [{ hosts: ["a.example"], secretName: "x" }] },
     ],
   ),
-  changes(made("policy/v1", "PodDisruptionBudget", { spec: { minAvailable: 1 } }), [
-    { minAvailable: "50%" },
-    { minAvailable: "150%" },
-    { maxUnavailable: 1 },
-    { minAvailable: null, maxUnavailable: 1 },
-    { selector: { matchExpressions: [{ key: "a", operator: "In" }] } },
-    { unhealthyPodEvictionPolicy: "Odd" },
-  ]),
-  changes(
-    made("autoscaling/v2", "HorizontalPodAutoscaler", {
+  specChangeScenario(
+    namespacedObject("policy/v1", "PodDisruptionBudget", { spec: { minAvailable: 1 } }),
+    [
+      { minAvailable: "50%" },
+      { minAvailable: "150%" },
+      { maxUnavailable: 1 },
+      { minAvailable: null, maxUnavailable: 1 },
+      { selector: { matchExpressions: [{ key: "a", operator: "In" }] } },
+      { unhealthyPodEvictionPolicy: "Odd" },
+    ],
+  ),
+  specChangeScenario(
+    namespacedObject("autoscaling/v2", "HorizontalPodAutoscaler", {
       spec: {
         scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "x" },
         maxReplicas: 3,
@@ -141,25 +146,29 @@ compareScenarios("changes", [
       { behavior: { scaleDown: { stabilizationWindowSeconds: 5000 } } },
     ],
   ),
-  scenario("of a role binding", async (to) => {
-    const binding = made(`${RBAC}/v1`, "RoleBinding", {
+  scenario("of a role binding", async (actor) => {
+    const binding = namespacedObject(`${RBAC}/v1`, "RoleBinding", {
       roleRef: { kind: "Role", name: "x", apiGroup: RBAC },
       subjects: [{ kind: "User", name: "a" }],
     });
-    await to.create(binding);
-    await to.patch(binding, { merge: { roleRef: { name: "y" } } });
-    await to.patch(binding, { merge: { subjects: [{ kind: "Odd", name: "a" }] } });
-    await to.patch(binding, { merge: { subjects: [{ kind: "ServiceAccount", name: "a" }] } });
-    await to.create({ ...binding, metadata: { name: "y" }, roleRef: {} });
-    await to.create(made(`${RBAC}/v1`, "Role", { rules: [{ verbs: [] }] }));
-    await to.create(
-      made(`${RBAC}/v1`, "Role", { rules: [{ nonResourceURLs: ["/"], verbs: ["get"] }] }),
+    await actor.create(binding);
+    await actor.patch(binding, { merge: { roleRef: { name: "y" } } });
+    await actor.patch(binding, { merge: { subjects: [{ kind: "Odd", name: "a" }] } });
+    await actor.patch(binding, { merge: { subjects: [{ kind: "ServiceAccount", name: "a" }] } });
+    await actor.create({ ...binding, metadata: { name: "y" }, roleRef: {} });
+    await actor.create(namespacedObject(`${RBAC}/v1`, "Role", { rules: [{ verbs: [] }] }));
+    await actor.create(
+      namespacedObject(`${RBAC}/v1`, "Role", {
+        rules: [{ nonResourceURLs: ["/"], verbs: ["get"] }],
+      }),
     );
   }),
-  scenario("of a StorageClass and an IngressClass", async (to) => {
-    const storage = clusterWide("storage.k8s.io/v1", "StorageClass", { provisioner: "a.b/c" });
-    await to.create(storage);
-    await inTurn<JsonObject>(
+  scenario("of a StorageClass and an IngressClass", async (actor) => {
+    const storage = clusterScopedObject("storage.k8s.io/v1", "StorageClass", {
+      provisioner: "a.b/c",
+    });
+    await actor.create(storage);
+    await forEachInOrder<JsonObject>(
       [
         { provisioner: "d.e/f" },
         { reclaimPolicy: "Retain" },
@@ -167,12 +176,12 @@ compareScenarios("changes", [
         { allowVolumeExpansion: true },
         { parameters: { a: "b" } },
       ],
-      async (merge) => to.patch(storage, { merge }),
+      async (merge) => actor.patch(storage, { merge }),
     );
-    const ingress = clusterWide("networking.k8s.io/v1", "IngressClass", {
+    const ingress = clusterScopedObject("networking.k8s.io/v1", "IngressClass", {
       spec: { controller: "example.com/c" },
     });
-    await to.create(ingress);
-    await to.patch(ingress, { merge: { spec: { controller: "example.com/d" } } });
+    await actor.create(ingress);
+    await actor.patch(ingress, { merge: { spec: { controller: "example.com/d" } } });
   }),
 ]);

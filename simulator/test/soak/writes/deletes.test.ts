@@ -3,128 +3,134 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, workload } from "../objects/objects.ts";
 
-const X = configMap({});
+const CONFIG_MAP = configMap({});
 const OTHER_UID = "01234567-89ab-cdef-0123-456789abcdef";
 
 compareScenarios("deletes", [
-  scenario("a ConfigMap is gone at once", async (to) => {
-    await to.create(X);
-    await to.delete(X);
-    await to.get(X);
-    await to.delete(X);
+  scenario("a ConfigMap is gone at once", async (actor) => {
+    await actor.create(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP);
+    await actor.get(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP);
   }),
-  scenario("with the right uid and version", async (to) => {
-    const made = await to.create(X);
-    await to.delete(X, {
-      preconditions: { uid: uidOf(made), resourceVersion: resourceVersionOf(made) },
+  scenario("with the right uid and version", async (actor) => {
+    const created = await actor.create(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP, {
+      preconditions: { uid: uidOf(created), resourceVersion: resourceVersionOf(created) },
     });
   }),
-  scenario("with another uid", async (to) => {
-    await to.create(X);
-    await to.delete(X, { preconditions: { uid: OTHER_UID } });
-    await to.get(X);
+  scenario("with another uid", async (actor) => {
+    await actor.create(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP, { preconditions: { uid: OTHER_UID } });
+    await actor.get(CONFIG_MAP);
   }),
-  scenario("with an old version", async (to) => {
-    const made = await to.create(X);
-    await to.patch(X, { merge: { data: { a: "1" } } });
-    await to.delete(X, { preconditions: { resourceVersion: resourceVersionOf(made) } });
+  scenario("with an old version", async (actor) => {
+    const created = await actor.create(CONFIG_MAP);
+    await actor.patch(CONFIG_MAP, { merge: { data: { a: "1" } } });
+    await actor.delete(CONFIG_MAP, {
+      preconditions: { resourceVersion: resourceVersionOf(created) },
+    });
   }),
-  scenario("a finalizer blocks the deletion", async (to) => {
-    await to.create(configMap({}, { finalizers: ["example.com/a", "example.com/b"] }));
-    await to.delete(X);
-    await to.get(X);
-    await to.delete(X);
-    await to.patch(X, { merge: { data: { a: "1" } } });
-    await to.patch(X, { merge: { metadata: { finalizers: ["example.com/b"] } } });
-    await to.patch(X, {
+  scenario("a finalizer blocks the deletion", async (actor) => {
+    await actor.create(configMap({}, { finalizers: ["example.com/a", "example.com/b"] }));
+    await actor.delete(CONFIG_MAP);
+    await actor.get(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP);
+    await actor.patch(CONFIG_MAP, { merge: { data: { a: "1" } } });
+    await actor.patch(CONFIG_MAP, { merge: { metadata: { finalizers: ["example.com/b"] } } });
+    await actor.patch(CONFIG_MAP, {
       merge: { metadata: { finalizers: ["example.com/b", "example.com/new"] } },
     });
-    await to.patch(X, { merge: { metadata: { finalizers: null } } });
-    await to.get(X);
+    await actor.patch(CONFIG_MAP, { merge: { metadata: { finalizers: null } } });
+    await actor.get(CONFIG_MAP);
   }),
-  scenario("an apply of a terminating object", async (to) => {
-    await to.apply(configMap({ a: "1" }, { finalizers: ["example.com/a"] }), { as: "alice" });
-    await to.delete(X);
-    await to.apply(configMap({ a: "2" }, { finalizers: ["example.com/a"] }), { as: "alice" });
-    await to.apply(configMap({ a: "3" }), { as: "alice" });
-    await to.get(X);
+  scenario("an apply of a terminating object", async (actor) => {
+    await actor.apply(configMap({ a: "1" }, { finalizers: ["example.com/a"] }), { as: "alice" });
+    await actor.delete(CONFIG_MAP);
+    await actor.apply(configMap({ a: "2" }, { finalizers: ["example.com/a"] }), { as: "alice" });
+    await actor.apply(configMap({ a: "3" }), { as: "alice" });
+    await actor.get(CONFIG_MAP);
   }),
-  scenario("a dry run deletes nothing", async (to) => {
-    await to.create(X);
-    await to.delete(X, { dryRun: ["All"] });
-    await to.delete(X, undefined, { dryRun: "All" });
-    await to.get(X);
+  scenario("a dry run deletes nothing", async (actor) => {
+    await actor.create(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP, { dryRun: ["All"] });
+    await actor.delete(CONFIG_MAP, undefined, { dryRun: "All" });
+    await actor.get(CONFIG_MAP);
   }),
-  scenario("a Deployment in the background", async (to) => {
-    await to.create(deployment());
-    await to.delete(deployment(), { propagationPolicy: "Background" });
-    await to.get(deployment());
+  scenario("a Deployment in the background", async (actor) => {
+    await actor.create(deployment());
+    await actor.delete(deployment(), { propagationPolicy: "Background" });
+    await actor.get(deployment());
   }),
-  scenario("a Deployment in the foreground", async (to) => {
-    await to.create(deployment());
-    await to.delete(deployment(), { propagationPolicy: "Foreground" });
-    await to.get(deployment());
+  scenario("a Deployment in the foreground", async (actor) => {
+    await actor.create(deployment());
+    await actor.delete(deployment(), { propagationPolicy: "Foreground" });
+    await actor.get(deployment());
   }),
-  scenario("a Deployment, leaving orphans", async (to) => {
-    await to.create(deployment());
-    await to.delete(deployment(), { propagationPolicy: "Orphan" });
-    await to.get(deployment());
-    await to.delete(deployment(), { propagationPolicy: "Foreground" });
+  scenario("a Deployment, leaving orphans", async (actor) => {
+    await actor.create(deployment());
+    await actor.delete(deployment(), { propagationPolicy: "Orphan" });
+    await actor.get(deployment());
+    await actor.delete(deployment(), { propagationPolicy: "Foreground" });
   }),
-  scenario("the deprecated orphanDependents option", async (to) => {
-    await to.create(workload("ReplicaSet"));
-    await to.delete(workload("ReplicaSet"), { orphanDependents: true });
-    await to.delete(workload("ReplicaSet"), {
+  scenario("the deprecated orphanDependents option", async (actor) => {
+    await actor.create(workload("ReplicaSet"));
+    await actor.delete(workload("ReplicaSet"), { orphanDependents: true });
+    await actor.delete(workload("ReplicaSet"), {
       orphanDependents: true,
       propagationPolicy: "Foreground",
     });
   }),
-  scenario("invalid options", async (to) => {
-    await to.create(X);
-    await to.delete(X, { propagationPolicy: "Sideways" });
-    await to.delete(X, { gracePeriodSeconds: -1 });
-    await to.delete(X, { dryRun: ["Some"] });
-    await to.delete(X, undefined, { propagationPolicy: "Sideways" });
-    await to.delete(X, undefined, { gracePeriodSeconds: "soon" });
+  scenario("invalid options", async (actor) => {
+    await actor.create(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP, { propagationPolicy: "Sideways" });
+    await actor.delete(CONFIG_MAP, { gracePeriodSeconds: -1 });
+    await actor.delete(CONFIG_MAP, { dryRun: ["Some"] });
+    await actor.delete(CONFIG_MAP, undefined, { propagationPolicy: "Sideways" });
+    await actor.delete(CONFIG_MAP, undefined, { gracePeriodSeconds: "soon" });
   }),
-  scenario("a pod without a node is gone at once", async (to) => {
-    await to.create(pod([container("a")]));
-    await to.delete(pod([]));
-    await to.get(pod([]));
+  scenario("a pod without a node is gone at once", async (actor) => {
+    await actor.create(pod([container("a")]));
+    await actor.delete(pod([]));
+    await actor.get(pod([]));
   }),
-  scenario("a pod on a node has its grace period", async (to) => {
-    await to.create(pod([container("a")], { nodeName: "n" }));
-    await to.delete(pod([]));
-    await to.delete(pod([]), { gracePeriodSeconds: 5 });
-    await to.delete(pod([]), { gracePeriodSeconds: 0 });
-    await to.get(pod([]));
+  scenario("a pod on a node has its grace period", async (actor) => {
+    await actor.create(pod([container("a")], { nodeName: "n" }));
+    await actor.delete(pod([]));
+    await actor.delete(pod([]), { gracePeriodSeconds: 5 });
+    await actor.delete(pod([]), { gracePeriodSeconds: 0 });
+    await actor.get(pod([]));
   }),
-  scenario("a collection by label", async (to) => {
-    await to.create(configMap({}, { name: "a", labels: { app: "x" } }));
-    await to.create(
+  scenario("a collection by label", async (actor) => {
+    await actor.create(configMap({}, { name: "a", labels: { app: "x" } }));
+    await actor.create(
       configMap({}, { name: "b", labels: { app: "x" }, finalizers: ["example.com/a"] }),
     );
-    await to.create(configMap({}, { name: "c" }));
-    await to.send({
+    await actor.create(configMap({}, { name: "c" }));
+    await actor.send({
       method: "DELETE",
       path: "/api/v1/namespaces/$ns/configmaps?labelSelector=app%3Dx",
     });
-    await to.send({ method: "GET", path: "/api/v1/namespaces/$ns/configmaps" });
+    await actor.send({ method: "GET", path: "/api/v1/namespaces/$ns/configmaps" });
   }),
-  scenario("a namespace starts to terminate", async (to) => {
-    await to.send({
+  scenario("a namespace starts to terminate", async (actor) => {
+    await actor.send({
       method: "POST",
       path: "/api/v1/namespaces",
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: "$ns-2" } },
     });
-    await to.send({ method: "DELETE", path: "/api/v1/namespaces/$ns-2" });
-    await to.send({ method: "POST", path: "/api/v1/namespaces/$ns-2/configmaps", body: X });
-    await to.send({ method: "GET", path: "/api/v1/namespaces/$ns-2" });
-    await to.send({ method: "DELETE", path: "/api/v1/namespaces/$ns-2" });
+    await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns-2" });
+    await actor.send({
+      method: "POST",
+      path: "/api/v1/namespaces/$ns-2/configmaps",
+      body: CONFIG_MAP,
+    });
+    await actor.send({ method: "GET", path: "/api/v1/namespaces/$ns-2" });
+    await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns-2" });
   }),
-  scenario("recreating has a new uid", async (to) => {
-    await to.create(X);
-    await to.delete(X);
-    await to.create(X);
+  scenario("recreating has a new uid", async (actor) => {
+    await actor.create(CONFIG_MAP);
+    await actor.delete(CONFIG_MAP);
+    await actor.create(CONFIG_MAP);
   }),
 ]);

@@ -10,7 +10,7 @@ import { scenario } from "../harness/scenario.ts";
 import type { KindContent } from "../objects/kind-content.ts";
 import { widgetCrd } from "../objects/objects.ts";
 import { CONFIG_MAPS, SERVICES, WIDGETS } from "../objects/other-content.ts";
-import { objectOf, RICH_SPEC, TEXT } from "../objects/widget-schema.ts";
+import { objectOf, RICH_SPEC, STRING } from "../objects/widget-schema.ts";
 import { DEPLOYMENTS, PODS, STATEFUL_SETS } from "../objects/workload-content.ts";
 
 /** Fixed, so that a failure is caused by a code change. */
@@ -31,13 +31,13 @@ describeBoth("random histories of 20 writes by four managers", (servers) => {
     ...historiesOf(STATEFUL_SETS, 60),
     ...historiesOf(PODS, 40),
   ])("$title", async ({ title, writes }) => {
-    const history = scenario(title, async (to) => runHistory(to, writes));
+    const history = scenario(title, async (actor) => runHistory(actor, writes));
     const { real, embedded } = await runOnBoth(history, servers());
-    const end = lengthOfInterest(real, embedded);
+    const end = lengthToFirstDifference(real, embedded);
     expect(embedded.slice(0, end).map(withoutWarnings)).toEqual(
       real.slice(0, end).map(withoutWarnings),
     );
-    expect(missingWarnings(real.slice(0, end), embedded)).toEqual([]);
+    expect(unexpectedWarnings(real.slice(0, end), embedded)).toEqual([]);
   });
 });
 
@@ -57,7 +57,7 @@ function historiesOf(
  * The number of responses up to and including the first that differs. Later differences are only
  * consequences.
  */
-function lengthOfInterest(real: readonly Exchange[], embedded: readonly Exchange[]): number {
+function lengthToFirstDifference(real: readonly Exchange[], embedded: readonly Exchange[]): number {
   const texts = embedded.map((each) => JSON.stringify(withoutWarnings(each)));
   const first = real.findIndex(
     (each, index) => JSON.stringify(withoutWarnings(each)) !== texts[index],
@@ -69,7 +69,7 @@ function lengthOfInterest(real: readonly Exchange[], embedded: readonly Exchange
  * Warnings that only the embedded server gave. The real one may give more, from a stale object in
  * its cache.
  */
-function missingWarnings(
+function unexpectedWarnings(
   real: readonly Exchange[],
   embedded: readonly Exchange[],
 ): readonly string[] {
@@ -85,7 +85,7 @@ function withoutWarnings(exchange: Exchange): Exchange {
 /** Creates the CRD that the random writes use. */
 async function defineWidgets(address: KubeAddress): Promise<void> {
   const actor = new Actor(address, "histories");
-  const status = objectOf({ a: TEXT, b: TEXT });
+  const status = objectOf({ a: STRING, b: STRING });
   await actor.create(widgetCrd(RICH_SPEC, { status, version: { subresources: { status: {} } } }));
   await actor.until("/apis/histories.example.com/v1/widgets");
 }

@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "../harness/compare-servers.ts";
-import { inTurn } from "../harness/in-turn.ts";
+import { forEachInOrder } from "../harness/in-turn.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap } from "../objects/objects.ts";
 
@@ -13,9 +13,9 @@ function owned(...ownerReferences: readonly JsonObject[]): JsonObject {
 }
 
 compareScenarios("owner references, finalizers and generated names", [
-  scenario("invalid references", async (to) => {
+  scenario("invalid references", async (actor) => {
     const { uid: _uid, ...withoutUid } = OWNER;
-    await inTurn(
+    await forEachInOrder(
       [
         owned({ ...OWNER, uid: "" }),
         owned(withoutUid),
@@ -28,64 +28,66 @@ compareScenarios("owner references, finalizers and generated names", [
         owned({ ...OWNER, controller: "yes" }),
         owned({ ...OWNER, odd: 1 }),
       ],
-      async (object) => to.create(object, { dryRun: "All" }),
+      async (object) => actor.create(object, { dryRun: "All" }),
     );
   }),
-  scenario("the same reference twice", async (to) => {
-    await to.create(owned(OWNER, OWNER));
-    await to.update(owned(OWNER, { ...OWNER, controller: true }), { as: "bob" });
-    await to.apply(owned(OWNER, OWNER), { as: "carol" });
+  scenario("the same reference twice", async (actor) => {
+    await actor.create(owned(OWNER, OWNER));
+    await actor.update(owned(OWNER, { ...OWNER, controller: true }), { as: "bob" });
+    await actor.apply(owned(OWNER, OWNER), { as: "carol" });
   }),
-  scenario("references by merge and strategic patch", async (to) => {
-    const owner = await to.create(configMap({}, { name: "owner" }));
+  scenario("references by merge and strategic patch", async (actor) => {
+    const owner = await actor.create(configMap({}, { name: "owner" }));
     const reference = { ...OWNER, uid: uidOf(owner) };
-    await to.create(owned(reference));
+    await actor.create(owned(reference));
     const other = { ...OWNER, uid: UID };
-    await to.patch(configMap({}), { strategic: { metadata: { ownerReferences: [other] } } });
-    await to.patch(configMap({}), {
+    await actor.patch(configMap({}), { strategic: { metadata: { ownerReferences: [other] } } });
+    await actor.patch(configMap({}), {
       strategic: { metadata: { ownerReferences: [{ $patch: "delete", uid: UID }] } },
     });
-    await to.patch(configMap({}), { merge: { metadata: { ownerReferences: [other] } } });
-    await to.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
+    await actor.patch(configMap({}), { merge: { metadata: { ownerReferences: [other] } } });
+    await actor.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
   }),
-  scenario("a reference with blockOwnerDeletion", async (to) => {
-    await to.create(owned({ ...OWNER, blockOwnerDeletion: true, controller: true }));
-    await to.get(configMap({}));
+  scenario("a reference with blockOwnerDeletion", async (actor) => {
+    await actor.create(owned({ ...OWNER, blockOwnerDeletion: true, controller: true }));
+    await actor.get(configMap({}));
   }),
-  scenario("finalizers", async (to) => {
-    await inTurn(
+  scenario("finalizers", async (actor) => {
+    await forEachInOrder(
       [["a"], ["example.com/a", "example.com/a"], ["foregroundDeletion"], ["kubernetes"], [""]],
-      async (finalizers) => to.create(configMap({}, { finalizers }), { dryRun: "All" }),
+      async (finalizers) => actor.create(configMap({}, { finalizers }), { dryRun: "All" }),
     );
-    await to.create(configMap({}, { finalizers: ["orphan", "foregroundDeletion"] }));
-    await to.delete(configMap({}));
-    await to.get(configMap({}));
+    await actor.create(configMap({}, { finalizers: ["orphan", "foregroundDeletion"] }));
+    await actor.delete(configMap({}));
+    await actor.get(configMap({}));
   }),
-  scenario("names that are generated", async (to) => {
-    await inTurn(
+  scenario("names that are generated", async (actor) => {
+    await forEachInOrder(
       ["generated-", `${"x".repeat(48)}generated-cut`, "Generated-", "generated_"],
       async (generateName) =>
-        to.send({
+        actor.send({
           method: "POST",
           path: "/api/v1/namespaces/$ns/configmaps",
           body: { apiVersion: "v1", kind: "ConfigMap", metadata: { generateName } },
         }),
     );
-    await to.send({
+    await actor.send({
       method: "PATCH",
       path: "/api/v1/namespaces/$ns/configmaps/x?fieldManager=alice",
       contentType: "application/apply-patch+yaml",
       body: { apiVersion: "v1", kind: "ConfigMap", metadata: { generateName: "y-" } },
     });
   }),
-  scenario("metadata of an apply that only the server sets", async (to) => {
-    await to.apply(
+  scenario("metadata of an apply that only the server sets", async (actor) => {
+    await actor.apply(
       configMap({}, { creationTimestamp: "2001-01-01T00:00:00Z", generation: 7, selfLink: "/x" }),
       { as: "alice" },
     );
-    await to.apply(configMap({}, { creationTimestamp: null }), { as: "alice" });
-    await to.apply(configMap({}, { deletionTimestamp: "2001-01-01T00:00:00Z" }), { as: "alice" });
-    await to.apply(configMap({}, { deletionGracePeriodSeconds: 5 }), { as: "alice" });
-    await to.apply(configMap({}, { namespace: "other" }), { as: "alice" });
+    await actor.apply(configMap({}, { creationTimestamp: null }), { as: "alice" });
+    await actor.apply(configMap({}, { deletionTimestamp: "2001-01-01T00:00:00Z" }), {
+      as: "alice",
+    });
+    await actor.apply(configMap({}, { deletionGracePeriodSeconds: 5 }), { as: "alice" });
+    await actor.apply(configMap({}, { namespace: "other" }), { as: "alice" });
   }),
 ]);

@@ -2,58 +2,60 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, secret } from "../objects/objects.ts";
 
-const X = configMap({});
+const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
   spec: { replicas: 2 },
 });
 
 compareScenarios("patches of all kinds", [
-  scenario("patches of a missing object", async (to) => {
-    await to.patch(X, { merge: {} });
-    await to.patch(X, { json: [] });
-    await to.patch(X, { strategic: {} });
+  scenario("patches of a missing object", async (actor) => {
+    await actor.patch(CONFIG_MAP, { merge: {} });
+    await actor.patch(CONFIG_MAP, { json: [] });
+    await actor.patch(CONFIG_MAP, { strategic: {} });
   }),
-  scenario("patches with unknown fields", async (to) => {
-    await to.create(WEB);
-    await to.patch(WEB, { merge: { spec: { surprise: 1 } } }, { fieldValidation: "Strict" });
-    await to.patch(WEB, { merge: { spec: { surprise: 1 } } });
-    await to.patch(
+  scenario("patches with unknown fields", async (actor) => {
+    await actor.create(WEB);
+    await actor.patch(WEB, { merge: { spec: { surprise: 1 } } }, { fieldValidation: "Strict" });
+    await actor.patch(WEB, { merge: { spec: { surprise: 1 } } });
+    await actor.patch(
       WEB,
       { json: [{ op: "add", path: "/spec/surprise", value: 1 }] },
       { fieldValidation: "Strict" },
     );
-    await to.patch(WEB, { strategic: { spec: { surprise: 1 } } }, { fieldValidation: "Strict" });
-    await to.patch(WEB, { strategic: { spec: { surprise: 1 } } }, { fieldValidation: "Ignore" });
+    await actor.patch(WEB, { strategic: { spec: { surprise: 1 } } }, { fieldValidation: "Strict" });
+    await actor.patch(WEB, { strategic: { spec: { surprise: 1 } } }, { fieldValidation: "Ignore" });
   }),
-  scenario("patches with wrong types", async (to) => {
-    await to.create(WEB);
-    await to.patch(WEB, { merge: { spec: { replicas: "x" } } });
-    await to.patch(WEB, { strategic: { spec: { replicas: "x" } } });
-    await to.patch(WEB, { json: [{ op: "replace", path: "/spec/replicas", value: "x" }] });
+  scenario("patches with wrong types", async (actor) => {
+    await actor.create(WEB);
+    await actor.patch(WEB, { merge: { spec: { replicas: "x" } } });
+    await actor.patch(WEB, { strategic: { spec: { replicas: "x" } } });
+    await actor.patch(WEB, { json: [{ op: "replace", path: "/spec/replicas", value: "x" }] });
   }),
-  scenario("patches that make the object invalid", async (to) => {
-    await to.create(WEB);
-    await to.patch(WEB, { merge: { spec: { replicas: -1 } } });
-    await to.patch(WEB, { merge: { spec: { selector: { matchLabels: { app: "y" } } } } });
-    await to.patch(WEB, { merge: { spec: { template: { metadata: { labels: { app: "y" } } } } } });
+  scenario("patches that make the object invalid", async (actor) => {
+    await actor.create(WEB);
+    await actor.patch(WEB, { merge: { spec: { replicas: -1 } } });
+    await actor.patch(WEB, { merge: { spec: { selector: { matchLabels: { app: "y" } } } } });
+    await actor.patch(WEB, {
+      merge: { spec: { template: { metadata: { labels: { app: "y" } } } } },
+    });
   }),
-  scenario("dry runs of patches", async (to) => {
-    await to.create(configMap({ a: "1" }));
-    await to.patch(X, { merge: { data: { a: "2" } } }, { dryRun: "All" });
-    await to.patch(X, { merge: { data: { a: "1" } } }, { dryRun: "All" });
-    await to.get(X);
+  scenario("dry runs of patches", async (actor) => {
+    await actor.create(configMap({ a: "1" }));
+    await actor.patch(CONFIG_MAP, { merge: { data: { a: "2" } } }, { dryRun: "All" });
+    await actor.patch(CONFIG_MAP, { merge: { data: { a: "1" } } }, { dryRun: "All" });
+    await actor.get(CONFIG_MAP);
   }),
-  scenario("the data of a Secret by patches", async (to) => {
-    await to.create(secret({ a: "YQ==" }));
-    await to.patch(secret({}), { merge: { stringData: { b: "b" } } }, { as: "bob" });
-    await to.patch(secret({}), { merge: { data: { a: "not base64!" } } });
-    await to.patch(secret({}), { merge: { type: "other" } });
+  scenario("the data of a Secret by patches", async (actor) => {
+    await actor.create(secret({ a: "YQ==" }));
+    await actor.patch(secret({}), { merge: { stringData: { b: "b" } } }, { as: "bob" });
+    await actor.patch(secret({}), { merge: { data: { a: "not base64!" } } });
+    await actor.patch(secret({}), { merge: { type: "other" } });
   }),
-  scenario("a pod's image may change, but not its restartPolicy", async (to) => {
-    await to.create(pod([container("web")]));
-    await to.patch(pod([]), {
+  scenario("a pod's image may change, but not its restartPolicy", async (actor) => {
+    await actor.create(pod([container("web")]));
+    await actor.patch(pod([]), {
       strategic: { spec: { containers: [{ name: "web", image: "web:2.0.0" }] } },
     });
-    await to.patch(pod([]), { merge: { spec: { restartPolicy: "Never" } } });
+    await actor.patch(pod([]), { merge: { spec: { restartPolicy: "Never" } } });
   }),
 ]);

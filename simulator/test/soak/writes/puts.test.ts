@@ -1,13 +1,13 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { compareScenarios } from "../harness/compare-servers.ts";
-import { inTurn } from "../harness/in-turn.ts";
+import { forEachInOrder } from "../harness/in-turn.ts";
 import { type Scenario, scenario } from "../harness/scenario.ts";
 import {
   configMap,
   container,
   deployment,
   job,
-  made,
+  namespacedObject,
   pod,
   secret,
   service,
@@ -28,40 +28,44 @@ const OBJECTS: readonly JsonObject[] = [
   workload("StatefulSet", { serviceName: "x" }),
   workload("DaemonSet"),
   job(),
-  made("v1", "Endpoints", {}),
-  made("v1", "ServiceAccount", {}),
-  made("v1", "LimitRange", { spec: { limits: [{ type: "Pod", max: { cpu: "2" } }] } }),
-  made("v1", "ResourceQuota", { spec: {} }),
-  made("coordination.k8s.io/v1", "Lease", { spec: {} }),
-  made("networking.k8s.io/v1", "NetworkPolicy", { spec: { podSelector: {} } }),
-  made(RBAC, "Role", { rules: [RULE] }),
-  made(RBAC, "RoleBinding", { roleRef: ROLE_REF, subjects: [] }),
-  made("policy/v1", "PodDisruptionBudget", { spec: { minAvailable: 1 } }),
+  namespacedObject("v1", "Endpoints", {}),
+  namespacedObject("v1", "ServiceAccount", {}),
+  namespacedObject("v1", "LimitRange", { spec: { limits: [{ type: "Pod", max: { cpu: "2" } }] } }),
+  namespacedObject("v1", "ResourceQuota", { spec: {} }),
+  namespacedObject("coordination.k8s.io/v1", "Lease", { spec: {} }),
+  namespacedObject("networking.k8s.io/v1", "NetworkPolicy", { spec: { podSelector: {} } }),
+  namespacedObject(RBAC, "Role", { rules: [RULE] }),
+  namespacedObject(RBAC, "RoleBinding", { roleRef: ROLE_REF, subjects: [] }),
+  namespacedObject("policy/v1", "PodDisruptionBudget", { spec: { minAvailable: 1 } }),
 ];
 
 /**
  * A scenario that sends PUTs to a missing object, and to an existing one without a resourceVersion.
  */
 function put(object: JsonObject): Scenario {
-  return scenario(`a PUT of a ${textAt(object, "kind") ?? ""}`, async (to) => {
+  return scenario(`a PUT of a ${textAt(object, "kind") ?? ""}`, async (actor) => {
     const old = { ...object, metadata: { name: "x", resourceVersion: "7" } };
-    await to.update(old, { as: "alice" });
-    await to.update({ ...object, metadata: { name: "x", uid: OTHER_UID } }, { as: "alice" });
-    await to.update(object, { as: "alice", dryRun: "All" });
-    await to.update(object, { as: "alice" });
-    await to.create(object, { as: "bob" });
-    await to.update({ ...object, metadata: { name: "x", labels: { a: "1" } } }, { as: "bob" });
+    await actor.update(old, { as: "alice" });
+    await actor.update({ ...object, metadata: { name: "x", uid: OTHER_UID } }, { as: "alice" });
+    await actor.update(object, { as: "alice", dryRun: "All" });
+    await actor.update(object, { as: "alice" });
+    await actor.create(object, { as: "bob" });
+    await actor.update({ ...object, metadata: { name: "x", labels: { a: "1" } } }, { as: "bob" });
   });
 }
 
 compareScenarios("puts", [
   ...OBJECTS.map(put),
-  scenario("a PUT with a missing or different name", async (to) => {
+  scenario("a PUT with a missing or different name", async (actor) => {
     const path = "/api/v1/namespaces/$ns/endpoints/x";
-    await inTurn<JsonObject>(
+    await forEachInOrder<JsonObject>(
       [{}, { name: "y" }, { name: "x", namespace: "y" }, { generateName: "x" }],
       async (metadata) =>
-        to.send({ method: "PUT", path, body: { apiVersion: "v1", kind: "Endpoints", metadata } }),
+        actor.send({
+          method: "PUT",
+          path,
+          body: { apiVersion: "v1", kind: "Endpoints", metadata },
+        }),
     );
   }),
 ]);

@@ -3,7 +3,7 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, service } from "../objects/objects.ts";
 
-const X = configMap({});
+const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
   spec: { replicas: 2 },
 });
@@ -13,29 +13,29 @@ function containersOf(...containers: readonly JsonObject[]): { readonly strategi
 }
 
 compareScenarios("strategic merge patches", [
-  scenario("a strategic patch merges containers by name", async (to) => {
-    await to.create(WEB, { as: "alice" });
-    await to.patch(WEB, containersOf({ name: "web", image: "web:2.0.0" }), { as: "bob" });
-    await to.patch(WEB, containersOf(container("side")), { as: "bob" });
-    await to.patch(WEB, containersOf({ name: "side", $patch: "delete" }), { as: "bob" });
+  scenario("a strategic patch merges containers by name", async (actor) => {
+    await actor.create(WEB, { as: "alice" });
+    await actor.patch(WEB, containersOf({ name: "web", image: "web:2.0.0" }), { as: "bob" });
+    await actor.patch(WEB, containersOf(container("side")), { as: "bob" });
+    await actor.patch(WEB, containersOf({ name: "side", $patch: "delete" }), { as: "bob" });
   }),
-  scenario("a strategic patch replaces with $patch", async (to) => {
-    await to.create(WEB, { as: "alice" });
-    await to.patch(WEB, containersOf({ $patch: "replace" }, container("new")), { as: "bob" });
-    await to.patch(
+  scenario("a strategic patch replaces with $patch", async (actor) => {
+    await actor.create(WEB, { as: "alice" });
+    await actor.patch(WEB, containersOf({ $patch: "replace" }, container("new")), { as: "bob" });
+    await actor.patch(
       WEB,
       { strategic: { metadata: { labels: { $patch: "replace", a: "1" } } } },
       { as: "bob" },
     );
-    await to.patch(
+    await actor.patch(
       WEB,
       { strategic: { metadata: { labels: { $patch: "delete" } } } },
       { as: "bob" },
     );
   }),
-  scenario("a strategic patch follows $setElementOrder", async (to) => {
-    await to.create(deployment([container("a"), container("b"), container("c")]));
-    await to.patch(
+  scenario("a strategic patch follows $setElementOrder", async (actor) => {
+    await actor.create(deployment([container("a"), container("b"), container("c")]));
+    await actor.patch(
       WEB,
       {
         strategic: {
@@ -52,30 +52,30 @@ compareScenarios("strategic merge patches", [
       { as: "bob" },
     );
   }),
-  scenario("a strategic patch of a set of values", async (to) => {
-    await to.create(configMap({}, { finalizers: ["example.com/a", "example.com/b"] }));
-    await to.patch(X, { strategic: { metadata: { finalizers: ["example.com/c"] } } });
-    await to.patch(X, {
+  scenario("a strategic patch of a set of values", async (actor) => {
+    await actor.create(configMap({}, { finalizers: ["example.com/a", "example.com/b"] }));
+    await actor.patch(CONFIG_MAP, { strategic: { metadata: { finalizers: ["example.com/c"] } } });
+    await actor.patch(CONFIG_MAP, {
       strategic: { metadata: { "$deleteFromPrimitiveList/finalizers": ["example.com/a"] } },
     });
-    await to.patch(X, { strategic: { metadata: { finalizers: null } } });
+    await actor.patch(CONFIG_MAP, { strategic: { metadata: { finalizers: null } } });
   }),
-  scenario("a strategic patch with retainKeys", async (to) => {
-    await to.create(
+  scenario("a strategic patch with retainKeys", async (actor) => {
+    await actor.create(
       deployment([container("web")], {
         spec: { strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1 } } },
       }),
     );
-    await to.patch(WEB, { strategic: { spec: { strategy: { type: "Recreate" } } } });
-    await to.patch(WEB, {
+    await actor.patch(WEB, { strategic: { spec: { strategy: { type: "Recreate" } } } });
+    await actor.patch(WEB, {
       strategic: { spec: { strategy: { $retainKeys: ["type"], type: "Recreate" } } },
     });
   }),
-  scenario("a strategic patch of volumes keeps one source", async (to) => {
-    await to.create(
+  scenario("a strategic patch of volumes keeps one source", async (actor) => {
+    await actor.create(
       deployment([container("web")], { pod: { volumes: [{ name: "v", emptyDir: {} }] } }),
     );
-    await to.patch(
+    await actor.patch(
       WEB,
       {
         strategic: {
@@ -93,9 +93,9 @@ compareScenarios("strategic merge patches", [
       { as: "bob" },
     );
   }),
-  scenario("a strategic patch removes with null", async (to) => {
-    await to.create(WEB);
-    await to.patch(
+  scenario("a strategic patch removes with null", async (actor) => {
+    await actor.create(WEB);
+    await actor.patch(
       WEB,
       {
         strategic: {
@@ -104,18 +104,18 @@ compareScenarios("strategic merge patches", [
       },
       { as: "bob" },
     );
-    await to.patch(WEB, containersOf({ name: "web", env: null }), { as: "bob" });
+    await actor.patch(WEB, containersOf({ name: "web", env: null }), { as: "bob" });
   }),
-  scenario("a strategic patch without a merge key", async (to) => {
-    await to.create(WEB);
-    await to.patch(WEB, containersOf({ image: "web:2.0.0" }));
-    await to.patch(WEB, containersOf({ $patch: "odd", name: "web" }));
-    await to.patch(WEB, { strategic: [] });
-    await to.patch(WEB, { strategic: "x" });
+  scenario("a strategic patch without a merge key", async (actor) => {
+    await actor.create(WEB);
+    await actor.patch(WEB, containersOf({ image: "web:2.0.0" }));
+    await actor.patch(WEB, containersOf({ $patch: "odd", name: "web" }));
+    await actor.patch(WEB, { strategic: [] });
+    await actor.patch(WEB, { strategic: "x" });
   }),
-  scenario("a strategic patch of service ports", async (to) => {
-    await to.create(service([{ name: "http", port: 80 }]));
-    await to.patch(
+  scenario("a strategic patch of service ports", async (actor) => {
+    await actor.create(service([{ name: "http", port: 80 }]));
+    await actor.patch(
       service([]),
       {
         strategic: {

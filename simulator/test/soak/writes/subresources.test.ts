@@ -1,14 +1,14 @@
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "../harness/compare-servers.ts";
-import { inTurn } from "../harness/in-turn.ts";
+import { forEachInOrder } from "../harness/in-turn.ts";
 import { scenario } from "../harness/scenario.ts";
 import {
   configMap,
   container,
   deployment,
   job,
-  only,
+  identityOf,
   pod,
   service,
   workload,
@@ -36,35 +36,35 @@ function scaleOf(replicas: number): JsonObject {
 const SCALE = "/apis/apps/v1/namespaces/$ns/deployments/x/scale";
 
 compareScenarios("subresources and generation", [
-  scenario("a status is ignored on create", async (to) => {
-    await to.create({ ...WEB, status: { replicas: 7 } }, { as: "alice" });
-    await to.create({ ...pod([container("a")]), status: { phase: "Running" } }, { as: "alice" });
+  scenario("a status is ignored on create", async (actor) => {
+    await actor.create({ ...WEB, status: { replicas: 7 } }, { as: "alice" });
+    await actor.create({ ...pod([container("a")]), status: { phase: "Running" } }, { as: "alice" });
   }),
-  scenario("a status is ignored on update", async (to) => {
-    const made = await to.create(WEB, { as: "alice" });
-    await to.update({ ...made, status: { replicas: 7 } }, { as: "bob" });
-    await to.patch(WEB, { merge: { status: { replicas: 7 } } }, { as: "bob" });
-    await to.apply(only(WEB, { status: { replicas: 7 } }), { as: "carol" });
+  scenario("a status is ignored on update", async (actor) => {
+    const created = await actor.create(WEB, { as: "alice" });
+    await actor.update({ ...created, status: { replicas: 7 } }, { as: "bob" });
+    await actor.patch(WEB, { merge: { status: { replicas: 7 } } }, { as: "bob" });
+    await actor.apply(identityOf(WEB, { status: { replicas: 7 } }), { as: "carol" });
   }),
-  scenario("a status by its subresource", async (to) => {
-    const made = await to.create(WEB, { as: "alice" });
+  scenario("a status by its subresource", async (actor) => {
+    const created = await actor.create(WEB, { as: "alice" });
     const status = { replicas: 2, observedGeneration: 1, conditions: [CONDITION] };
-    await to.update({ ...made, status }, { as: "controller" }, "status");
-    await to.get(WEB, {}, "status");
-    await to.patch(
+    await actor.update({ ...created, status }, { as: "controller" }, "status");
+    await actor.get(WEB, {}, "status");
+    await actor.patch(
       WEB,
       { merge: { status: { replicas: 3 } } },
       { as: "other", subresource: "status" },
     );
   }),
-  scenario("the status subresource ignores other fields", async (to) => {
-    const made = await to.create(WEB, { as: "alice" });
-    await to.update(
-      { ...made, spec: deployment([container("other")])["spec"] ?? {}, status: { replicas: 2 } },
+  scenario("the status subresource ignores other fields", async (actor) => {
+    const created = await actor.create(WEB, { as: "alice" });
+    await actor.update(
+      { ...created, spec: deployment([container("other")])["spec"] ?? {}, status: { replicas: 2 } },
       { as: "controller" },
       "status",
     );
-    await to.patch(
+    await actor.patch(
       WEB,
       {
         merge: {
@@ -75,20 +75,20 @@ compareScenarios("subresources and generation", [
       },
       { as: "controller", subresource: "status" },
     );
-    await to.get(WEB);
+    await actor.get(WEB);
   }),
-  scenario("the first apply is to the status of a terminating pod", async (to) => {
-    const held = { name: "x", finalizers: ["example.com/a"] };
-    await to.create({ ...pod([container("a")]), metadata: held }, { as: "alice" });
-    await to.patch(pod([]), { merge: { metadata: { managedFields: [{}] } } });
-    await to.delete(pod([]));
+  scenario("the first apply is to the status of a terminating pod", async (actor) => {
+    const metadata = { name: "x", finalizers: ["example.com/a"] };
+    await actor.create({ ...pod([container("a")]), metadata }, { as: "alice" });
+    await actor.patch(pod([]), { merge: { metadata: { managedFields: [{}] } } });
+    await actor.delete(pod([]));
     const conditions = [{ type: "Ready", status: "True" }];
-    await to.apply(only(pod([]), { status: { conditions } }), { as: "bob" }, "status");
+    await actor.apply(identityOf(pod([]), { status: { conditions } }), { as: "bob" }, "status");
   }),
-  scenario("invalid statuses", async (to) => {
+  scenario("invalid statuses", async (actor) => {
     const kinds = ["Deployment", "StatefulSet", "ReplicaSet"];
-    await inTurn(kinds, async (kind) => to.create(workload(kind)));
-    await inTurn<JsonObject>(
+    await forEachInOrder(kinds, async (kind) => actor.create(workload(kind)));
+    await forEachInOrder<JsonObject>(
       [
         { replicas: -1 },
         { replicas: 1, readyReplicas: 2, availableReplicas: 3 },
@@ -97,123 +97,123 @@ compareScenarios("subresources and generation", [
         { observedGeneration: -1 },
       ],
       async (status) =>
-        inTurn(kinds, async (kind) =>
-          to.patch(workload(kind), { merge: { status } }, { subresource: "status" }),
+        forEachInOrder(kinds, async (kind) =>
+          actor.patch(workload(kind), { merge: { status } }, { subresource: "status" }),
         ),
     );
   }),
-  scenario("a status update with an old version", async (to) => {
-    const made = await to.create(WEB, { as: "alice" });
-    await to.patch(WEB, { merge: { spec: { replicas: 3 } } });
-    await to.update({ ...made, status: { replicas: 2 } }, { as: "controller" }, "status");
+  scenario("a status update with an old version", async (actor) => {
+    const created = await actor.create(WEB, { as: "alice" });
+    await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
+    await actor.update({ ...created, status: { replicas: 2 } }, { as: "controller" }, "status");
   }),
-  scenario("apply to the status", async (to) => {
-    await to.create(WEB, { as: "alice" });
-    await to.apply(only(WEB, { status: { replicas: 2 } }), { as: "controller" }, "status");
-    await to.apply(only(WEB, { status: { replicas: 3 } }), { as: "other" }, "status");
-    await to.apply(
-      only(WEB, { spec: { replicas: 5 }, status: { readyReplicas: 3 } }),
+  scenario("apply to the status", async (actor) => {
+    await actor.create(WEB, { as: "alice" });
+    await actor.apply(identityOf(WEB, { status: { replicas: 2 } }), { as: "controller" }, "status");
+    await actor.apply(identityOf(WEB, { status: { replicas: 3 } }), { as: "other" }, "status");
+    await actor.apply(
+      identityOf(WEB, { spec: { replicas: 5 }, status: { readyReplicas: 3 } }),
       { as: "other" },
       "status",
     );
-    await to.apply(only(WEB, {}), { as: "other" }, "status");
+    await actor.apply(identityOf(WEB, {}), { as: "other" }, "status");
   }),
-  scenario("apply to the status of a missing object", async (to) => {
-    await to.apply(only(WEB, { status: { replicas: 2 } }), { as: "controller" }, "status");
+  scenario("apply to the status of a missing object", async (actor) => {
+    await actor.apply(identityOf(WEB, { status: { replicas: 2 } }), { as: "controller" }, "status");
   }),
-  scenario("a kind without a status subresource", async (to) => {
-    await to.create(configMap({}));
-    await to.get(configMap({}), {}, "status");
-    await to.patch(configMap({}), { merge: {} }, { subresource: "status" });
+  scenario("a kind without a status subresource", async (actor) => {
+    await actor.create(configMap({}));
+    await actor.get(configMap({}), {}, "status");
+    await actor.patch(configMap({}), { merge: {} }, { subresource: "status" });
   }),
-  scenario("the scale of a Deployment", async (to) => {
-    await to.create(WEB, { as: "alice" });
-    await to.send({ method: "GET", path: SCALE });
-    await to.send({ method: "PUT", path: `${SCALE}?fieldManager=scaler`, body: scaleOf(5) });
-    await to.send({
+  scenario("the scale of a Deployment", async (actor) => {
+    await actor.create(WEB, { as: "alice" });
+    await actor.send({ method: "GET", path: SCALE });
+    await actor.send({ method: "PUT", path: `${SCALE}?fieldManager=scaler`, body: scaleOf(5) });
+    await actor.send({
       method: "PATCH",
       path: `${SCALE}?fieldManager=scaler`,
       body: { spec: { replicas: 6 } },
       contentType: "application/merge-patch+json",
     });
-    await to.get(WEB);
+    await actor.get(WEB);
   }),
-  scenario("the scale with an old version", async (to) => {
-    const made = await to.create(WEB, { as: "alice" });
-    await to.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
+  scenario("the scale with an old version", async (actor) => {
+    const created = await actor.create(WEB, { as: "alice" });
+    await actor.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
     const body = {
       ...scaleOf(5),
-      metadata: { name: "x", namespace: "$ns", resourceVersion: resourceVersionOf(made) },
+      metadata: { name: "x", namespace: "$ns", resourceVersion: resourceVersionOf(created) },
     };
-    await to.send({ method: "PUT", path: SCALE, body });
+    await actor.send({ method: "PUT", path: SCALE, body });
   }),
-  scenario("a negative scale", async (to) => {
-    await to.create(WEB, { as: "alice" });
-    await to.send({ method: "PUT", path: SCALE, body: scaleOf(-1) });
+  scenario("a negative scale", async (actor) => {
+    await actor.create(WEB, { as: "alice" });
+    await actor.send({ method: "PUT", path: SCALE, body: scaleOf(-1) });
   }),
-  scenario("scale by apply", async (to) => {
-    await to.apply(WEB, { as: "alice" });
-    await to.send({
+  scenario("scale by apply", async (actor) => {
+    await actor.apply(WEB, { as: "alice" });
+    await actor.send({
       method: "PATCH",
       path: `${SCALE}?fieldManager=scaler`,
       body: scaleOf(5),
       contentType: "application/apply-patch+yaml",
     });
-    await to.send({
+    await actor.send({
       method: "PATCH",
       path: `${SCALE}?fieldManager=scaler&force=true`,
       body: scaleOf(5),
       contentType: "application/apply-patch+yaml",
     });
-    await to.apply(deployment(), { as: "alice" });
-    await to.apply(WEB, { as: "alice" });
+    await actor.apply(deployment(), { as: "alice" });
+    await actor.apply(WEB, { as: "alice" });
   }),
-  scenario("the scale of a StatefulSet and a ReplicaSet", async (to) => {
-    await to.create(workload("StatefulSet", { serviceName: "x", replicas: 1 }));
-    await to.create(workload("ReplicaSet", { replicas: 1 }));
-    await to.send({
+  scenario("the scale of a StatefulSet and a ReplicaSet", async (actor) => {
+    await actor.create(workload("StatefulSet", { serviceName: "x", replicas: 1 }));
+    await actor.create(workload("ReplicaSet", { replicas: 1 }));
+    await actor.send({
       method: "PUT",
       path: "/apis/apps/v1/namespaces/$ns/statefulsets/x/scale",
       body: scaleOf(2),
     });
-    await to.send({
+    await actor.send({
       method: "PUT",
       path: "/apis/apps/v1/namespaces/$ns/replicasets/x/scale",
       body: scaleOf(2),
     });
   }),
-  scenario("a kind without a scale subresource", async (to) => {
-    await to.create(workload("DaemonSet"));
-    await to.send({ method: "GET", path: "/apis/apps/v1/namespaces/$ns/daemonsets/x/scale" });
+  scenario("a kind without a scale subresource", async (actor) => {
+    await actor.create(workload("DaemonSet"));
+    await actor.send({ method: "GET", path: "/apis/apps/v1/namespaces/$ns/daemonsets/x/scale" });
   }),
-  scenario("generation of a Deployment", async (to) => {
-    await to.create(WEB);
-    await to.patch(WEB, { merge: { spec: { replicas: 3 } } });
-    await to.patch(WEB, { merge: { spec: { replicas: 3 } } });
-    await to.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
-    await to.patch(WEB, { merge: { metadata: { annotations: { a: "1" } } } });
-    await to.patch(WEB, { merge: { status: { replicas: 3 } } }, { subresource: "status" });
-    await to.patch(WEB, { merge: { metadata: { generation: 99 } } });
+  scenario("generation of a Deployment", async (actor) => {
+    await actor.create(WEB);
+    await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
+    await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
+    await actor.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
+    await actor.patch(WEB, { merge: { metadata: { annotations: { a: "1" } } } });
+    await actor.patch(WEB, { merge: { status: { replicas: 3 } } }, { subresource: "status" });
+    await actor.patch(WEB, { merge: { metadata: { generation: 99 } } });
   }),
-  scenario("generation of other workloads", async (to) => {
+  scenario("generation of other workloads", async (actor) => {
     for (const kind of ["StatefulSet", "DaemonSet", "ReplicaSet"]) {
       const object = workload(kind, kind === "StatefulSet" ? { serviceName: "x" } : {});
-      await to.create(object);
-      await to.patch(object, { merge: { metadata: { annotations: { a: "1" } } } });
-      await to.patch(object, { merge: { spec: { minReadySeconds: 1 } } });
+      await actor.create(object);
+      await actor.patch(object, { merge: { metadata: { annotations: { a: "1" } } } });
+      await actor.patch(object, { merge: { spec: { minReadySeconds: 1 } } });
     }
   }),
-  scenario("generation of Jobs and Services", async (to) => {
-    await to.create(job());
-    await to.patch(job(), { merge: { spec: { suspend: true } } });
-    await to.create(service([{ port: 80 }]));
-    await to.patch(service([]), { merge: { spec: { sessionAffinity: "ClientIP" } } });
-    await to.create(configMap({}));
-    await to.patch(configMap({}), { merge: { data: { a: "1" } } });
+  scenario("generation of Jobs and Services", async (actor) => {
+    await actor.create(job());
+    await actor.patch(job(), { merge: { spec: { suspend: true } } });
+    await actor.create(service([{ port: 80 }]));
+    await actor.patch(service([]), { merge: { spec: { sessionAffinity: "ClientIP" } } });
+    await actor.create(configMap({}));
+    await actor.patch(configMap({}), { merge: { data: { a: "1" } } });
   }),
-  scenario("a pod's generation and status", async (to) => {
-    await to.create(pod([container("a")]), { as: "alice" });
-    await to.patch(
+  scenario("a pod's generation and status", async (actor) => {
+    await actor.create(pod([container("a")]), { as: "alice" });
+    await actor.patch(
       pod([]),
       {
         strategic: {
@@ -222,23 +222,31 @@ compareScenarios("subresources and generation", [
       },
       { as: "kubelet", subresource: "status" },
     );
-    await to.patch(pod([]), { merge: { metadata: { labels: { a: "1" } } } });
+    await actor.patch(pod([]), { merge: { metadata: { labels: { a: "1" } } } });
   }),
-  scenario("a subresource that does not exist", async (to) => {
-    await to.create(WEB);
-    await to.get(WEB, {}, "nonsense");
-    await to.patch(WEB, { merge: {} }, { subresource: "nonsense" });
+  scenario("a subresource that does not exist", async (actor) => {
+    await actor.create(WEB);
+    await actor.get(WEB, {}, "nonsense");
+    await actor.patch(WEB, { merge: {} }, { subresource: "nonsense" });
   }),
-  scenario("binding a pod to a node", async (to) => {
-    await to.create(pod([container("a")]), { as: "alice" });
+  scenario("binding a pod to a node", async (actor) => {
+    await actor.create(pod([container("a")]), { as: "alice" });
     const binding = {
       apiVersion: "v1",
       kind: "Binding",
       metadata: { name: "x" },
       target: { kind: "Node", name: "n" },
     };
-    await to.send({ method: "POST", path: "/api/v1/namespaces/$ns/pods/x/binding", body: binding });
-    await to.get(pod([]));
-    await to.send({ method: "POST", path: "/api/v1/namespaces/$ns/pods/x/binding", body: binding });
+    await actor.send({
+      method: "POST",
+      path: "/api/v1/namespaces/$ns/pods/x/binding",
+      body: binding,
+    });
+    await actor.get(pod([]));
+    await actor.send({
+      method: "POST",
+      path: "/api/v1/namespaces/$ns/pods/x/binding",
+      body: binding,
+    });
   }),
 ]);

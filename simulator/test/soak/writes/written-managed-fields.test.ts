@@ -3,15 +3,15 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap } from "../objects/objects.ts";
 
-const X = configMap({});
+const CONFIG_MAP = configMap({});
 
 function entriesOf(entry: JsonObject): { readonly merge: JsonObject } {
   return { merge: { metadata: { managedFields: [entry] } } };
 }
 
 compareScenarios("managedFields that a client writes", [
-  scenario("JSON patch of managedFields moves ownership", async (to) => {
-    await to.apply(configMap({ a: "1" }), { as: "alice" });
+  scenario("JSON patch of managedFields moves ownership", async (actor) => {
+    await actor.apply(configMap({ a: "1" }), { as: "alice" });
     const entry = {
       manager: "bob",
       operation: "Apply",
@@ -20,30 +20,30 @@ compareScenarios("managedFields that a client writes", [
       fieldsType: "FieldsV1",
       fieldsV1: { "f:data": { "f:a": {} } },
     };
-    await to.patch(
-      X,
+    await actor.patch(
+      CONFIG_MAP,
       { json: [{ op: "replace", path: "/metadata/managedFields", value: [entry] }] },
       { as: "carol" },
     );
-    await to.apply(configMap({}), { as: "bob" });
+    await actor.apply(configMap({}), { as: "bob" });
   }),
-  scenario("managedFields are reset by an empty list, not by null", async (to) => {
-    await to.apply(configMap({ a: "1" }), { as: "alice" });
-    await to.patch(X, { merge: { metadata: { managedFields: null } } }, { as: "bob" });
-    await to.patch(X, { merge: { metadata: { managedFields: [] } } }, { as: "bob" });
-    await to.patch(X, { merge: { data: { b: "1" } } }, { as: "bob" });
-    await to.apply(configMap({ a: "1" }), { as: "alice" });
-    await to.apply(configMap({}), { as: "alice" });
+  scenario("managedFields are reset by an empty list, not by null", async (actor) => {
+    await actor.apply(configMap({ a: "1" }), { as: "alice" });
+    await actor.patch(CONFIG_MAP, { merge: { metadata: { managedFields: null } } }, { as: "bob" });
+    await actor.patch(CONFIG_MAP, { merge: { metadata: { managedFields: [] } } }, { as: "bob" });
+    await actor.patch(CONFIG_MAP, { merge: { data: { b: "1" } } }, { as: "bob" });
+    await actor.apply(configMap({ a: "1" }), { as: "alice" });
+    await actor.apply(configMap({}), { as: "alice" });
   }),
-  scenario("managedFields are reset by a list of one empty entry", async (to) => {
-    await to.apply(configMap({ a: "1" }), { as: "alice" });
-    await to.patch(X, { merge: { metadata: { managedFields: [{}] } } }, { as: "bob" });
-    await to.apply(configMap({ a: "2" }), { as: "bob" });
+  scenario("managedFields are reset by a list of one empty entry", async (actor) => {
+    await actor.apply(configMap({ a: "1" }), { as: "alice" });
+    await actor.patch(CONFIG_MAP, { merge: { metadata: { managedFields: [{}] } } }, { as: "bob" });
+    await actor.apply(configMap({ a: "2" }), { as: "bob" });
   }),
-  scenario("managedFields that cannot be read", async (to) => {
-    await to.apply(configMap({ a: "1" }), { as: "alice" });
-    await to.patch(
-      X,
+  scenario("managedFields that cannot be read", async (actor) => {
+    await actor.apply(configMap({ a: "1" }), { as: "alice" });
+    await actor.patch(
+      CONFIG_MAP,
       entriesOf({
         manager: "x",
         operation: "Other",
@@ -53,8 +53,8 @@ compareScenarios("managedFields that a client writes", [
       }),
       { as: "bob" },
     );
-    await to.patch(
-      X,
+    await actor.patch(
+      CONFIG_MAP,
       entriesOf({
         manager: "x",
         operation: "Update",
@@ -64,8 +64,8 @@ compareScenarios("managedFields that a client writes", [
       }),
       { as: "bob" },
     );
-    await to.patch(
-      X,
+    await actor.patch(
+      CONFIG_MAP,
       entriesOf({
         manager: "x",
         operation: "Update",
@@ -75,8 +75,8 @@ compareScenarios("managedFields that a client writes", [
       }),
       { as: "bob" },
     );
-    await to.patch(
-      X,
+    await actor.patch(
+      CONFIG_MAP,
       entriesOf({
         manager: "x",
         operation: "Update",

@@ -1,98 +1,98 @@
 import { expect, test } from "vitest";
 import {
-  type Backlog,
-  openBacklog,
+  type MemoryBudget,
+  createMemoryBudget,
   type SlowResponse,
 } from "../../../src/api/http/response-writer.ts";
 
 const MIB = 1024 * 1024;
 
-interface Fake extends SlowResponse {
+interface FakeResponse extends SlowResponse {
   bufferedBytes: number;
   isCut: boolean;
 }
 
-function answer(
-  backlog: Backlog,
-  { unreadMib, isEvictable: isExpendable = false }: { unreadMib: number; isEvictable?: boolean },
-): Fake {
+function addResponse(
+  budget: MemoryBudget,
+  { unreadMib, isEvictable = false }: { unreadMib: number; isEvictable?: boolean },
+): FakeResponse {
   const bytes = unreadMib * MIB;
-  const fake: Fake = {
+  const fake: FakeResponse = {
     bufferedBytes: bytes,
     unreadBytes: bytes,
-    isEvictable: isExpendable,
+    isEvictable,
     isCut: false,
-    cut() {
+    disconnect() {
       fake.isCut = true;
-      backlog.remove(fake);
+      budget.remove(fake);
     },
   };
-  backlog.add(fake);
+  budget.add(fake);
   return fake;
 }
 
 test("many clients with small unread responses share one limit", () => {
-  const backlog = openBacklog();
-  for (let count = 0; count < 8; count += 1) answer(backlog, { unreadMib: 15 });
-  expect(backlog.makeRoom()).toBe(true);
-  answer(backlog, { unreadMib: 15 });
-  expect(backlog.makeRoom()).toBe(false);
+  const budget = createMemoryBudget();
+  for (let count = 0; count < 8; count += 1) addResponse(budget, { unreadMib: 15 });
+  expect(budget.evictToFit()).toBe(true);
+  addResponse(budget, { unreadMib: 15 });
+  expect(budget.evictToFit()).toBe(false);
 });
 
 test("incomplete request bodies count towards the limit", () => {
-  const backlog = openBacklog();
-  for (let count = 0; count < 50; count += 1) backlog.receive(3 * MIB);
-  expect(backlog.makeRoom()).toBe(false);
-  backlog.receive(-30 * MIB);
-  expect(backlog.makeRoom()).toBe(true);
+  const budget = createMemoryBudget();
+  for (let count = 0; count < 50; count += 1) budget.countRequestBytes(3 * MIB);
+  expect(budget.evictToFit()).toBe(false);
+  budget.countRequestBytes(-30 * MIB);
+  expect(budget.evictToFit()).toBe(true);
 });
 
 test("bytes that were read, and removed responses, no longer count", () => {
-  const backlog = openBacklog();
-  const read = answer(backlog, { unreadMib: 100 });
-  backlog.remove(answer(backlog, { unreadMib: 100 }));
-  expect(backlog.makeRoom()).toBe(true);
-  answer(backlog, { unreadMib: 50 });
-  expect(backlog.makeRoom()).toBe(false);
-  read.bufferedBytes = 0;
-  expect(backlog.makeRoom()).toBe(true);
+  const budget = createMemoryBudget();
+  const drained = addResponse(budget, { unreadMib: 100 });
+  budget.remove(addResponse(budget, { unreadMib: 100 }));
+  expect(budget.evictToFit()).toBe(true);
+  addResponse(budget, { unreadMib: 50 });
+  expect(budget.evictToFit()).toBe(false);
+  drained.bufferedBytes = 0;
+  expect(budget.evictToFit()).toBe(true);
 });
 
 test("the largest evictable responses are disconnected when the limit is exceeded", () => {
-  const backlog = openBacklog();
-  const laggards = [30, 70, 20, 40].map((unreadMib) =>
-    answer(backlog, { unreadMib, isEvictable: true }),
+  const budget = createMemoryBudget();
+  const slowResponses = [30, 70, 20, 40].map((unreadMib) =>
+    addResponse(budget, { unreadMib, isEvictable: true }),
   );
-  expect(backlog.makeRoom()).toBe(true);
-  expect(laggards.map(({ isCut }) => isCut)).toEqual([false, true, false, false]);
+  expect(budget.evictToFit()).toBe(true);
+  expect(slowResponses.map(({ isCut }) => isCut)).toEqual([false, true, false, false]);
 });
 
 test("only evictable responses are disconnected, and only when needed", () => {
-  const backlog = openBacklog();
-  const answers = [
-    answer(backlog, { unreadMib: 120 }),
-    answer(backlog, { unreadMib: 5, isEvictable: true }),
+  const budget = createMemoryBudget();
+  const responses = [
+    addResponse(budget, { unreadMib: 120 }),
+    addResponse(budget, { unreadMib: 5, isEvictable: true }),
   ];
-  expect(backlog.makeRoom()).toBe(true);
-  answers.push(answer(backlog, { unreadMib: 20 }));
-  expect(backlog.makeRoom()).toBe(false);
-  expect(answers.map(({ isCut }) => isCut)).toEqual([false, true, false]);
+  expect(budget.evictToFit()).toBe(true);
+  responses.push(addResponse(budget, { unreadMib: 20 }));
+  expect(budget.evictToFit()).toBe(false);
+  expect(responses.map(({ isCut }) => isCut)).toEqual([false, true, false]);
 });
 
 test("a shared buffer is counted once, until its last holder releases it", () => {
-  const backlog = openBacklog();
+  const budget = createMemoryBudget();
   const shared = Buffer.alloc(1);
   const [first, second] = [Buffer.alloc(64 * MIB), Buffer.alloc(64 * MIB)];
-  for (let count = 0; count < 400; count += 1) backlog.hold(first);
-  expect([backlog.hold(second), backlog.hold(second), backlog.makeRoom()]).toEqual([
+  for (let count = 0; count < 400; count += 1) budget.retain(first);
+  expect([budget.retain(second), budget.retain(second), budget.evictToFit()]).toEqual([
     true,
     false,
     true,
   ]);
-  backlog.hold(shared);
-  expect(backlog.makeRoom()).toBe(false);
-  backlog.release(second);
-  expect(backlog.makeRoom()).toBe(false);
-  backlog.release(second);
-  expect(backlog.makeRoom()).toBe(true);
+  budget.retain(shared);
+  expect(budget.evictToFit()).toBe(false);
+  budget.release(second);
+  expect(budget.evictToFit()).toBe(false);
+  budget.release(second);
+  expect(budget.evictToFit()).toBe(true);
 });

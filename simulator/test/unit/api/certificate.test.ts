@@ -1,11 +1,11 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { makeCertificate } from "../../../src/api/credentials/certificate.ts";
+import { createCertificate } from "../../../src/api/credentials/certificate.ts";
 
 const NOW = Date.parse("2026-03-01T12:00:00Z");
 
 test("creates a self-signed certificate for loopback that lasts five years", async () => {
-  const { key, cert } = await makeCertificate(NOW);
+  const { key, cert } = await createCertificate(NOW);
   const certificate = new X509Certificate(cert);
   expect(certificate.subjectAltName).toBe(
     "DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1",
@@ -20,7 +20,7 @@ test("creates a self-signed certificate for loopback that lasts five years", asy
 });
 
 test("dates from 2050 on have a four-digit year", async () => {
-  const { cert } = await makeCertificate(Date.parse("2049-06-01T00:00:00Z"));
+  const { cert } = await createCertificate(Date.parse("2049-06-01T00:00:00Z"));
   const { validFrom, validTo } = new X509Certificate(cert);
   expect(`${new Date(validFrom).getUTCFullYear()} ${new Date(validTo).getUTCFullYear()}`).toBe(
     "2049 2054",
@@ -29,7 +29,7 @@ test("dates from 2050 on have a four-digit year", async () => {
 
 test("two certificates share neither key nor serial number", async () => {
   const certificates = await Promise.all(
-    [1, 2].map(async () => new X509Certificate((await makeCertificate(NOW)).cert)),
+    [1, 2].map(async () => new X509Certificate((await createCertificate(NOW)).cert)),
   );
   const [a, b] = certificates.map(({ serialNumber }) => serialNumber);
   expect(a).not.toBe(b);

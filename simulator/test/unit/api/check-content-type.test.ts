@@ -24,18 +24,18 @@ test.each<[string, string, string]>([
 ])("%s, with a body of type '%s': %s", (what, contentType, expected) => {
   const [name = "", kind] = what.split(" ");
   const verb = VERBS.find((each) => each === name) ?? "get";
-  const sent = { verb, isCustom: kind === "custom", contentType, hasBody: true };
-  expect(outcome(sent)).toBe(expected);
+  const request = { verb, isCustom: kind === "custom", contentType, hasBody: true };
+  expect(outcome(request)).toBe(expected);
 });
 
 test("a delete without a body may have any content type", () => {
-  const sent = { verb: "delete" as const, isCustom: false, contentType: "text/plain" };
-  expect(outcome({ ...sent, hasBody: false })).toBe("accepted");
+  const request = { verb: "delete" as const, isCustom: false, contentType: "text/plain" };
+  expect(outcome({ ...request, hasBody: false })).toBe("accepted");
 });
 
-function outcome(sent: Parameters<typeof checkContentType>[0]): string {
+function outcome(request: Parameters<typeof checkContentType>[0]): string {
   try {
-    checkContentType(sent);
+    checkContentType(request);
     return "accepted";
   } catch {
     return "rejected";

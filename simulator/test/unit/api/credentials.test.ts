@@ -10,7 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { makeCertificate } from "../../../src/api/credentials/certificate.ts";
+import { createCertificate } from "../../../src/api/credentials/certificate.ts";
 import { loadOrCreateCredentials } from "../../../src/api/credentials/credentials.ts";
 
 const NOW = Date.parse("2026-03-01T12:00:00Z");
@@ -35,12 +35,13 @@ test("a second start reuses the certificate and the token", async () => {
 test("the files have mode 0600, and temporary files are removed", async () => {
   const folder = newFolder();
   // Left by a killed process.
-  for (const draft of ["token.new", "tls.key.123.new"]) {
-    writeFileSync(join(folder, draft), "half", { mode: 0o644 });
+  for (const temporaryFile of ["token.new", "tls.key.123.new"]) {
+    writeFileSync(join(folder, temporaryFile), "half", { mode: 0o644 });
   }
   await loadOrCreateCredentials(folder, NOW);
   // They are also removed when nothing needs to be written.
-  for (const draft of ["tls.crt.99.new", "tls.key.new"]) writeFileSync(join(folder, draft), "half");
+  for (const temporaryFile of ["tls.crt.99.new", "tls.key.new"])
+    writeFileSync(join(folder, temporaryFile), "half");
   await loadOrCreateCredentials(folder, NOW);
   const modes = readdirSync(folder).map(
     (name) => `${name} ${(statSync(join(folder, name)).mode & 0o777).toString(8)}`,
@@ -60,7 +61,7 @@ test.each<[string, (folder: string) => unknown]>([
   ["missing", (folder) => rmSync(join(folder, "tls.key"))],
   [
     "paired with another key",
-    async (folder) => writeFileSync(join(folder, "tls.key"), (await makeCertificate(NOW)).key),
+    async (folder) => writeFileSync(join(folder, "tls.key"), (await createCertificate(NOW)).key),
   ],
   ["paired with an unparsable key", (folder) => writeFileSync(join(folder, "tls.key"), "secret")],
 ])("a certificate that is %s is replaced, and the token is kept", async (_, damage) => {

@@ -36,8 +36,8 @@ test("lists a kind with its subresources and the real server's storage version h
 });
 
 test("a kind that is never stored has no storage version hash", () => {
-  const at = { group: "authorization.k8s.io", version: "v1" };
-  const [review] = listAt(renderResources(at, resources), "resources");
+  const groupVersion = { group: "authorization.k8s.io", version: "v1" };
+  const [review] = listAt(renderResources(groupVersion, resources), "resources");
   expect(valueAt(review, "storageVersionHash")).toBeUndefined();
 });
 

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { endsWatch } from "../../../src/api/watch/watch-stream.ts";
+import { crdChangeStopsWatch } from "../../../src/api/watch/watch-stream.ts";
 import { CRDS } from "../../../src/kinds/model/collections.ts";
 import type { Resource } from "../../../src/kinds/model/resource.ts";
 import type { Change } from "../../../src/store/object-store.ts";
-import { openWorld } from "../requests/cluster-context.ts";
+import { openClusterContext } from "../requests/cluster-context.ts";
 
 const SERVED = { versions: [{ name: "v1", served: true }] };
 const NAMES = { plural: "widgets", kind: "Widget" };
@@ -13,15 +13,25 @@ function definition(more: JsonObject = {}): JsonObject {
   return { metadata: {}, spec: SERVED, status: { acceptedNames: NAMES }, ...more };
 }
 
-function changed(kind: Change["kind"], object: JsonObject, name: string): Change {
-  const place = { ...CRDS, namespace: "", name };
-  return { kind, place, object, before: kind === "added" ? undefined : definition(), revision: 2 };
+function crdChange(kind: Change["kind"], object: JsonObject, name: string): Change {
+  const location = { ...CRDS, namespace: "", name };
+  return {
+    kind,
+    location,
+    object,
+    before: kind === "added" ? undefined : definition(),
+    revision: 2,
+  };
 }
 
 function widgets(isCustom: boolean): Resource {
-  const plain = openWorld().catalogue.find({ group: "", version: "v1", plural: "configmaps" });
-  if (plain === undefined) throw new Error("no configmaps");
-  return { ...plain, group: "example.com", plural: "widgets", isCustom };
+  const configMaps = openClusterContext().catalogue.find({
+    group: "",
+    version: "v1",
+    plural: "configmaps",
+  });
+  if (configMaps === undefined) throw new Error("no configmaps");
+  return { ...configMaps, group: "example.com", plural: "widgets", isCustom };
 }
 
 interface Case {
@@ -31,7 +41,7 @@ interface Case {
   readonly ends: boolean;
 }
 
-const MARKED = {
+const TERMINATING = {
   status: { acceptedNames: NAMES, conditions: [{ type: "Terminating", status: "True" }] },
 };
 
@@ -46,11 +56,11 @@ test.each<Case>([
     ends: true,
   },
   { what: "gets a label", kind: "modified", more: { metadata: { labels: {} } }, ends: false },
-  { what: "gets a condition", kind: "modified", more: MARKED, ends: false },
+  { what: "gets a condition", kind: "modified", more: TERMINATING, ends: false },
 ])("the CRD $what: the watch is closed: $ends", ({ kind, more, ends }) => {
-  const change = changed(kind, definition(more), "widgets.example.com");
-  expect(endsWatch(change, widgets(true))).toBe(ends);
-  expect(endsWatch(change, widgets(false))).toBe(false);
-  const other = changed(kind, definition(more), "gadgets.example.com");
-  expect(endsWatch(other, widgets(true))).toBe(false);
+  const change = crdChange(kind, definition(more), "widgets.example.com");
+  expect(crdChangeStopsWatch(change, widgets(true))).toBe(ends);
+  expect(crdChangeStopsWatch(change, widgets(false))).toBe(false);
+  const other = crdChange(kind, definition(more), "gadgets.example.com");
+  expect(crdChangeStopsWatch(other, widgets(true))).toBe(false);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { formatEvent, formatResult } from "../../../src/api/object-handler.ts";
-import { openWorld } from "../requests/cluster-context.ts";
+import { openClusterContext } from "../requests/cluster-context.ts";
 
 const SHOP: JsonObject = { metadata: { name: "shop", resourceVersion: "7" } };
 const LIST: JsonObject = {
@@ -11,38 +11,42 @@ const LIST: JsonObject = {
   items: [SHOP],
 };
 
-function shapingOf(version: "v1" | "v1beta1", shape: "table" | "metadata-list") {
-  const resource = openWorld().catalogue.find({ group: "", version: "v1", plural: "namespaces" });
+function formatOptionsOf(version: "v1" | "v1beta1", shape: "table" | "metadata-list") {
+  const resource = openClusterContext().catalogue.find({
+    group: "",
+    version: "v1",
+    plural: "namespaces",
+  });
   if (resource === undefined) throw new Error("no namespaces");
-  const form = { syntax: "json", shape, version } as const;
-  return { form, resource, query: new URLSearchParams(), now: 0 };
+  const format = { syntax: "json", shape, version } as const;
+  return { format, resource, query: new URLSearchParams(), now: 0 };
 }
 
 /** The API versions of a response and of an object inside it. */
-function versionsOf(answer: JsonObject, inner: readonly (string | number)[]): string {
-  return `${textAt(answer, "apiVersion") ?? ""} of ${textAt(answer, ...inner, "apiVersion") ?? ""}`;
+function versionsOf(response: JsonObject, innerPath: readonly (string | number)[]): string {
+  return `${textAt(response, "apiVersion") ?? ""} of ${textAt(response, ...innerPath, "apiVersion") ?? ""}`;
 }
 
 test.each(["v1", "v1beta1"] as const)("a table of %s has rows of that version", (version) => {
   const row = ["rows", 0, "object"];
-  const shaping = shapingOf(version, "table");
-  const both = `meta.k8s.io/${version} of meta.k8s.io/${version}`;
-  expect(versionsOf(formatResult(LIST, shaping), row)).toBe(both);
-  expect(versionsOf(formatEvent(SHOP, { ...shaping, isFirst: false }) ?? {}, row)).toBe(both);
+  const options = formatOptionsOf(version, "table");
+  const expected = `meta.k8s.io/${version} of meta.k8s.io/${version}`;
+  expect(versionsOf(formatResult(LIST, options), row)).toBe(expected);
+  expect(versionsOf(formatEvent(SHOP, { ...options, isFirst: false }) ?? {}, row)).toBe(expected);
 });
 
 test("only the first event of a watch describes the columns", () => {
-  const shaping = shapingOf("v1", "table");
+  const options = formatOptionsOf("v1", "table");
   const columns = [true, false].map(
     (isFirst) =>
-      listAt(formatEvent(SHOP, { ...shaping, isFirst }) ?? {}, "columnDefinitions").length,
+      listAt(formatEvent(SHOP, { ...options, isFirst }) ?? {}, "columnDefinitions").length,
   );
   expect(columns).toEqual([3, 0]);
 });
 
 test("a request for a metadata list rejects a single object", () => {
   const object = { kind: "Namespace", apiVersion: "v1", ...SHOP };
-  expect(() => formatResult(object, shapingOf("v1", "metadata-list"))).toThrow(
+  expect(() => formatResult(object, formatOptionsOf("v1", "metadata-list"))).toThrow(
     expect.objectContaining({
       code: 406,
       message:
@@ -52,6 +56,6 @@ test("a request for a metadata list rejects a single object", () => {
 });
 
 test("a watch that requests metadata lists gets no event", () => {
-  const shaping = shapingOf("v1", "metadata-list");
-  expect(formatEvent(SHOP, { ...shaping, isFirst: true })).toBeUndefined();
+  const options = formatOptionsOf("v1", "metadata-list");
+  expect(formatEvent(SHOP, { ...options, isFirst: true })).toBeUndefined();
 });

@@ -29,13 +29,13 @@ test.each<[string, NegotiationInput, string]>([
   [`application/json;v=v1;${META}`, GET, "only the following media types are accepted"],
   ["application/json;stream=watch", WATCH, "json object"],
   ["application/yaml", WATCH, "only the following media types are accepted"],
-])("Accept: %s", (accept, asked, expected) => {
-  expect(outcome(accept, asked)).toBe(expected);
+])("Accept: %s", (accept, input, expected) => {
+  expect(outcome(accept, input)).toBe(expected);
 });
 
-function outcome(accept: string, asked: NegotiationInput): string {
+function outcome(accept: string, input: NegotiationInput): string {
   try {
-    const { syntax, shape, version } = negotiateFormat(accept, asked);
+    const { syntax, shape, version } = negotiateFormat(accept, input);
     return version === "v1" ? `${syntax} ${shape}` : `${syntax} ${shape} ${version}`;
   } catch (error) {
     return error instanceof Error ? (/^(?:[a-z ]+|[^\n]+)/.exec(error.message)?.[0] ?? "") : "";

@@ -7,25 +7,25 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { widgetDefinition } from "../../../../test/support/manifests/widget-definition.ts";
-import { OpenApi } from "../../../src/api/discovery/open-api.ts";
+import { OpenApiCache } from "../../../src/api/discovery/open-api.ts";
 import { encodeOpenApi } from "../../../src/api/discovery/open-api-protobuf.ts";
 import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
-const world: ClusterContext = {
+const context: ClusterContext = {
   store,
   catalogue: openCatalogue(store),
   now: () => 0,
-  randomText: () => "",
+  randomString: () => "",
   newUid: () => "",
 };
-const openApi = new OpenApi(world);
+const openApi = new OpenApiCache(context);
 let apps: JsonObject = {};
 
 beforeAll(() => {
-  apps = parsed(openApi.ofGroup("apis/apps/v1")?.text ?? "{}");
+  apps = parseObject(openApi.v3Document("apis/apps/v1")?.text ?? "{}");
 });
 
 const SCHEMAS = ["components", "schemas"];
@@ -58,17 +58,17 @@ test("the patch operation advertises field validation and dry runs", () => {
 });
 
 test("a document stays the same until a CRD of its group changes", () => {
-  const before = openApi.ofGroup("apis/apps/v1");
-  expect(openApi.ofGroup("apis/example.com/v1")).toBeUndefined();
-  const whole = openApi.whole();
+  const before = openApi.v3Document("apis/apps/v1");
+  expect(openApi.v3Document("apis/example.com/v1")).toBeUndefined();
+  const whole = openApi.v2Document();
   const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions" };
   store.put({ ...definitions, namespace: "", name: "widgets.example.com" }, widgetDefinition());
-  expect(openApi.ofGroup("apis/apps/v1")).toBe(before);
-  expect(openApi.whole()).not.toBe(whole);
-  const widgets = parsed(openApi.ofGroup("apis/example.com/v1")?.text ?? "{}");
+  expect(openApi.v3Document("apis/apps/v1")).toBe(before);
+  expect(openApi.v2Document()).not.toBe(whole);
+  const widgets = parseObject(openApi.v3Document("apis/example.com/v1")?.text ?? "{}");
   const type = valueAt(widgets, ...SCHEMAS, "com.example.v1.Widget", "properties", "spec");
   expect(valueAt(type, "description")).toBe("What it is.");
-  expect(openApi.index()).toContain(
+  expect(openApi.v3Index()).toContain(
     '"apis/example.com/v1":{"serverRelativeURL":"/openapi/v3/apis/',
   );
 });
@@ -86,7 +86,7 @@ test("encodes the document as Protocol Buffers exactly like the real server", ()
   );
 });
 
-function parsed(text: string): JsonObject {
+function parseObject(text: string): JsonObject {
   const value: unknown = JSON.parse(text);
   return isJsonObject(value) ? value : {};
 }

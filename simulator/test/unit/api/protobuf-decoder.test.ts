@@ -46,19 +46,31 @@ test.each([
   expect(canonicalText(withoutZeros(decoder.decode(Buffer.from(body, "base64"))))).toBe(expected);
 });
 
-const POD = Buffer.from("k8s\0");
+const MAGIC_PREFIX = Buffer.from("k8s\0");
 
 test.each<[string, Buffer, string]>([
   ["JSON", Buffer.from("{}"), "does not appear to be a protobuf message"],
   ["an empty body", Buffer.alloc(0), "does not appear to be a protobuf message"],
-  ["the prefix alone", POD, 'no kind "" is registered'],
+  ["the prefix alone", MAGIC_PREFIX, 'no kind "" is registered'],
   ["a kind of a CRD", envelope("example.com/v1", "Widget"), 'no kind "Widget" is registered'],
-  ["a length beyond the end", Buffer.concat([POD, Buffer.from([0x0a, 0xff])]), "unexpected EOF"],
-  ["an overlong varint", Buffer.concat([POD, Buffer.alloc(20, 0xff)]), "proto: integer overflow"],
-  ["the group wire type", Buffer.concat([POD, Buffer.from([0x0b])]), "proto: illegal wireType 3"],
+  [
+    "a length beyond the end",
+    Buffer.concat([MAGIC_PREFIX, Buffer.from([0x0a, 0xff])]),
+    "unexpected EOF",
+  ],
+  [
+    "an overlong varint",
+    Buffer.concat([MAGIC_PREFIX, Buffer.alloc(20, 0xff)]),
+    "proto: integer overflow",
+  ],
+  [
+    "the group wire type",
+    Buffer.concat([MAGIC_PREFIX, Buffer.from([0x0b])]),
+    "proto: illegal wireType 3",
+  ],
   [
     "invalid embedded JSON",
-    envelope("apps/v1", "ControllerRevision", proto.message(2, proto.text(1, "{"))),
+    envelope("apps/v1", "ControllerRevision", proto.message(2, proto.string(1, "{"))),
     "unexpected end of JSON input",
   ],
 ])("%s is rejected", (_, body, message) => {
@@ -66,19 +78,19 @@ test.each<[string, Buffer, string]>([
 });
 
 test("a map key may be any string", () => {
-  const entry = proto.message(2, proto.text(1, "__proto__"), proto.text(2, "x"));
+  const entry = proto.message(2, proto.string(1, "__proto__"), proto.string(2, "x"));
   const { data } = decoder.decode(envelope("v1", "ConfigMap", entry));
   expect(canonicalText(data ?? null)).toBe('{"__proto__":"x"}');
 });
 
 test("an unknown field is dropped", () => {
-  const body = envelope("v1", "ConfigMap", proto.text(99, "x"));
+  const body = envelope("v1", "ConfigMap", proto.string(99, "x"));
   expect(canonicalText(decoder.decode(body))).toBe('{"apiVersion":"v1","kind":"ConfigMap"}');
 });
 
 function envelope(apiVersion: string, kind: string, ...fields: readonly Buffer[]): Buffer {
-  const typeMeta = proto.message(1, proto.text(1, apiVersion), proto.text(2, kind));
-  return Buffer.concat([POD, typeMeta, proto.message(2, ...fields)]);
+  const typeMeta = proto.message(1, proto.string(1, apiVersion), proto.string(2, kind));
+  return Buffer.concat([MAGIC_PREFIX, typeMeta, proto.message(2, ...fields)]);
 }
 
 /**
@@ -91,8 +103,8 @@ function withoutZeros(object: JsonObject): JsonObject {
     return isEmpty(value) ? undefined : value;
   });
   const parsed: unknown = JSON.parse(text);
-  const again = isJsonObject(parsed) ? parsed : {};
-  return canonicalText(again) === canonicalText(object) ? object : withoutZeros(again);
+  const stripped = isJsonObject(parsed) ? parsed : {};
+  return canonicalText(stripped) === canonicalText(object) ? object : withoutZeros(stripped);
 }
 
 function isEmpty(value: unknown): boolean {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { widgetDefinition } from "../../../../test/support/manifests/widget-definition.ts";
-import type { Target } from "../../../src/api/http/target.ts";
+import type { RequestTarget } from "../../../src/api/http/target.ts";
 import { parsePath } from "../../../src/api/request-path.ts";
 import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
@@ -35,7 +35,7 @@ test.each([
   ["/openapi/v3", "index"],
   ["/openapi/v3/apis/apps/v1", "group apis/apps/v1"],
 ])("%s is a document: %s", (path, expected) => {
-  expect(brief(parsePath(path, catalogue))).toBe(expected);
+  expect(summarize(parsePath(path, catalogue))).toBe(expected);
 });
 
 test.each([
@@ -56,7 +56,7 @@ test.each([
   ["/apis/example.com/v1/widgets", "widgets ns= name= sub="],
   ["/apis/example.com/v1/namespaces/shop/widgets/a/x/y", "widgets ns=shop name=a sub=x/y"],
 ])("%s refers to objects: %s", (path, expected) => {
-  expect(brief(parsePath(path, catalogue))).toBe(expected);
+  expect(summarize(parsePath(path, catalogue))).toBe(expected);
 });
 
 test.each([
@@ -85,11 +85,11 @@ test.each([
   ["/api/v1/watch", "status"],
   ["/api/v1/__proto__", "status"],
 ])("%s is a 404 in the form of %s", (path, form) => {
-  expect(brief(parsePath(path, catalogue))).toBe(`nothing ${form}`);
+  expect(summarize(parsePath(path, catalogue))).toBe(`nothing ${form}`);
 });
 
-function brief(target: Target): string {
-  if (target.kind === "nothing") return `nothing ${target.form}`;
+function summarize(target: RequestTarget): string {
+  if (target.kind === "nothing") return `nothing ${target.format}`;
   if (target.kind !== "objects") {
     return Object.values(target.document).map(briefValue).join(" ").trim();
   }

@@ -11,29 +11,29 @@ const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefi
 store.put({ ...definitions, namespace: "", name: "widgets.example.com" }, widgetDefinition());
 const catalogue = openCatalogue(store);
 
-const MAPS = "/api/v1/namespaces/shop/configmaps";
+const CONFIG_MAPS_PATH = "/api/v1/namespaces/shop/configmaps";
 const WIDGETS = "/apis/example.com/v1/namespaces/shop/widgets";
 
 test.each([
-  ["GET", MAPS, "list"],
-  ["GET", `${MAPS}?watch`, "watch"],
-  ["GET", `${MAPS}?watch=x`, "watch"],
-  ["GET", `${MAPS}?watch=False`, "list"],
-  ["GET", `${MAPS}?watch=0`, "list"],
-  ["GET", `${MAPS}/a?watch=1`, "get"],
+  ["GET", CONFIG_MAPS_PATH, "list"],
+  ["GET", `${CONFIG_MAPS_PATH}?watch`, "watch"],
+  ["GET", `${CONFIG_MAPS_PATH}?watch=x`, "watch"],
+  ["GET", `${CONFIG_MAPS_PATH}?watch=False`, "list"],
+  ["GET", `${CONFIG_MAPS_PATH}?watch=0`, "list"],
+  ["GET", `${CONFIG_MAPS_PATH}/a?watch=1`, "get"],
   ["GET", "/api/v1/watch/namespaces/shop/configmaps/a", "watch"],
   ["POST", "/api/v1/watch/namespaces/shop/configmaps", "405"],
-  ["POST", MAPS, "create"],
-  ["DELETE", MAPS, "deletecollection"],
-  ["PUT", MAPS, "405"],
-  ["HEAD", MAPS, "405"],
+  ["POST", CONFIG_MAPS_PATH, "create"],
+  ["DELETE", CONFIG_MAPS_PATH, "deletecollection"],
+  ["PUT", CONFIG_MAPS_PATH, "405"],
+  ["HEAD", CONFIG_MAPS_PATH, "405"],
   ["GET", "/api/v1/configmaps", "list"],
   ["POST", "/api/v1/configmaps", "405"],
   ["DELETE", "/api/v1/configmaps", "405"],
   ["DELETE", "/api/v1/namespaces", "405"],
-  ["PATCH", `${MAPS}/a`, "patch"],
-  ["POST", `${MAPS}/a`, "405"],
-  ["GET", `${MAPS}/a/status`, "404"],
+  ["PATCH", `${CONFIG_MAPS_PATH}/a`, "patch"],
+  ["POST", `${CONFIG_MAPS_PATH}/a`, "405"],
+  ["GET", `${CONFIG_MAPS_PATH}/a/status`, "404"],
   ["PUT", "/api/v1/namespaces/shop/finalize", "update"],
   ["GET", "/api/v1/namespaces/shop/finalize", "405"],
   ["DELETE", "/apis/apps/v1/namespaces/shop/deployments/a/scale", "405"],

@@ -1,55 +1,59 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
-import { eventOf } from "../../../src/api/watch/watch-events.ts";
+import { toWatchEvent } from "../../../src/api/watch/watch-events.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 
-const IN = { app: "x" };
-const OUT = { app: "y" };
+const MATCHING = { app: "x" };
+const NOT_MATCHING = { app: "y" };
 
 test.each<[string, Change, string]>([
-  ["a new matching object is ADDED", change("added", { after: IN }), "ADDED app=x @9"],
-  ["a new object that does not match gives no event", change("added", { after: OUT }), "-"],
+  ["a new matching object is ADDED", change("added", { after: MATCHING }), "ADDED app=x @9"],
+  [
+    "a new object that does not match gives no event",
+    change("added", { after: NOT_MATCHING }),
+    "-",
+  ],
   [
     "a changed matching object is MODIFIED",
-    change("modified", { before: IN, after: IN }),
+    change("modified", { before: MATCHING, after: MATCHING }),
     "MODIFIED app=x @9",
   ],
   [
     "an object that starts to match is ADDED",
-    change("modified", { before: OUT, after: IN }),
+    change("modified", { before: NOT_MATCHING, after: MATCHING }),
     "ADDED app=x @9",
   ],
   [
     "an object that stops matching is DELETED, with its old content and the new version",
-    change("modified", { before: IN, after: OUT }),
+    change("modified", { before: MATCHING, after: NOT_MATCHING }),
     "DELETED app=x @9",
   ],
   [
     "a changed object that never matches gives no event",
-    change("modified", { before: OUT, after: OUT }),
+    change("modified", { before: NOT_MATCHING, after: NOT_MATCHING }),
     "-",
   ],
   [
     "a deleted matching object is DELETED",
-    change("deleted", { before: IN, after: IN }),
+    change("deleted", { before: MATCHING, after: MATCHING }),
     "DELETED app=x @9",
   ],
   [
     "a deleted object that does not match gives no event",
-    change("deleted", { before: OUT, after: OUT }),
+    change("deleted", { before: NOT_MATCHING, after: NOT_MATCHING }),
     "-",
   ],
   [
     "an object in another namespace gives no event",
-    { ...change("added", { after: IN }), place: place("other") },
+    { ...change("added", { after: MATCHING }), location: locationIn("other") },
     "-",
   ],
-])("%s", (_, told, expected) => {
-  const watched = {
+])("%s", (_, storeChange, expected) => {
+  const filter = {
     namespace: "shop",
-    selects: (seen: JsonObject) => textAt(seen, "metadata", "labels", "app") === "x",
+    matches: (candidate: JsonObject) => textAt(candidate, "metadata", "labels", "app") === "x",
   };
-  const event = eventOf(told, watched);
+  const event = toWatchEvent(storeChange, filter);
   const metadata = objectAt(event?.object, "metadata");
   const app = textAt(metadata, "labels", "app") ?? "";
   const version = textAt(metadata, "resourceVersion") ?? "";
@@ -62,14 +66,14 @@ function change(
 ): Change {
   return {
     kind,
-    place: place("shop"),
+    location: locationIn("shop"),
     object: object(after, "9"),
     before: before === undefined ? undefined : object(before, "3"),
     revision: 9,
   };
 }
 
-function place(namespace: string): Change["place"] {
+function locationIn(namespace: string): Change["location"] {
   return { group: "", plural: "configmaps", namespace, name: "a" };
 }
 

@@ -3,29 +3,33 @@ import { WatchLineCache } from "../../../src/api/watch/watch-events.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 
 function changeAt(revision: number): Change {
-  const place = { group: "", plural: "configmaps", namespace: "n", name: "a" };
-  return { kind: "modified", place, object: {}, before: {}, revision };
+  const location = { group: "", plural: "configmaps", namespace: "n", name: "a" };
+  return { kind: "modified", location, object: {}, before: {}, revision };
 }
 
 test("a change is serialized once for all watches with the same format", () => {
-  const told = new WatchLineCache();
-  const made: string[] = [];
+  const cache = new WatchLineCache();
+  const serialized: string[] = [];
   const resources = { v1: {}, v2: {} };
-  function ask(change: Change, version: keyof typeof resources, text: string): Buffer | undefined {
-    return told.lineOf(change, { resource: resources[version], text }, () => {
-      made.push(`${String(change.revision)} ${version} ${text}`);
-      return Buffer.from(made.join());
+  function getLine(
+    change: Change,
+    version: keyof typeof resources,
+    formatKey: string,
+  ): Buffer | undefined {
+    return cache.getOrSerialize(change, { resource: resources[version], formatKey }, () => {
+      serialized.push(`${String(change.revision)} ${version} ${formatKey}`);
+      return Buffer.from(serialized.join());
     });
   }
   const [one, two] = [changeAt(1), changeAt(2)];
-  const first = ask(one, "v1", "ADDED object");
-  expect(ask(one, "v1", "ADDED object")).toBe(first);
+  const first = getLine(one, "v1", "ADDED object");
+  expect(getLine(one, "v1", "ADDED object")).toBe(first);
   for (let count = 0; count < 2; count += 1) {
-    ask(one, "v1", "MODIFIED object");
-    ask(one, "v2", "ADDED object");
+    getLine(one, "v1", "MODIFIED object");
+    getLine(one, "v2", "ADDED object");
   }
-  expect(ask(two, "v1", "ADDED object")).not.toBe(first);
-  expect(made).toEqual([
+  expect(getLine(two, "v1", "ADDED object")).not.toBe(first);
+  expect(serialized).toEqual([
     "1 v1 ADDED object",
     "1 v1 MODIFIED object",
     "1 v2 ADDED object",

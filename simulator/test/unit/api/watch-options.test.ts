@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { readWatchOptions } from "../../../src/api/watch/watch-options.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 
-const LIST = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan";
-const NEVER = "sendInitialEvents=false&resourceVersionMatch=NotOlderThan";
+const WITH_INITIAL_EVENTS = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan";
+const WITHOUT_INITIAL_EVENTS = "sendInitialEvents=false&resourceVersionMatch=NotOlderThan";
 
 test.each([
   ["", "initial, after 0"],
@@ -11,9 +11,12 @@ test.each([
   ["resourceVersion=7", "after 7"],
   ["allowWatchBookmarks=true", "initial, end mark, bookmarks, after 0"],
   ["allowWatchBookmarks=true&resourceVersion=7", "bookmarks, after 7"],
-  [LIST, "initial, after 0"],
-  [`${LIST}&allowWatchBookmarks=1&resourceVersion=7`, "initial, end mark, bookmarks, after 7"],
-  [NEVER, "after 0"],
+  [WITH_INITIAL_EVENTS, "initial, after 0"],
+  [
+    `${WITH_INITIAL_EVENTS}&allowWatchBookmarks=1&resourceVersion=7`,
+    "initial, end mark, bookmarks, after 7",
+  ],
+  [WITHOUT_INITIAL_EVENTS, "after 0"],
   ["timeoutSeconds=5", "initial, after 0, 5 s"],
   ["timeoutSeconds=0", "initial, after 0"],
   ["timeoutSeconds=x", '400 strconv.ParseInt: parsing "x": invalid syntax'],
@@ -36,10 +39,10 @@ function outcome(query: string): string {
   try {
     const options = readWatchOptions(new URLSearchParams(query));
     return [
-      ...(options.sendsInitial ? ["initial"] : []),
+      ...(options.sendsInitialEvents ? ["initial"] : []),
       ...(options.marksInitialEnd ? ["end mark"] : []),
       ...(options.sendsBookmarks ? ["bookmarks"] : []),
-      `after ${options.after}`,
+      `after ${options.afterRevision}`,
       ...(options.timeoutSeconds === undefined ? [] : [`${options.timeoutSeconds} s`]),
     ].join(", ");
   } catch (error) {
@@ -57,6 +60,6 @@ function shortened(message: string): string {
     ["Unsupported value", "unsupported"],
     ["forbidden when continue", "forbidden with continue"],
   ] as const;
-  const found = parts.filter(([text]) => message.includes(text)).map(([, short]) => short);
-  return found.length === 0 ? message : found.join(", ");
+  const abbreviations = parts.filter(([text]) => message.includes(text)).map(([, short]) => short);
+  return abbreviations.length === 0 ? message : abbreviations.join(", ");
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { numberAt } from "../../../../src/core/model/object/json.ts";
 import {
-  briefConditions,
+  summarizeConditions,
   openControllerFixture,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import { workload } from "../../../../test/support/manifests/workload-manifests.ts";
@@ -45,8 +45,8 @@ test.each([
     kind: "HorizontalPodAutoscaler",
     name: "web",
   });
-  expect(briefConditions(autoscaler)).toBe(conditions);
-  expect(cluster.defects).toEqual([]);
+  expect(summarizeConditions(autoscaler)).toBe(conditions);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test.each([

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import {
-  briefConditions,
-  briefPods,
+  summarizeConditions,
+  summarizePods,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
@@ -12,10 +12,16 @@ import {
   withTag,
   workload,
 } from "../../../../test/support/manifests/workload-manifests.ts";
-import type { Controller, Decision } from "../../../src/controllers/runtime/controller.ts";
+import type { Controller, ReconcileResult } from "../../../src/controllers/runtime/controller.ts";
 import { runControllers } from "../../../src/controllers/runtime/controller-loop.ts";
 import { mergePatch, normalEvent } from "../../../src/controllers/runtime/writes.ts";
-import { CONFIG_MAPS, EVENTS, isOf, NODES, PODS } from "../../../src/kinds/model/collections.ts";
+import {
+  CONFIG_MAPS,
+  EVENTS,
+  isInCollection,
+  NODES,
+  PODS,
+} from "../../../src/kinds/model/collections.ts";
 import { handleCall } from "../../../src/requests/dispatch.ts";
 
 // Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
@@ -27,98 +33,103 @@ function configMap(name: string): JsonObject {
 }
 
 /** Runs a controller that reconciles only the ConfigMap named `one`. */
-function runOne(
+function runTestController(
   cluster: ControllerFixture,
-  decide: (live: JsonObject, attempt: number) => Decision,
-): { readonly looks: readonly number[]; readonly defects: readonly unknown[]; stop(): void } {
-  const looks: number[] = [];
-  const defects: unknown[] = [];
+  decide: (live: JsonObject, attempt: number) => ReconcileResult,
+): {
+  readonly reconcileTimesMs: readonly number[];
+  readonly defects: readonly unknown[];
+  stop(): void;
+} {
+  const reconcileTimesMs: number[] = [];
+  const internalErrors: unknown[] = [];
   const start = cluster.timers.now();
   const controller: Controller = {
     name: "test-controller",
     userAgent: "test",
-    concerns: ({ place }) => (isOf(place, CONFIG_MAPS) && place.name === "one" ? [place] : []),
-    decide: (place, view) => {
-      looks.push(view.now - start);
+    affectedObjects: ({ location }) =>
+      isInCollection(location, CONFIG_MAPS) && location.name === "one" ? [location] : [],
+    reconcile: (place, view) => {
+      reconcileTimesMs.push(view.now - start);
       const live = view.get(place);
-      return live === undefined ? { writes: [] } : decide(live, looks.length);
+      return live === undefined ? { writes: [] } : decide(live, reconcileTimesMs.length);
     },
   };
   const run = runControllers({
-    api: { context: cluster.context, answer: handleCall },
+    api: { context: cluster.context, handleCall },
     timers: cluster.timers,
     controllers: [controller],
-    onInternalError: (error) => void defects.push(error),
+    onInternalError: (error) => void internalErrors.push(error),
   });
-  return { looks, defects, stop: () => run.stop() };
+  return { reconcileTimesMs, defects: internalErrors, stop: () => run.stop() };
 }
 
 test("reconciles existing objects at startup, and coalesces later changes", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
-  const run = runOne(cluster, () => ({ writes: [] }));
+  const run = runTestController(cluster, () => ({ writes: [] }));
   cluster.timers.pass(1_000);
-  expect(run.looks).toEqual([0]);
+  expect(run.reconcileTimesMs).toEqual([0]);
   cluster.patch(ONE, { data: { a: "1" } });
   cluster.patch(ONE, { data: { a: "2" } });
   cluster.timers.pass(1_000);
-  expect(run.looks).toEqual([0, 1_000]);
+  expect(run.reconcileTimesMs).toEqual([0, 1_000]);
   run.stop();
   cluster.patch(ONE, { data: { a: "3" } });
   cluster.timers.pass(1_000);
-  expect(run.looks).toEqual([0, 1_000]);
+  expect(run.reconcileTimesMs).toEqual([0, 1_000]);
 });
 
 test("requeues an object after the requested delay", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
-  const run = runOne(cluster, (_, attempt) =>
+  const run = runTestController(cluster, (_, attempt) =>
     attempt < 3 ? { writes: [], requeueAfterMs: 500 } : { writes: [] },
   );
   cluster.timers.pass(5_000);
-  expect(run.looks).toEqual([0, 500, 1_000]);
+  expect(run.reconcileTimesMs).toEqual([0, 500, 1_000]);
 });
 
 test("retries a rejected write with exponential backoff", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
-  const run = runOne(cluster, (live) => ({
+  const run = runTestController(cluster, (live) => ({
     writes: [mergePatch(live, { metadata: { resourceVersion: "1" } })],
   }));
   cluster.timers.pass(1_000);
-  expect(run.looks).toEqual([0, 20, 60, 140, 300, 620]);
+  expect(run.reconcileTimesMs).toEqual([0, 20, 60, 140, 300, 620]);
   expect(run.defects).toEqual([]);
 });
 
 test("reports an exception and retries, without stopping other controllers", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
-  const run = runOne(cluster, (_, attempt) => {
+  const run = runTestController(cluster, (_, attempt) => {
     if (attempt < 3) throw new Error("a bug");
     return { writes: [] };
   });
   cluster.create(workload("ReplicaSet", "web", { replicas: 1 }));
   cluster.timers.pass(2_000);
-  expect(run.looks).toHaveLength(3);
+  expect(run.reconcileTimesMs).toHaveLength(3);
   expect(run.defects).toHaveLength(2);
-  expect(briefPods(cluster, "web")).toBe("1 +");
+  expect(summarizePods(cluster, "web")).toBe("1 +");
 });
 
 test("rate limits a controller that changes its object in every reconcile", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
-  const run = runOne(cluster, (live, attempt) => ({
+  const run = runTestController(cluster, (live, attempt) => ({
     writes: [mergePatch(live, { data: { snapshot: `${attempt}` } })],
   }));
   cluster.timers.pass(1_500);
-  expect(run.looks.length).toBeLessThan(500);
-  expect(run.looks.length).toBeGreaterThan(200);
+  expect(run.reconcileTimesMs.length).toBeLessThan(500);
+  expect(run.reconcileTimesMs.length).toBeGreaterThan(200);
 });
 
 test("merges identical Events into one with a count", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
-  runOne(cluster, (live, attempt) => ({
+  runTestController(cluster, (live, attempt) => ({
     writes: [normalEvent(live, "Tried", attempt % 2 === 0 ? "even" : "odd")],
     ...(attempt < 5 ? { requeueAfterMs: 1_000 } : {}),
   }));
@@ -132,7 +143,7 @@ test("merges identical Events into one with a count", () => {
 test("Events are removed after an hour", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
-  runOne(cluster, (live, attempt) => ({
+  runTestController(cluster, (live, attempt) => ({
     writes: Array.from({ length: 60 }, (_, index) =>
       normalEvent(live, "Told", `${attempt} ${index}`),
     ),
@@ -150,7 +161,7 @@ test("records Events of cluster-scoped objects in the default namespace", () => 
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
   const [node = {}] = cluster.list(NODES);
-  runOne(cluster, () => ({ writes: [normalEvent(node, "Told", "about a node")] }));
+  runTestController(cluster, () => ({ writes: [normalEvent(node, "Told", "about a node")] }));
   cluster.timers.pass(1_000);
   expect(cluster.list(EVENTS).map((each) => textAt(each, "metadata", "namespace"))).toEqual([
     "default",
@@ -164,12 +175,12 @@ test("resumes a rollout after a restart", () => {
   cluster.timers.pass(5_000);
   cluster.patch(web, withTag("web", "2"));
   cluster.timers.pass(1_500);
-  expect(briefPods(cluster, "web")).toBe("1 ++† 2 +.");
+  expect(summarizePods(cluster, "web")).toBe("1 ++† 2 +.");
   cluster.restart();
-  expect(briefPods(cluster, "web")).toBe("1 ++† 2 +.");
+  expect(summarizePods(cluster, "web")).toBe("1 ++† 2 +.");
   cluster.timers.pass(6_000);
-  expect(briefPods(cluster, "web")).toBe("2 +++");
-  expect(cluster.defects).toEqual([]);
+  expect(summarizePods(cluster, "web")).toBe("2 +++");
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("pods of different owners do not wait for each other", () => {
@@ -179,9 +190,9 @@ test("pods of different owners do not wait for each other", () => {
     workload("ReplicaSet", "api", { replicas: 2 }),
   );
   cluster.timers.pass(1_000);
-  expect([briefPods(cluster, "web"), briefPods(cluster, "api")]).toEqual(["1 +.", "1 +."]);
+  expect([summarizePods(cluster, "web"), summarizePods(cluster, "api")]).toEqual(["1 +.", "1 +."]);
   cluster.timers.pass(1_000);
-  expect([briefPods(cluster, "web"), briefPods(cluster, "api")]).toEqual(["1 ++", "1 ++"]);
+  expect([summarizePods(cluster, "web"), summarizePods(cluster, "api")]).toEqual(["1 ++", "1 ++"]);
 });
 
 test("reports rejected pod creations in the status, and creates the pods once they are allowed", () => {
@@ -190,15 +201,15 @@ test("reports rejected pod creations in the status, and creates the pods once th
   const spec = { replicas: 1, template: template("web", "1", { serviceAccountName: "robot" }) };
   cluster.create(workload("Deployment", "web", spec));
   cluster.timers.pass(2_000);
-  expect(briefPods(cluster, "web")).toBe("none");
-  expect(briefConditions(cluster.get(web))).toBe(
+  expect(summarizePods(cluster, "web")).toBe("none");
+  expect(summarizeConditions(cluster.get(web))).toBe(
     "Progressing=True NewReplicaSetCreated, Available=False MinimumReplicasUnavailable, ReplicaFailure=True FailedCreate",
   );
   const metadata = { name: "robot", namespace: "shop" };
   cluster.create({ apiVersion: "v1", kind: "ServiceAccount", metadata });
   cluster.timers.pass(10_000);
-  expect(briefPods(cluster, "web")).toBe("1 +");
-  expect(briefConditions(cluster.get(web))).toBe(
+  expect(summarizePods(cluster, "web")).toBe("1 +");
+  expect(summarizeConditions(cluster.get(web))).toBe(
     "Available=True MinimumReplicasAvailable, Progressing=True NewReplicaSetAvailable",
   );
 });

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import {
-  briefConditions,
-  briefPods,
+  summarizeConditions,
+  summarizePods,
   type ControllerFixture,
   openControllerFixture,
 } from "../../../../test/support/embedded/controller-fixture.ts";
@@ -16,13 +16,13 @@ const WEB = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
 
 /** Samples the Deployment's pods every second, and returns the samples that differ. */
 function watchSeconds(cluster: ControllerFixture, seconds: number): readonly string[] {
-  const seen: string[] = [];
+  const samples: string[] = [];
   for (let second = 1; second <= seconds; second += 1) {
     cluster.timers.pass(1_000);
-    const line = briefPods(cluster, "web");
-    if (seen.at(-1)?.slice(4) !== line) seen.push(`${String(second).padStart(2)}s ${line}`);
+    const line = summarizePods(cluster, "web");
+    if (samples.at(-1)?.slice(4) !== line) samples.push(`${String(second).padStart(2)}s ${line}`);
   }
-  return seen;
+  return samples;
 }
 
 function stateLine(cluster: ControllerFixture): string {
@@ -33,7 +33,7 @@ function stateLine(cluster: ControllerFixture): string {
   const isObserved =
     numberAt(web, "status", "observedGeneration") === numberAt(web, "metadata", "generation");
   const revision = web === undefined ? "" : annotationOf(web, "deployment.kubernetes.io/revision");
-  return `revision ${revision}, ${isObserved ? "observed" : "unobserved"}, ${counts}, ${briefConditions(web)}`;
+  return `revision ${revision}, ${isObserved ? "observed" : "unobserved"}, ${counts}, ${summarizeConditions(web)}`;
 }
 
 test("a Deployment is rolled out, stalls, is rolled back, scaled and deleted", () => {
@@ -78,7 +78,7 @@ test("a Deployment is rolled out, stalls, is rolled back, scaled and deleted", (
   expect(watchSeconds(cluster, 3)).toEqual([" 1s none"]);
   expect(cluster.list(REPLICA_SETS)).toEqual([]);
   expect(cluster.list(PODS)).toEqual([]);
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("a rollout resumes after a restart, and downtime does not count towards its deadline", () => {
@@ -127,7 +127,7 @@ test("a paused Deployment creates no ReplicaSet, and reports the pause in its st
   cluster.patch(WEB, { spec: { paused: true } });
   cluster.patch(WEB, withTag("web", "2"));
   expect(watchSeconds(cluster, 2)).toEqual([" 1s 1 +"]);
-  expect(briefConditions(cluster.get(WEB))).toBe(
+  expect(summarizeConditions(cluster.get(WEB))).toBe(
     "Available=True MinimumReplicasAvailable, Progressing=Unknown DeploymentPaused",
   );
   cluster.scale(WEB, 2);
@@ -158,14 +158,14 @@ test("a rollback reuses the old ReplicaSet with a new revision", () => {
   cluster.timers.pass(5_000);
   cluster.patch(WEB, withTag("web", "1"));
   cluster.timers.pass(5_000);
-  const marks = cluster
+  const annotations = cluster
     .list(REPLICA_SETS)
     .map((each) =>
       ["revision", "revision-history", "desired-replicas", "max-replicas"]
         .map((key) => annotationOf(each, `deployment.kubernetes.io/${key}`) ?? "-")
         .join(" "),
     );
-  expect(marks.toSorted()).toEqual(["2 - 1 2", "3 1 1 2"]);
+  expect(annotations.toSorted()).toEqual(["2 - 1 2", "3 1 1 2"]);
 });
 
 test("a new Deployment adopts the pods left by an orphaning delete", () => {
@@ -176,7 +176,7 @@ test("a new Deployment adopts the pods left by an orphaning delete", () => {
   cluster.remove(WEB, { propagationPolicy: "Orphan" });
   cluster.timers.pass(2_000);
   expect(cluster.get(WEB)).toBeUndefined();
-  expect(briefPods(cluster, "web")).toBe("1 ++");
+  expect(summarizePods(cluster, "web")).toBe("1 ++");
   cluster.create(workload("Deployment", "web", { replicas: 2 }));
   cluster.timers.pass(3_000);
   expect(cluster.list(PODS).map((each) => numberAt(each, "metadata", "generation"))).toEqual(

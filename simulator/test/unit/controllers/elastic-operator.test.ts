@@ -39,12 +39,12 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
     elastic("Kibana", "kibana", { count: 1, elasticsearchRef }),
     elastic("ApmServer", "apm", { count: 1, elasticsearchRef }),
   );
-  const seen: string[] = [];
+  const samples: string[] = [];
   function watch(seconds: number): void {
     for (let second = 0; second < seconds; second += 1) {
       cluster.timers.pass(1_000);
       const line = elasticLine(cluster);
-      if (seen.at(-1) !== line) seen.push(line);
+      if (samples.at(-1) !== line) samples.push(line);
     }
   }
   watch(1);
@@ -58,7 +58,7 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
   ]);
   cluster.patch(MAIN, { spec: { version: "8.19.3" } });
   watch(8);
-  expect(seen).toEqual([
+  expect(samples).toEqual([
     "1 nodes, ApplyingChanges yellow ",
     "2 nodes, Ready green 8.19.2",
     "1 nodes, ApplyingChanges yellow 8.19.2",
@@ -73,7 +73,7 @@ test("Elasticsearch reports a new version once all pods run it, and Kibana waits
   cluster.remove(MAIN);
   cluster.timers.pass(3_000);
   expect(cluster.list(PODS)).toHaveLength(2);
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("the Elastic operator reverts changes to its Deployment", () => {

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import {
-  briefConditions,
-  briefPods,
+  summarizeConditions,
+  summarizePods,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
@@ -31,7 +31,7 @@ function job(tag: string, spec: JsonObject = {}, pod: JsonObject = {}): JsonObje
 function watch(cluster: ControllerFixture, app: string, seconds: number): readonly string[] {
   return Array.from({ length: seconds }, () => {
     cluster.timers.pass(1_000);
-    return briefPods(cluster, app);
+    return summarizePods(cluster, app);
   });
 }
 
@@ -55,7 +55,7 @@ test("a DaemonSet has one pod on each node, and replaces it when its template ch
     updatedNumberScheduled: 2,
   });
   expect(node).toBeDefined();
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test.each([
@@ -99,13 +99,13 @@ test.each([
   cluster.create(made);
   cluster.timers.pass(60_000);
   const live = cluster.get(ONCE);
-  expect(briefPods(cluster, "once")).toBe(pods);
-  expect(briefConditions(live)).toBe(conditions);
+  expect(summarizePods(cluster, "once")).toBe(pods);
+  expect(summarizeConditions(live)).toBe(conditions);
   const [succeeded, failed] = ["succeeded", "failed"].map(
     (key) => numberAt(live, "status", key) ?? 0,
   );
   expect(`${succeeded} succeeded, ${failed} failed`).toBe(counts);
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("a resumed Job runs, and is deleted with its pods after its TTL", () => {
@@ -114,7 +114,7 @@ test("a resumed Job runs, and is deleted with its pods after its TTL", () => {
   cluster.timers.pass(2_000);
   cluster.patch(ONCE, { spec: { suspend: false } });
   cluster.timers.pass(4_000);
-  expect(briefConditions(cluster.get(ONCE))).toBe(
+  expect(summarizeConditions(cluster.get(ONCE))).toBe(
     "Suspended=False JobResumed, SuccessCriteriaMet=True CompletionsReached, Complete=True CompletionsReached",
   );
   cluster.timers.pass(8_000);

@@ -23,7 +23,9 @@ test.each([
   }
   cluster.remove({ ...CONFIG_MAP, name: "a" }, { propagationPolicy });
   cluster.timers.pass(5_000);
-  const left = cluster.list(CONFIG_MAPS).map((each) => textAt(each, "metadata", "name") ?? "");
-  expect(left.filter((each) => members.includes(each))).toEqual([]);
-  expect(cluster.defects).toEqual([]);
+  const remainingNames = cluster
+    .list(CONFIG_MAPS)
+    .map((each) => textAt(each, "metadata", "name") ?? "");
+  expect(remainingNames.filter((each) => members.includes(each))).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });

@@ -4,7 +4,12 @@ import {
   openControllerFixture,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
-import { briefPod, containers, ONE, setImage } from "../../../../test/support/rollout/one-pod.ts";
+import {
+  briefPod,
+  containers,
+  TEST_POD,
+  setImage,
+} from "../../../../test/support/rollout/one-pod.ts";
 import { EVENTS } from "../../../src/kinds/model/collections.ts";
 
 test.each([
@@ -87,27 +92,27 @@ test.each([
   {
     name: "it is deleted",
     spec: containers("one:1"),
-    act: (cluster: ControllerFixture) => cluster.remove(ONE),
+    act: (cluster: ControllerFixture) => cluster.remove(TEST_POD),
     outcome: "gone",
   },
   {
     name: "it is deleted without grace",
     spec: containers("one:1"),
-    act: (cluster: ControllerFixture) => cluster.remove(ONE, { gracePeriodSeconds: 0 }),
+    act: (cluster: ControllerFixture) => cluster.remove(TEST_POD, { gracePeriodSeconds: 0 }),
     outcome: "gone",
   },
   {
     name: "it is deleted before it was scheduled",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
-    act: (cluster: ControllerFixture) => cluster.remove(ONE),
+    act: (cluster: ControllerFixture) => cluster.remove(TEST_POD),
     outcome: "gone",
   },
   {
     name: "it is deleted, and a finalizer holds it",
     spec: containers("one:1"),
     act: (cluster: ControllerFixture) => {
-      cluster.patch(ONE, { metadata: { finalizers: ["example.org/hold"] } });
-      cluster.remove(ONE);
+      cluster.patch(TEST_POD, { metadata: { finalizers: ["example.org/hold"] } });
+      cluster.remove(TEST_POD);
     },
     outcome: "Failed main=Error",
   },
@@ -118,7 +123,7 @@ test.each([
   act(cluster);
   cluster.timers.pass(3_000);
   expect(briefPod(cluster)).toBe(outcome);
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("a cordoned node gets no pods, and an Event explains why", () => {

@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { timeText } from "../../../src/base/time-text.ts";
+import { formatTimestamp } from "../../../src/base/time-text.ts";
 import {
-  currentReplicas,
+  allowedCurrentReplicas,
   deploymentSpecOf,
-  oldScalings,
+  scaleDownOldReplicaSets,
   type ReplicaSets,
 } from "../../../src/controllers/apps/deployment-replica-sets.ts";
 import { inScaleDownOrder } from "../../../src/controllers/apps/replica-set-controller.ts";
 import { parseCronSchedule } from "../../../src/controllers/batch/cron-job-controller.ts";
 import { imageBehaviour } from "../../../src/controllers/kubelet/container-start.ts";
 import { templateHash } from "../../../src/controllers/pods/revision-history.ts";
-import { backOffAfter } from "../../../src/controllers/runtime/pace.ts";
+import { backoffDelayMs } from "../../../src/controllers/runtime/pace.ts";
 
 test.each([
   { replicas: 4, rolling: { maxSurge: "25%", maxUnavailable: "25%" }, outcome: [1, 1] },
@@ -64,11 +64,13 @@ test.each([
   const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   const spec = deploymentSpecOf({ spec: { replicas: 4, strategy } });
   const all = sets(current, old);
-  const changed = new Map(oldScalings(spec, all).map((each) => [each.replicaSet, each.replicas]));
+  const changed = new Map(
+    scaleDownOldReplicaSets(spec, all).map((each) => [each.replicaSet, each.replicas]),
+  );
   const after = all.old.map(
     (each, index) => changed.get(each) ?? Number(old[index]?.split("/")[0]),
   );
-  expect({ up: currentReplicas(spec, all), down: after }).toEqual({ up, down });
+  expect({ up: allowedCurrentReplicas(spec, all), down: after }).toEqual({ up, down });
 });
 
 test.each([
@@ -87,7 +89,7 @@ test.each([
     const start = Date.UTC(2026, 0, 1);
     const minutes = Array.from({ length: 1_440 }, (_, index) => start + index * 60_000);
     const found = minutes.filter((each) => parsed?.matches(each)).slice(0, 3);
-    expect(found.map((each) => timeText(each).slice(11, 16)).join(" ")).toBe(outcome);
+    expect(found.map((each) => formatTimestamp(each).slice(11, 16)).join(" ")).toBe(outcome);
   },
 );
 
@@ -184,5 +186,5 @@ test.each([
   [9, 300_000],
   [500, 300_000],
 ])("after %i failures the wait is %i ms", (failures, ms) => {
-  expect(backOffAfter(failures, 10_000)).toBe(ms);
+  expect(backoffDelayMs(failures, 10_000)).toBe(ms);
 });

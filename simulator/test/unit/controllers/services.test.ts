@@ -35,10 +35,10 @@ function endpoints(cluster: ControllerFixture): string {
   return listAt(found, "subsets")
     .map((subset) => {
       const ports = listAt(subset, "ports").map((port) => numberAt(port, "port"));
-      const [ready, waiting] = ["addresses", "notReadyAddresses"].map(
+      const [ready, unready] = ["addresses", "notReadyAddresses"].map(
         (field) => listAt(subset, field).length,
       );
-      return `${ready}/${waiting}:${ports.join()}`;
+      return `${ready}/${unready}:${ports.join()}`;
     })
     .join(" ");
 }
@@ -65,11 +65,11 @@ test("a Service's endpoints have its pods' addresses, with named ports resolved 
   cluster.timers.pass(1_000);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["", ""]);
   const ports = [{ name: "http", containerPort: 8080 }];
-  const made = workload("Deployment", "web", {
+  const object = workload("Deployment", "web", {
     replicas: 2,
     template: template("web", "1", container("web", ports)),
   });
-  cluster.create(made);
+  cluster.create(object);
   cluster.timers.pass(3_000);
   expect([endpoints(cluster), slices(cluster)]).toEqual(["2/0:8080", "rr"]);
   cluster.remove({ apiVersion: "apps/v1", kind: "Deployment", name: "web" });
@@ -80,7 +80,7 @@ test("a Service's endpoints have its pods' addresses, with named ports resolved 
   cluster.remove({ apiVersion: "v1", kind: "Service", name: "web" });
   cluster.timers.pass(1_000);
   expect([endpoints(cluster), cluster.list(ENDPOINT_SLICES)]).toEqual(["none", []]);
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("an unready pod is listed as not ready, unless publishNotReadyAddresses is set", () => {
@@ -120,18 +120,18 @@ test("a LoadBalancer Service gets an address after a delay, and keeps it when ed
   const cluster = openControllerFixture();
   cluster.create(service({ type: "LoadBalancer" }));
   cluster.timers.pass(3_000);
-  expect(balancerOf(cluster)).toMatch(/^203\.0\.113\./);
-  const first = balancerOf(cluster);
+  expect(loadBalancerIpOf(cluster)).toMatch(/^203\.0\.113\./);
+  const first = loadBalancerIpOf(cluster);
   cluster.patch(
     { apiVersion: "v1", kind: "Service", name: "web" },
     { spec: { sessionAffinity: "ClientIP" } },
   );
   cluster.timers.pass(3_000);
-  expect(balancerOf(cluster)).toBe(first);
+  expect(loadBalancerIpOf(cluster)).toBe(first);
 });
 
-function balancerOf(cluster: ControllerFixture): unknown {
+function loadBalancerIpOf(cluster: ControllerFixture): unknown {
   const found = cluster.list({ group: "", plural: "services" });
-  const made = found.find((each) => textAt(each, "metadata", "namespace") === "shop");
-  return valueAt(made ?? {}, "status", "loadBalancer", "ingress", 0, "ip");
+  const object = found.find((each) => textAt(each, "metadata", "namespace") === "shop");
+  return valueAt(object ?? {}, "status", "loadBalancer", "ingress", 0, "ip");
 }

@@ -99,7 +99,7 @@ test.each([
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
     seen: ["Pending"],
   },
-])("a pod starts: $name", ({ spec, seen, mayContinue: goesOn }) => {
+])("a pod starts: $name", ({ spec, seen, mayContinue }) => {
   const cluster = openControllerFixture();
   cluster.create(pod("one", spec));
   const lines: string[] = [];
@@ -108,6 +108,6 @@ test.each([
     const line = briefPod(cluster);
     if (lines.at(-1) !== line) lines.push(line);
   }
-  expect(goesOn ? lines.slice(0, seen.length) : lines).toEqual(seen);
-  expect(cluster.defects).toEqual([]);
+  expect(mayContinue ? lines.slice(0, seen.length) : lines).toEqual(seen);
+  expect(cluster.internalErrors).toEqual([]);
 });

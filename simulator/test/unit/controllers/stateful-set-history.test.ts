@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import {
-  briefPods,
+  summarizePods,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
@@ -18,7 +18,7 @@ const DB = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db" };
 function watch(cluster: ControllerFixture, seconds: number): readonly string[] {
   return Array.from({ length: seconds }, () => {
     cluster.timers.pass(1_000);
-    return briefPods(cluster, "db");
+    return summarizePods(cluster, "db");
   });
 }
 
@@ -58,7 +58,7 @@ test("pods start in order and update in reverse order, and a rollback renumbers 
   expect(cluster.list(CONTROLLER_REVISIONS).map((each) => numberAt(each, "revision"))).toEqual(
     expect.arrayContaining([2, 3]),
   );
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test.each([

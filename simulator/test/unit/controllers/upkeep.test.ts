@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import {
-  briefConditions,
+  summarizeConditions,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
@@ -37,7 +37,7 @@ function reference(cluster: ControllerFixture, name: string, more: JsonObject = 
  * Lists the namespace's ConfigMaps except `kube-root-ca.crt`. `†` means terminating, and
  * `child<a+b` means owned by `a` and `b`.
  */
-function left(cluster: ControllerFixture): string {
+function summarizeConfigMaps(cluster: ControllerFixture): string {
   return cluster
     .list(CONFIG_MAPS)
     .filter((each) => textAt(each, "metadata", "namespace") === "shop")
@@ -46,9 +46,9 @@ function left(cluster: ControllerFixture): string {
       const owners = listAt(each, "metadata", "ownerReferences").map((owner) =>
         textAt(owner, "name"),
       );
-      const isEnding = textAt(each, "metadata", "deletionTimestamp") !== undefined;
-      const of = owners.length === 0 ? "" : `<${owners.join("+")}`;
-      return `${textAt(each, "metadata", "name")}${isEnding ? "†" : ""}${of}`;
+      const isTerminating = textAt(each, "metadata", "deletionTimestamp") !== undefined;
+      const ownerSuffix = owners.length === 0 ? "" : `<${owners.join("+")}`;
+      return `${textAt(each, "metadata", "name")}${isTerminating ? "†" : ""}${ownerSuffix}`;
     })
     .join(" ");
 }
@@ -66,11 +66,11 @@ test.each([
     configMap("grandchild", [reference(cluster, "child", { blockOwnerDeletion: true })]),
   );
   cluster.timers.pass(1_000);
-  expect(left(cluster)).toBe("child<owner grandchild<child owner");
+  expect(summarizeConfigMaps(cluster)).toBe("child<owner grandchild<child owner");
   cluster.remove(target("owner"), options);
   cluster.timers.pass(1_000);
-  expect(left(cluster)).toBe(outcome);
-  expect(cluster.defects).toEqual([]);
+  expect(summarizeConfigMaps(cluster)).toBe(outcome);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("foreground: the owner waits for a dependent that a finalizer holds", () => {
@@ -80,10 +80,10 @@ test("foreground: the owner waits for a dependent that a finalizer holds", () =>
   cluster.patch(target("child"), { metadata: { finalizers: ["example.org/hold"] } });
   cluster.remove(target("owner"), { propagationPolicy: "Foreground" });
   cluster.timers.pass(2_000);
-  expect(left(cluster)).toBe("child†<owner owner†");
+  expect(summarizeConfigMaps(cluster)).toBe("child†<owner owner†");
   cluster.patch(target("child"), { metadata: { finalizers: null } });
   cluster.timers.pass(1_000);
-  expect(left(cluster)).toBe("");
+  expect(summarizeConfigMaps(cluster)).toBe("");
 });
 
 test.each([
@@ -100,7 +100,7 @@ test.each([
     ),
   );
   cluster.timers.pass(1_000);
-  expect(left(cluster)).toBe(outcome);
+  expect(summarizeConfigMaps(cluster)).toBe(outcome);
 });
 
 test("an owner with the same name but another uid counts as missing", () => {
@@ -108,7 +108,7 @@ test("an owner with the same name but another uid counts as missing", () => {
   cluster.create(configMap("a"));
   cluster.create(configMap("child", [{ ...reference(cluster, "a"), uid: "of-an-earlier-one" }]));
   cluster.timers.pass(1_000);
-  expect(left(cluster)).toBe("a");
+  expect(summarizeConfigMaps(cluster)).toBe("a");
 });
 
 test("an owner in another namespace counts as missing", () => {
@@ -125,7 +125,7 @@ test("an object is kept while its owner's kind is unknown", () => {
     configMap("child", [{ apiVersion: "example.org/v1", kind: "Thing", name: "x", uid: "y" }]),
   );
   cluster.timers.pass(1_000);
-  expect(left(cluster)).toBe("child<x");
+  expect(summarizeConfigMaps(cluster)).toBe("child<x");
 });
 
 test("each namespace gets the default ServiceAccount and CA ConfigMap, which are recreated if deleted", () => {
@@ -153,13 +153,13 @@ test("deleting a namespace deletes its content", () => {
   cluster.remove(shop);
   cluster.timers.pass(500);
   expect(cluster.get(shop)).toBeDefined();
-  expect(briefConditions(cluster.get(shop))).toContain(
+  expect(summarizeConditions(cluster.get(shop))).toContain(
     "NamespaceContentRemaining=True SomeResourcesRemain",
   );
   cluster.timers.pass(3_000);
   expect(namesOf(cluster.list(NAMESPACES))).toEqual(["default"]);
   expect(cluster.list(PODS)).toEqual([]);
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("a finalizer blocks a namespace's deletion, and its conditions report that", () => {
@@ -214,15 +214,15 @@ test("a CRD whose names are taken waits until they are free", () => {
   const cluster = openControllerFixture();
   cluster.create(crd("foos", { shortNames: ["f"] }), crd("fobs", { shortNames: ["f"] }));
   cluster.timers.pass(1_000);
-  expect(briefConditions(cluster.get(crdTarget("foos")))).toBe(
+  expect(summarizeConditions(cluster.get(crdTarget("foos")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted",
   );
-  expect(briefConditions(cluster.get(crdTarget("fobs")))).toBe(
+  expect(summarizeConditions(cluster.get(crdTarget("fobs")))).toBe(
     "NamesAccepted=False ShortNamesConflict, Established=False NotAccepted",
   );
   cluster.remove(crdTarget("foos"));
   cluster.timers.pass(1_000);
-  expect(briefConditions(cluster.get(crdTarget("fobs")))).toBe(
+  expect(summarizeConditions(cluster.get(crdTarget("fobs")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted",
   );
 });
@@ -232,12 +232,12 @@ test("deleting a CRD deletes its objects, and waits for their finalizers", () =>
   cluster.create(crd("foos"));
   cluster.timers.pass(1_000);
   const foo = { apiVersion: "example.org/v1", kind: "Foo" };
-  const held = { name: "b", namespace: "shop", finalizers: ["example.org/hold"] };
+  const metadata = { name: "b", namespace: "shop", finalizers: ["example.org/hold"] };
   cluster.create({ ...foo, metadata: { name: "a", namespace: "shop" } });
-  cluster.create({ ...foo, metadata: held });
+  cluster.create({ ...foo, metadata });
   cluster.remove(crdTarget("foos"));
   cluster.timers.pass(1_000);
-  expect(briefConditions(cluster.get(crdTarget("foos")))).toBe(
+  expect(summarizeConditions(cluster.get(crdTarget("foos")))).toBe(
     "NamesAccepted=True NoConflicts, Established=True InitialNamesAccepted, Terminating=True InstanceDeletionInProgress",
   );
   expect(namesOf(cluster.list({ group: "example.org", plural: "foos" }))).toEqual(["b"]);
@@ -247,13 +247,13 @@ test("deleting a CRD deletes its objects, and waits for their finalizers", () =>
   );
   cluster.timers.pass(1_000);
   expect(namesOf(cluster.list(CRDS))).not.toContain("foos.example.org");
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("with the api-server scope, only the CRD controller runs", () => {
   const cluster = openControllerFixture({ scope: "api-server" });
   cluster.create(crd("foos"), pod("one"));
   cluster.timers.pass(5_000);
-  expect(briefConditions(cluster.get(crdTarget("foos")))).toContain("Established=True");
+  expect(summarizeConditions(cluster.get(crdTarget("foos")))).toContain("Established=True");
   expect(textAt(cluster.list(PODS)[0], "status", "phase")).toBe("Pending");
 });

@@ -85,7 +85,7 @@ test.each([
     .list(VOLUMES)
     .map((each) => `${textAt(each, "metadata", "name")} ${textAt(each, "status", "phase")}`);
   expect(volumes.join(", ")).toBe(after);
-  expect(cluster.defects).toEqual([]);
+  expect(cluster.internalErrors).toEqual([]);
 });
 
 test("a claim that a pod uses stays until the pod is gone", () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { excerptReport, rowsNaming } from "../../../src/demo/drift-acts.ts";
+import { excerptReport, rowsForManager } from "../../../src/demo/drift-acts.ts";
 
 const REPORT = `# Drift of example on demo
 
@@ -26,5 +26,5 @@ test("a report without a diagram is not shortened", () => {
 });
 
 test("finds the table rows that name a field manager", () => {
-  expect(rowsNaming("night-scaler", REPORT)).toEqual(["| reverted | `night-scaler` |"]);
+  expect(rowsForManager("night-scaler", REPORT)).toEqual(["| reverted | `night-scaler` |"]);
 });

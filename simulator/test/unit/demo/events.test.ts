@@ -15,19 +15,19 @@ const DB = "Deployment.apps/shop/db";
 const API = "Deployment.apps/shop/api";
 const NEXT = "5d6e7f8a9b0c1d2e3f4a5d6e7f8a9b0c1d2e3f4a";
 
-function brief(previous: StackStatus | undefined, next: StackStatus): readonly string[] {
+function summarize(previous: StackStatus | undefined, next: StackStatus): readonly string[] {
   return findEvents(previous, next).map(({ label, text }) => `${label}: ${text}`);
 }
 
-function db(written: Partial<ObjectStatus> = {}): ObjectStatus {
-  return objectStatus(DB, { version: { declared: "2.0.0", running: ["1.0.0"] }, ...written });
+function db(overrides: Partial<ObjectStatus> = {}): ObjectStatus {
+  return objectStatus(DB, { version: { declared: "2.0.0", running: ["1.0.0"] }, ...overrides });
 }
 
-function api(written: Partial<ObjectStatus> = {}): ObjectStatus {
+function api(overrides: Partial<ObjectStatus> = {}): ObjectStatus {
   return objectStatus(API, {
     tier: 1,
     version: { declared: "2.0.0", running: ["1.0.0"] },
-    ...written,
+    ...overrides,
   });
 }
 
@@ -37,12 +37,12 @@ const start = stackStatus({
     api({ version: { declared: "1.0.0", running: ["1.0.0"] } }),
   ],
 });
-const behind = blockerStatus(DB, { want: "2.0.0", have: "1.0.0" });
+const versionBlocker = blockerStatus(DB, { want: "2.0.0", have: "1.0.0" });
 const first = stackStatus({
   revision: NEXT,
   objects: [
     db({ phase: "ApplyingChanges", appliedRevision: NEXT }),
-    api({ phase: "DelayingChanges", blockers: [behind] }),
+    api({ phase: "DelayingChanges", blockers: [versionBlocker] }),
   ],
 });
 const second = stackStatus({
@@ -63,7 +63,7 @@ const last = stackStatus({
 
 test("an upgrade prints causes before effects, and each wait once", () => {
   const steps = [start, first, { ...first, writes: 5 }, second, last];
-  expect(steps.slice(1).map((step, index) => brief(steps[index], step))).toEqual([
+  expect(steps.slice(1).map((step, index) => summarize(steps[index], step))).toEqual([
     [
       "applied: Deployment/shop/db 1.0.0 → 2.0.0",
       "waits: Deployment/shop/api for Deployment/shop/db: it runs 1.0.0, 2.0.0 wanted",
@@ -79,9 +79,14 @@ test("an install prints objects that change together on one line per tier", () =
     objectStatus("Namespace/shop", { phase: "ApplyingChanges" }),
     objectStatus("Namespace/elastic", { phase: "ApplyingChanges" }),
     objectStatus("ConfigMap/shop/settings", { tier: 1, phase: "ApplyingChanges" }),
-    objectStatus(API, { tier: 2, phase: "Pending", appliedRevision: "", blockers: [behind] }),
+    objectStatus(API, {
+      tier: 2,
+      phase: "Pending",
+      appliedRevision: "",
+      blockers: [versionBlocker],
+    }),
   ];
-  expect(brief(undefined, stackStatus({ objects }))).toEqual([
+  expect(summarize(undefined, stackStatus({ objects }))).toEqual([
     "applied: Namespace/shop, Namespace/elastic",
     "applied: ConfigMap/shop/settings",
     "waits: Deployment/shop/api for Deployment/shop/db: it runs 1.0.0, 2.0.0 wanted",
@@ -90,17 +95,17 @@ test("an install prints objects that change together on one line per tier", () =
 
 test("drift is printed once, and a stall with its reason", () => {
   const drifted = { ...last, drift: [driftStatus(DB)] };
-  expect(brief(last, drifted)).toEqual([
+  expect(summarize(last, drifted)).toEqual([
     "drift: Deployment/shop/db: kubectl-edit changed spec.replicas from 3 to 5: reverted",
   ]);
-  expect(brief(drifted, { ...drifted, writes: 9 })).toEqual([]);
+  expect(summarize(drifted, { ...drifted, writes: 9 })).toEqual([]);
   const cause = { pod: "api-1", reason: "ImagePullBackOff", message: "" };
   const stalled = stackStatus({
     ...last,
     inSync: false,
     objects: [api({ phase: "Stalled", appliedRevision: NEXT, cause })],
   });
-  expect(brief(last, stalled)).toEqual([
+  expect(summarize(last, stalled)).toEqual([
     "stalled: Deployment/shop/api is not progressing: ImagePullBackOff",
   ]);
 });

@@ -30,14 +30,16 @@ function open(columns: number, palette = PLAIN): Fixture {
 
 test("in a pipe, an act is plain text that is wrapped to the width", async () => {
   const { narrator, clock, text } = open(40);
-  narrator.title("Act 1: install");
-  await narrator.say(["Watch the order in which everything goes."]);
-  narrator.command("git commit");
-  narrator.show([["db.yaml"]]);
-  narrator.mark();
+  narrator.printTitle("Act 1: install");
+  await narrator.printParagraphs(["Watch the order in which everything goes."]);
+  narrator.printCommand("git commit");
+  narrator.printLines([["db.yaml"]]);
+  narrator.resetClock();
   clock.nowMs = 1_240;
-  narrator.news([{ label: "applied", tone: "strong", text: "Namespace/shop, Namespace/elastic" }]);
-  narrator.quote("| reverted, `changed` | `Deployment.apps/shop/web` |\n");
+  narrator.printEvents([
+    { label: "applied", tone: "strong", text: "Namespace/shop, Namespace/elastic" },
+  ]);
+  narrator.printQuote("| reverted, `changed` | `Deployment.apps/shop/web` |\n");
   expect(text().split("\n")).toEqual([
     "",
     "Act 1: install",
@@ -59,8 +61,8 @@ test("in a pipe, an act is plain text that is wrapped to the width", async () =>
 
 test("the pause grows with the number of words", async () => {
   const { narrator, paused } = open(80);
-  await narrator.say(["Three short words."]);
-  await narrator.say(["Here are", "six words in two paragraphs."]);
+  await narrator.printParagraphs(["Three short words."]);
+  await narrator.printParagraphs(["Here are", "six words in two paragraphs."]);
   expect(paused[0]).toBeGreaterThan(0);
   expect((paused[1] ?? 0) / (paused[0] ?? 1)).toBeCloseTo(7 / 3);
 });
@@ -68,7 +70,7 @@ test("the pause grows with the number of words", async () => {
 test("colours come from the palette, never from the text", () => {
   const palette = choosePalette({ isTerminal: true, noColor: undefined, term: "xterm" });
   const coloured = open(80, palette);
-  coloured.narrator.news([{ label: "drift", tone: "bad", text: "\u001B[41mred" }]);
+  coloured.narrator.printEvents([{ label: "drift", tone: "bad", text: "\u001B[41mred" }]);
   expect(coloured.text()).toContain("\u001B[31mdrift");
   expect(coloured.text()).not.toContain("\u001B[41m");
 });

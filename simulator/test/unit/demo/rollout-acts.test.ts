@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { objectStatus, stackStatus } from "../../../../test/support/documents/status-builder.ts";
-import { changedLines, findAhead, raiseVersions } from "../../../src/demo/rollout-acts.ts";
+import { changedLines, findVersionSkew, raiseVersions } from "../../../src/demo/rollout-acts.ts";
 
 test("lists each changed line with its new ending", () => {
   const files = [
@@ -101,7 +101,7 @@ test.each<Row>([
       informational,
       unversioned: false,
     };
-    expect(findAhead(stackStatus({ objects }), [edge])).toEqual(
+    expect(findVersionSkew(stackStatus({ objects }), [edge])).toEqual(
       ahead ? ["Deployment.apps/shop/api"] : [],
     );
   },
@@ -110,5 +110,5 @@ test.each<Row>([
 test("an edge to a target outside the stack is ignored", () => {
   const kind = { gate: "lockstep", origin: "", informational: false, unversioned: false };
   const edge = { from: "A/a", to: "B/b", ...kind };
-  expect(findAhead(stackStatus(), [edge])).toEqual([]);
+  expect(findVersionSkew(stackStatus(), [edge])).toEqual([]);
 });

@@ -1,6 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { objectAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
-import { changed, openWorld, prepared, storeNew, validationErrorsOf, write } from "./kind-bench.ts";
+import {
+  prepareUpdate,
+  openClusterContext,
+  prepareCreate,
+  storeNew,
+  validationErrorsOf,
+  buildObject,
+} from "./kind-bench.ts";
 
 describe("a Service", () => {
   const ports = [{ port: 80 }];
@@ -17,45 +24,47 @@ describe("a Service", () => {
     ],
     [{ ports, clusterIP: "10.0.0.5" }, { clusterIPs: ["10.0.0.5"] }],
   ])("%j gets %j", (spec, expected) => {
-    expect(prepared(write("v1 Service", { spec }))["spec"]).toMatchObject(expected);
+    expect(prepareCreate(buildObject("v1 Service", { spec }))["spec"]).toMatchObject(expected);
   });
 
   test("gets a unique cluster IP", () => {
-    const world = openWorld();
-    const given = ["a", "b", "c", "d"].map((name) => {
-      const service = storeNew(write("v1 Service", { spec: { ports } }, name), world);
+    const context = openClusterContext();
+    const allocated = ["a", "b", "c", "d"].map((name) => {
+      const service = storeNew(buildObject("v1 Service", { spec: { ports } }, name), context);
       return textAt(service, "spec", "clusterIP") ?? "";
     });
-    expect(new Set(given).size).toBe(4);
-    expect(given.every((each) => /^10\.0\.0\.\d+$/.test(each))).toBe(true);
+    expect(new Set(allocated).size).toBe(4);
+    expect(allocated.every((each) => /^10\.0\.0\.\d+$/.test(each))).toBe(true);
   });
 
   test("cannot use another Service's cluster IP or node port", () => {
-    const world = openWorld();
+    const context = openClusterContext();
     const spec = {
       type: "NodePort",
       clusterIP: "10.0.0.5",
       ports: [{ port: 80, nodePort: 30_001 }],
     };
-    storeNew(write("v1 Service", { spec }, "a"), world);
-    expect(validationErrorsOf(write("v1 Service", { spec }, "b"), world)).toEqual([
+    storeNew(buildObject("v1 Service", { spec }, "a"), context);
+    expect(validationErrorsOf(buildObject("v1 Service", { spec }, "b"), context)).toEqual([
       'spec.clusterIPs: Invalid value: ["10.0.0.5"]: failed to allocate IP 10.0.0.5: provided IP is already allocated',
     ]);
     expect(
       validationErrorsOf(
-        write("v1 Service", { spec: { ...spec, clusterIP: "10.0.0.6" } }, "b"),
-        world,
+        buildObject("v1 Service", { spec: { ...spec, clusterIP: "10.0.0.6" } }, "b"),
+        context,
       ),
     ).toEqual(["spec.ports[0].nodePort: Invalid value: 30001: provided port is already allocated"]);
-    expect(validationErrorsOf(write("v1 Service", { spec }, "a"), world)).toEqual([]);
+    expect(validationErrorsOf(buildObject("v1 Service", { spec }, "a"), context)).toEqual([]);
   });
 
   test("shares a node port between protocols", () => {
-    const two = [
+    const twoPorts = [
       { port: 53, name: "a" },
       { port: 53, name: "b", protocol: "UDP" },
     ];
-    const spec = prepared(write("v1 Service", { spec: { type: "NodePort", ports: two } }));
+    const spec = prepareCreate(
+      buildObject("v1 Service", { spec: { type: "NodePort", ports: twoPorts } }),
+    );
     const [a, b] = [0, 1].map((index) => valueAt(spec, "spec", "ports", index, "nodePort"));
     expect(a).toBe(b);
     expect(a).toBeGreaterThan(30_085);
@@ -72,52 +81,64 @@ describe("a Service", () => {
       { externalName: "a.b", type: "ExternalName", sessionAffinity: "None" },
     ],
   ])("after %j has %j", (change, expected) => {
-    const live = prepared(write("v1 Service", { spec: { ports, clusterIP: "10.0.0.5" } }));
-    expect(changed(live, { spec: change })["spec"]).toMatchObject(expected);
+    const live = prepareCreate(
+      buildObject("v1 Service", { spec: { ports, clusterIP: "10.0.0.5" } }),
+    );
+    expect(prepareUpdate(live, { spec: change })["spec"]).toMatchObject(expected);
   });
 
   test("loses its node ports when its type changes", () => {
-    const live = prepared(write("v1 Service", { spec: { type: "NodePort", ports } }));
-    const spec = objectAt(changed(live, { spec: { type: "ClusterIP" } }), "spec");
+    const live = prepareCreate(buildObject("v1 Service", { spec: { type: "NodePort", ports } }));
+    const spec = objectAt(prepareUpdate(live, { spec: { type: "ClusterIP" } }), "spec");
     expect(spec).not.toHaveProperty("externalTrafficPolicy");
     expect(spec?.["ports"]).toEqual([{ port: 80, protocol: "TCP", targetPort: 80 }]);
   });
 
   test("keeps a node port while the port's name is unchanged", () => {
-    const live = prepared(
-      write("v1 Service", { spec: { type: "NodePort", ports: [{ name: "http", port: 80 }] } }),
+    const live = prepareCreate(
+      buildObject("v1 Service", {
+        spec: { type: "NodePort", ports: [{ name: "http", port: 80 }] },
+      }),
     );
-    const given = valueAt(live, "spec", "ports", 0, "nodePort");
-    const moved = changed(live, { spec: { ports: [{ name: "http", port: 81 }] } });
-    const renamed = changed(live, { spec: { ports: [{ name: "web", port: 80 }] } });
-    expect(valueAt(moved, "spec", "ports", 0, "nodePort")).toBe(given);
-    expect(valueAt(renamed, "spec", "ports", 0, "nodePort")).not.toBe(given);
+    const allocated = valueAt(live, "spec", "ports", 0, "nodePort");
+    const moved = prepareUpdate(live, { spec: { ports: [{ name: "http", port: 81 }] } });
+    const renamed = prepareUpdate(live, { spec: { ports: [{ name: "web", port: 80 }] } });
+    expect(valueAt(moved, "spec", "ports", 0, "nodePort")).toBe(allocated);
+    expect(valueAt(renamed, "spec", "ports", 0, "nodePort")).not.toBe(allocated);
   });
 
   test("does not share node ports that an update allocates", () => {
-    const live = prepared(write("v1 Service", { spec: { ports } }));
-    const two = [
+    const live = prepareCreate(buildObject("v1 Service", { spec: { ports } }));
+    const twoPorts = [
       { port: 53, name: "a" },
       { port: 53, name: "b", protocol: "UDP" },
     ];
-    const next = changed(live, { spec: { type: "NodePort", ports: two } });
+    const next = prepareUpdate(live, { spec: { type: "NodePort", ports: twoPorts } });
     const [a, b] = [0, 1].map((index) => valueAt(next, "spec", "ports", index, "nodePort"));
     expect(a).not.toBe(b);
   });
 
   test("gets an internal error for a duplicate node port", () => {
-    const live = prepared(write("v1 Service", { spec: { type: "NodePort", ports } }));
-    const two = ["a", "b"].map((name, index) => ({ port: 80 + index, name, nodePort: 30_500 }));
-    expect(() => changed(live, { spec: { ports: two } })).toThrow(
+    const live = prepareCreate(buildObject("v1 Service", { spec: { type: "NodePort", ports } }));
+    const twoPorts = ["a", "b"].map((name, index) => ({
+      port: 80 + index,
+      name,
+      nodePort: 30_500,
+    }));
+    expect(() => prepareUpdate(live, { spec: { ports: twoPorts } })).toThrow(
       "duplicate nodePort: {TCP 30500}",
     );
   });
 
   test("loses explicit node ports when it stops being a LoadBalancer without allocation", () => {
-    const own = { name: "a", port: 80, nodePort: 30_500 };
-    const spec = { type: "LoadBalancer", allocateLoadBalancerNodePorts: false, ports: [own] };
-    const live = prepared(write("v1 Service", { spec }));
-    const next = changed(live, { spec: { type: "ClusterIP" } });
+    const explicitPort = { name: "a", port: 80, nodePort: 30_500 };
+    const spec = {
+      type: "LoadBalancer",
+      allocateLoadBalancerNodePorts: false,
+      ports: [explicitPort],
+    };
+    const live = prepareCreate(buildObject("v1 Service", { spec }));
+    const next = prepareUpdate(live, { spec: { type: "ClusterIP" } });
     expect(objectAt(next, "spec", "ports", 0)).not.toHaveProperty("nodePort");
   });
 });

@@ -78,9 +78,9 @@ describe("the built-in kinds", () => {
     ["apps/v1 deployments", "Deployment [deploy] namespaced: scale status"],
     ["batch/v1 cronjobs", "CronJob [cj] namespaced: status"],
     ["coordination.k8s.io/v1 leases", "Lease [] namespaced: "],
-  ])("%s: %s", (path, brief) => {
+  ])("%s: %s", (path, summarize) => {
     const resource = catalogue.resources().find((each) => pathOf(each) === path);
-    expect(resource === undefined ? "-" : briefResource(resource)).toBe(brief);
+    expect(resource === undefined ? "-" : briefResource(resource)).toBe(summarize);
   });
 
   test("are found by their kind", () => {
@@ -148,11 +148,11 @@ describe("custom resources", () => {
   store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions }));
   const catalogue = openCatalogue(store);
   const found = catalogue.find({ group: "a.b", version: "v1", plural: "foos" });
-  const world = {
+  const context = {
     store,
     catalogue,
     now: () => 0,
-    randomText: () => "",
+    randomString: () => "",
     newUid: () => "",
   };
 
@@ -164,11 +164,11 @@ describe("custom resources", () => {
   });
 
   test("have no status when they are new", () => {
-    expect(found?.strategy.prepareCreate({ status: { a: 1 } }, world)).toEqual({});
+    expect(found?.strategy.prepareCreate({ status: { a: 1 } }, context)).toEqual({});
   });
 
   test("are checked by their schema", () => {
-    const faults = found?.strategy.validate({ spec: { size: 5 } }, world);
-    expect(faults?.map((each) => each.field)).toEqual(["spec.size"]);
+    const fieldErrors = found?.strategy.validate({ spec: { size: 5 } }, context);
+    expect(fieldErrors?.map((each) => each.field)).toEqual(["spec.size"]);
   });
 });

@@ -3,7 +3,7 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 import { StatusError } from "../../../src/base/status-error.ts";
 import { customStrategy } from "../../../src/kinds/custom-resources.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
-import { openWorld } from "../requests/cluster-context.ts";
+import { openClusterContext } from "../requests/cluster-context.ts";
 
 /** A short time limit, for the cases that exceed it. */
 const SHORT_MS = 100;
@@ -12,13 +12,15 @@ const SLOW =
   "504 the embedded cluster gave up: this object, or a schema with such patterns or defaults, takes it too long";
 
 /** The result of defaulting and validating an object whose `spec` has this schema. */
-function brief(spec: JsonObject, value: Json, timeMsMax: number | undefined): string {
+function summarize(spec: JsonObject, value: Json, timeMsMax: number | undefined): string {
   const schema = schemaOfCrd({ type: "object", properties: { spec } });
   const kind = { group: "x.io", version: "v1", kind: "X", isNamespaced: true, hasStatus: false };
   const strategy = customStrategy({ ...kind, schema }, timeMsMax);
   try {
     const object = strategy.setDefaults({ spec: value });
-    return strategy.validate(object, openWorld()).length === 0 ? JSON.stringify(object) : "faults";
+    return strategy.validate(object, openClusterContext()).length === 0
+      ? JSON.stringify(object)
+      : "faults";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     return `${String(error.code)} ${error.message}`;
@@ -33,5 +35,5 @@ test.each([
   // JavaScript backtracks 2^60 times, where Go takes linear time.
   [`${"a".repeat(60)}!`, SHORT_MS, SLOW],
 ])("matching a pattern against %s does not block the server", (value, timeMsMax, expected) => {
-  expect(brief(PATTERN, value, timeMsMax)).toBe(expected);
+  expect(summarize(PATTERN, value, timeMsMax)).toBe(expected);
 });

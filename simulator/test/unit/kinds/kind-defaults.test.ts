@@ -5,7 +5,7 @@ import {
   type Step,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { defaulted, write } from "./kind-bench.ts";
+import { withDefaults, buildObject } from "./kind-bench.ts";
 
 /** The kind, the input, a field path, and the expected value there. */
 type Row = readonly [string, JsonObject, readonly Step[], Json | undefined];
@@ -172,14 +172,14 @@ describe("defaults by kind", () => {
   test.each(rows.map((row) => ({ title: JSON.stringify(row).slice(0, 100), row })))(
     "$title",
     ({ row: [kind, parts, path, value] }) => {
-      expect(valueAt(defaulted(write(kind, parts)), ...path)).toEqual(value);
+      expect(valueAt(withDefaults(buildObject(kind, parts)), ...path)).toEqual(value);
     },
   );
 
   test("are idempotent", () => {
     for (const [kind, parts] of rows) {
-      const once = defaulted(write(kind, parts));
-      expect(defaulted(once)).toEqual(once);
+      const once = withDefaults(buildObject(kind, parts));
+      expect(withDefaults(once)).toEqual(once);
     }
   });
 });

@@ -1,19 +1,21 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
-import { defaulted, write } from "./kind-bench.ts";
+import { withDefaults, buildObject } from "./kind-bench.ts";
 
 const CONTAINER = { name: "c", image: "a:1" };
 
 function containerIn(spec: JsonObject, kind = "v1 Pod"): JsonObject[string] | undefined {
   const parts = kind === "v1 Pod" ? { spec } : { spec: { template: { spec } } };
-  const object = defaulted(write(kind, parts));
+  const object = withDefaults(buildObject(kind, parts));
   const root = kind === "v1 Pod" ? ["spec"] : ["spec", "template", "spec"];
   return valueAt(object, ...root, "containers", 0);
 }
 
 describe("defaults of a pod", () => {
   test("match the real server's", () => {
-    expect(defaulted(write("v1 Pod", { spec: { containers: [CONTAINER] } }))["spec"]).toEqual({
+    expect(
+      withDefaults(buildObject("v1 Pod", { spec: { containers: [CONTAINER] } }))["spec"],
+    ).toEqual({
       containers: [
         {
           name: "c",
@@ -79,8 +81,8 @@ describe("defaults of a pod", () => {
     ];
     const initContainers = [{ name: "i", resources: { requests: { cpu: "1" } } }];
     const limits = { cpu: "2", "ephemeral-storage": "1", "hugepages-2Mi": "4Mi", memory: "1Gi" };
-    const pod = defaulted(
-      write("v1 Pod", { spec: { containers, initContainers, resources: { limits } } }),
+    const pod = withDefaults(
+      buildObject("v1 Pod", { spec: { containers, initContainers, resources: { limits } } }),
     );
     expect(valueAt(pod, "spec", "resources", "requests")).toEqual({
       cpu: "1",
@@ -93,7 +95,7 @@ describe("defaults of a pod", () => {
     ["v1 Pod", { serviceAccount: "a" }, "a a"],
     ["v1 Pod", { serviceAccount: "a", serviceAccountName: "b" }, "b b"],
   ])("%s: serviceAccount follows serviceAccountName", (kind, spec, names) => {
-    const object = defaulted(write(kind, { spec }));
+    const object = withDefaults(buildObject(kind, { spec }));
     const fields = ["serviceAccountName", "serviceAccount"];
     expect(fields.map((field) => textAt(object, "spec", field)).join(" ")).toBe(names);
   });

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { updateErrorsOf, write } from "./kind-bench.ts";
+import { updateErrorsOf, buildObject } from "./kind-bench.ts";
 
-const POD = write("v1 Pod", {
+const POD = buildObject("v1 Pod", {
   spec: {
     containers: [{ name: "a", image: "a:1" }],
     automountServiceAccountToken: false,
@@ -10,7 +10,7 @@ const POD = write("v1 Pod", {
     schedulingGates: [{ name: "example.com/wait" }],
   },
 });
-const ELSE = "spec: Forbidden: pod updates may not change fields …";
+const OTHER_FIELDS_ERROR = "spec: Forbidden: pod updates may not change fields …";
 
 test.each<[JsonObject, readonly string[]]>([
   [{ activeDeadlineSeconds: 10 }, []],
@@ -22,7 +22,7 @@ test.each<[JsonObject, readonly string[]]>([
     { activeDeadlineSeconds: null, hostname: "h" },
     [
       "spec.activeDeadlineSeconds: Invalid value: null: must not update from a positive integer to nil value",
-      ELSE,
+      OTHER_FIELDS_ERROR,
     ],
   ],
   [{ schedulingGates: null }, []],
@@ -38,6 +38,6 @@ test.each<[JsonObject, readonly string[]]>([
   ],
   [{ containers: [{ name: "a", image: "b:2" }] }, []],
 ])("validates the pod spec update %j", (spec, expected) => {
-  const faults = updateErrorsOf(POD, { spec });
-  expect(faults.map((each) => each.replace(/ other than .*$/, " …"))).toEqual(expected);
+  const fieldErrors = updateErrorsOf(POD, { spec });
+  expect(fieldErrors.map((each) => each.replace(/ other than .*$/, " …"))).toEqual(expected);
 });

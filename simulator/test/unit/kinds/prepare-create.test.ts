@@ -5,9 +5,15 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { changed, openWorld, prepared, storeNew, write } from "./kind-bench.ts";
+import {
+  prepareUpdate,
+  openClusterContext,
+  prepareCreate,
+  storeNew,
+  buildObject,
+} from "./kind-bench.ts";
 
-const COUNT = "deprecated.daemonset.template.generation";
+const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
 const CONTAINER = { name: "c", image: "a:1" };
 
@@ -18,12 +24,12 @@ const MOUNT = {
 };
 
 function pod(spec: JsonObject = {}): JsonObject {
-  return write("v1 Pod", { spec: { containers: [CONTAINER], ...spec } });
+  return buildObject("v1 Pod", { spec: { containers: [CONTAINER], ...spec } });
 }
 
 describe("a new pod", () => {
   test("gets a service account with its token, tolerations, a priority and its first status", () => {
-    const { spec, status } = prepared(pod(), openWorld());
+    const { spec, status } = prepareCreate(pod(), openClusterContext());
     const { containers, volumes, ...rest } = objectAt(spec) ?? {};
     expect(valueAt(containers, 0, "volumeMounts")).toEqual([MOUNT]);
     expect(valueAt(volumes, 0, "name")).toBe(MOUNT.name);
@@ -54,23 +60,23 @@ describe("a new pod", () => {
   });
 
   test("gets no token if it or its service account disables automounting", () => {
-    const world = openWorld();
+    const context = openClusterContext();
     storeNew(
-      write(
+      buildObject(
         "v1 ServiceAccount",
         { automountServiceAccountToken: false, imagePullSecrets: [{ name: "pull" }] },
         "quiet",
       ),
-      world,
+      context,
     );
-    const quiet = prepared(pod({ serviceAccountName: "quiet" }), world);
-    expect(valueAt(quiet, "spec", "volumes")).toBeUndefined();
-    expect(valueAt(quiet, "spec", "imagePullSecrets")).toEqual([{ name: "pull" }]);
-    const loud = prepared(
+    const withoutToken = prepareCreate(pod({ serviceAccountName: "quiet" }), context);
+    expect(valueAt(withoutToken, "spec", "volumes")).toBeUndefined();
+    expect(valueAt(withoutToken, "spec", "imagePullSecrets")).toEqual([{ name: "pull" }]);
+    const withToken = prepareCreate(
       pod({ serviceAccountName: "quiet", automountServiceAccountToken: true }),
-      world,
+      context,
     );
-    expect(valueAt(loud, "spec", "volumes", 0, "name")).toBe("kube-api-access-aaaa1");
+    expect(valueAt(withToken, "spec", "volumes", 0, "name")).toBe("kube-api-access-aaaa1");
   });
 
   test.each([
@@ -91,16 +97,20 @@ describe("a new pod", () => {
       'pods "x" is forbidden: pod rejected: RuntimeClass "nope" not found',
     ],
   ])("with %j is rejected", (spec, message) => {
-    expect(() => prepared(pod(spec))).toThrow(message);
+    expect(() => prepareCreate(pod(spec))).toThrow(message);
   });
 
   test("has the priority of its class", () => {
-    const world = openWorld();
+    const context = openClusterContext();
     storeNew(
-      write("scheduling.k8s.io/v1 PriorityClass", { value: 7, preemptionPolicy: "Never" }, "high"),
-      world,
+      buildObject(
+        "scheduling.k8s.io/v1 PriorityClass",
+        { value: 7, preemptionPolicy: "Never" },
+        "high",
+      ),
+      context,
     );
-    const spec = valueAt(prepared(pod({ priorityClassName: "high" }), world), "spec");
+    const spec = valueAt(prepareCreate(pod({ priorityClassName: "high" }), context), "spec");
     expect(spec).toMatchObject({
       priority: 7,
       preemptionPolicy: "Never",
@@ -119,12 +129,12 @@ describe("a new pod", () => {
       image: "a",
       resources: each,
     }));
-    expect(valueAt(prepared(pod({ containers })), "status", "qosClass")).toBe(quality);
+    expect(valueAt(prepareCreate(pod({ containers })), "status", "qosClass")).toBe(quality);
   });
 
   test("keeps the fields set by admission when an update omits them", () => {
-    const live = prepared(pod());
-    const next = changed(live, { spec: { priority: null, preemptionPolicy: null } });
+    const live = prepareCreate(pod());
+    const next = prepareUpdate(live, { spec: { priority: null, preemptionPolicy: null } });
     expect(valueAt(next, "spec")).toMatchObject({
       priority: 0,
       preemptionPolicy: "PreemptLowerPriority",
@@ -161,13 +171,13 @@ describe("other new objects", () => {
     ],
   ] as const)("%s has %j: %j", (kind, path, value) => {
     const status = { conditions: [{ type: "Sent", status: "True" }] };
-    const sent = kind === "v1 Node" ? {} : { status };
-    expect(valueAt(prepared(write(kind, sent)), ...path)).toEqual(value);
+    const fields = kind === "v1 Node" ? {} : { status };
+    expect(valueAt(prepareCreate(buildObject(kind, fields)), ...path)).toEqual(value);
   });
 
   test("a Job selects its own pods", () => {
     const spec = { template: { metadata: { labels: { a: "b" } } } };
-    const job = prepared(write("batch/v1 Job", { spec }));
+    const job = prepareCreate(buildObject("batch/v1 Job", { spec }));
     const labels = {
       "batch.kubernetes.io/controller-uid": "uid",
       "batch.kubernetes.io/job-name": "x",
@@ -180,12 +190,14 @@ describe("other new objects", () => {
     });
     expect(valueAt(job, "spec", "template", "metadata", "labels")).toEqual(labels);
     expect(valueAt(job, "metadata", "labels")).toEqual(labels);
-    const own = prepared(write("batch/v1 Job", { metadata: { labels: { z: "z" } }, spec }));
-    expect(valueAt(own, "metadata", "labels")).toEqual({ z: "z" });
+    const labelledJob = prepareCreate(
+      buildObject("batch/v1 Job", { metadata: { labels: { z: "z" } }, spec }),
+    );
+    expect(valueAt(labelledJob, "metadata", "labels")).toEqual({ z: "z" });
   });
 
   test("a claim without a class gets the newest default class", () => {
-    const world = openWorld();
+    const context = openClusterContext();
     const annotations = { "storageclass.kubernetes.io/is-default-class": "true" };
     for (const [name, creationTimestamp] of [
       ["new", "2026-01-02T00:00:00Z"],
@@ -197,24 +209,26 @@ describe("other new objects", () => {
         name: name ?? "",
       };
       storeNew(
-        write("storage.k8s.io/v1 StorageClass", { metadata, provisioner: "a" }, name),
-        world,
+        buildObject("storage.k8s.io/v1 StorageClass", { metadata, provisioner: "a" }, name),
+        context,
       );
     }
-    const chosen = [{}, { storageClassName: "" }, { storageClassName: "own" }].map((spec) => {
-      const claim = prepared(write("v1 PersistentVolumeClaim", { spec }), world);
+    const classNames = [{}, { storageClassName: "" }, { storageClassName: "own" }].map((spec) => {
+      const claim = prepareCreate(buildObject("v1 PersistentVolumeClaim", { spec }), context);
       return valueAt(claim, "spec", "storageClassName");
     });
-    expect(chosen).toEqual(["new", "", "own"]);
+    expect(classNames).toEqual(["new", "", "own"]);
   });
 
   test("a DaemonSet counts the changes of its template", () => {
-    const live = prepared(write("apps/v1 DaemonSet", {}));
+    const live = prepareCreate(buildObject("apps/v1 DaemonSet", {}));
     const counts = [
       { spec: { minReadySeconds: 1 } },
       { spec: { template: { metadata: { labels: { a: "b" } } } } },
       { metadata: { annotations: null } },
-    ].map((change) => textAt(changed(live, change), "metadata", "annotations", COUNT));
+    ].map((change) =>
+      textAt(prepareUpdate(live, change), "metadata", "annotations", TEMPLATE_GENERATION),
+    );
     expect(counts).toEqual(["1", "2", "1"]);
   });
 
@@ -223,12 +237,12 @@ describe("other new objects", () => {
       { name: "v1", storage: true },
       { name: "v2", storage: false },
     ];
-    const live = prepared(
-      write("apiextensions.k8s.io/v1 CustomResourceDefinition", { spec: { versions } }),
+    const live = prepareCreate(
+      buildObject("apiextensions.k8s.io/v1 CustomResourceDefinition", { spec: { versions } }),
     );
     const moved = versions.map((each) => ({ ...each, storage: !each.storage }));
     expect(
-      valueAt(changed(live, { spec: { versions: moved } }), "status", "storedVersions"),
+      valueAt(prepareUpdate(live, { spec: { versions: moved } }), "status", "storedVersions"),
     ).toEqual(["v1", "v2"]);
   });
 });

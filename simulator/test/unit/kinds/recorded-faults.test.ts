@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/model/object/json.ts";
-import { updateErrorsOf, validationErrorsOf, write } from "./kind-bench.ts";
+import { updateErrorsOf, validationErrorsOf, buildObject } from "./kind-bench.ts";
 
 /**
  * Validation errors recorded from kube-apiserver 1.34 with `dryRun=All`. Syntax explanations and
@@ -20,7 +20,7 @@ function recorded(file: string): readonly JsonObject[] {
   return lines.map((line): unknown => JSON.parse(line)).filter(isJsonObject);
 }
 
-function brief(row: JsonObject): string {
+function summarize(row: JsonObject): string {
   return JSON.stringify(row["change"] ?? row["parts"]).slice(0, 120);
 }
 
@@ -29,13 +29,15 @@ describe("create errors match the real server's", () => {
   const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
 
   test.each(kinds)("%s", (kind) => {
-    const own = rows.filter((each) => each["kind"] === kind);
-    const expected = own.map((row) => [brief(row), listAt(row, "faults")]);
-    const found = own.map((row) => [
-      brief(row),
-      validationErrorsOf(write(kind, objectAt(row, "parts") ?? {}, textAt(row, "name") ?? "x")),
+    const kindRows = rows.filter((each) => each["kind"] === kind);
+    const expected = kindRows.map((row) => [summarize(row), listAt(row, "faults")]);
+    const actual = kindRows.map((row) => [
+      summarize(row),
+      validationErrorsOf(
+        buildObject(kind, objectAt(row, "parts") ?? {}, textAt(row, "name") ?? "x"),
+      ),
     ]);
-    expect(found).toEqual(expected);
+    expect(actual).toEqual(expected);
   });
 });
 
@@ -44,12 +46,15 @@ describe("update errors match the real server's", () => {
   const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
 
   test.each(kinds)("%s", (kind) => {
-    const own = rows.filter((each) => each["kind"] === kind);
-    const expected = own.map((row) => [brief(row), listAt(row, "faults")]);
-    const found = own.map((row) => [
-      brief(row),
-      updateErrorsOf(write(kind, objectAt(row, "parts") ?? {}), objectAt(row, "change") ?? {}),
+    const kindRows = rows.filter((each) => each["kind"] === kind);
+    const expected = kindRows.map((row) => [summarize(row), listAt(row, "faults")]);
+    const actual = kindRows.map((row) => [
+      summarize(row),
+      updateErrorsOf(
+        buildObject(kind, objectAt(row, "parts") ?? {}),
+        objectAt(row, "change") ?? {},
+      ),
     ]);
-    expect(found).toEqual(expected);
+    expect(actual).toEqual(expected);
   });
 });

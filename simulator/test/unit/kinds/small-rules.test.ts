@@ -49,8 +49,8 @@ test.each([
   ["0 0 0 * *", "beginning of range (0) below minimum (1): 0"],
   ["5-1 * * * *", "beginning of range (5) beyond end of range (1): 5-1"],
   ["* * * * mon-fri", undefined],
-])("the schedule %s: %s", (schedule, fault) => {
-  expect(scheduleError(schedule)).toBe(fault);
+])("the schedule %s: %s", (schedule, fieldError) => {
+  expect(scheduleError(schedule)).toBe(fieldError);
 });
 
 test("a very long duration is rejected without backtracking", () => {

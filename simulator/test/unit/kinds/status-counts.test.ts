@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { statusErrors } from "../../../src/kinds/cluster/status-checks.ts";
 
-const OVER = "cannot be greater than status.replicas";
+const EXCEEDS_REPLICAS = "cannot be greater than status.replicas";
 
 test.each<[string, JsonObject, readonly string[]]>([
   ["Deployment.apps", { replicas: 3, readyReplicas: 2, availableReplicas: 2 }, []],
-  ["Deployment.apps", { readyReplicas: 1 }, [`status.readyReplicas ${OVER}`]],
+  ["Deployment.apps", { readyReplicas: 1 }, [`status.readyReplicas ${EXCEEDS_REPLICAS}`]],
   [
     "Deployment.apps",
     { replicas: 3, readyReplicas: 1, availableReplicas: 2 },
@@ -17,7 +17,11 @@ test.each<[string, JsonObject, readonly string[]]>([
     { replicas: 3, readyReplicas: 1, availableReplicas: 2 },
     ["status.availableReplicas cannot be greater than status.readyReplicas"],
   ],
-  ["ReplicaSet.apps", { fullyLabeledReplicas: 1 }, [`status.fullyLabeledReplicas ${OVER}`]],
+  [
+    "ReplicaSet.apps",
+    { fullyLabeledReplicas: 1 },
+    [`status.fullyLabeledReplicas ${EXCEEDS_REPLICAS}`],
+  ],
   [
     "ReplicaSet.apps",
     { observedGeneration: -1 },
@@ -31,6 +35,6 @@ test.each<[string, JsonObject, readonly string[]]>([
   ],
   ["ConfigMap", { replicas: -1 }, []],
 ])("%s %j: %j", (kind, status, expected) => {
-  const faults = statusErrors(kind, { status });
-  expect(faults.map(({ field, detail }) => `${field} ${detail}`)).toEqual(expected);
+  const fieldErrors = statusErrors(kind, { status });
+  expect(fieldErrors.map(({ field, detail }) => `${field} ${detail}`)).toEqual(expected);
 });

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { podWarnings } from "../../../src/kinds/admission/pod-warnings.ts";
-import { prepared, warningsOfWrite, write } from "./kind-bench.ts";
+import { prepareCreate, warningsOfWrite, buildObject } from "./kind-bench.ts";
 
-const TWICE = { name: "a", image: "a", env: [{ name: "A" }, { name: "B" }, { name: "A" }] };
-const HIDES =
+const DUPLICATE_ENV = { name: "a", image: "a", env: [{ name: "A" }, { name: "B" }, { name: "A" }] };
+const DUPLICATE_ENV_WARNING =
   'containers[0].env[2]: hides previous definition of "A", which may be dropped when using apply';
 
 test.each<[JsonObject, string]>([
-  [{ containers: [TWICE] }, `spec.${HIDES}`],
+  [{ containers: [DUPLICATE_ENV] }, `spec.${DUPLICATE_ENV_WARNING}`],
   [
     { containers: [{ name: "a", resources: { limits: { memory: "1500m", cpu: "100m" } } }] },
     'spec.containers[0].resources.limits[memory]: fractional byte value "1500m" is invalid, must be an integer',
@@ -46,10 +46,10 @@ test("each pair of duplicate ports gets a warning", () => {
 
 test("a Deployment gets template warnings when anything but its labels changes", () => {
   const selector = { matchLabels: { app: "x" } };
-  const template = { metadata: { labels: { app: "x" } }, spec: { containers: [TWICE] } };
-  const live = prepared(write("apps/v1 Deployment", { spec: { selector, template } }));
-  const seen = [`spec.template.spec.${HIDES}`];
-  expect(warningsOfWrite(live, undefined)).toEqual(seen);
+  const template = { metadata: { labels: { app: "x" } }, spec: { containers: [DUPLICATE_ENV] } };
+  const live = prepareCreate(buildObject("apps/v1 Deployment", { spec: { selector, template } }));
+  const expected = [`spec.template.spec.${DUPLICATE_ENV_WARNING}`];
+  expect(warningsOfWrite(live, undefined)).toEqual(expected);
   expect(warningsOfWrite(live, live)).toEqual([]);
   const metadata = objectAt(live, "metadata");
   expect(warningsOfWrite({ ...live, metadata: { ...metadata, labels: { a: "1" } } }, live)).toEqual(
@@ -57,7 +57,7 @@ test("a Deployment gets template warnings when anything but its labels changes",
   );
   expect(
     warningsOfWrite({ ...live, metadata: { ...metadata, annotations: { a: "1" } } }, live),
-  ).toEqual(seen);
+  ).toEqual(expected);
 });
 
 test.each<[string, JsonObject, string]>([
@@ -87,5 +87,5 @@ test.each<[string, JsonObject, string]>([
     "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended: [must not contain dots]",
   ],
 ])("%s %j warns: %s", (kind, parts, warning) => {
-  expect(warningsOfWrite(write(kind, parts), undefined)).toEqual([warning]);
+  expect(warningsOfWrite(buildObject(kind, parts), undefined)).toEqual([warning]);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { setText, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
+import { formatPaths, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { compareValues } from "../../../src/ownership/values/comparison.ts";
 
 const { schema } = WIDGET;
@@ -100,7 +100,7 @@ describe("compareValues", () => {
     },
   ])("$what: $out", ({ live, next, out }) => {
     const found = compareValues({ spec: live }, { spec: next }, schema);
-    const texts = [found.added, found.modified, found.removed].map(setText);
+    const texts = [found.added, found.modified, found.removed].map(formatPaths);
     const marked = texts.flatMap((text, index) =>
       text === "" ? [] : text.split(" ").map((path) => `${"+~-"[index] ?? ""}${path}`),
     );

@@ -10,7 +10,7 @@ import type { StatusError } from "../../../src/base/status-error.ts";
 
 describe("conflicts", () => {
   test("a single conflict is reported on one line", () => {
-    const error = refusalOf(updated("u", { title: "1" }), applied("a", { title: "2" }));
+    const error = errorOf(updated("u", { title: "1" }), applied("a", { title: "2" }));
     expect(error?.code).toBe(409);
     expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.title`,
@@ -21,7 +21,7 @@ describe("conflicts", () => {
   });
 
   test("several conflicts are grouped by manager, with each level before its children", () => {
-    const error = refusalOf(
+    const error = errorOf(
       applied("a", { items: [{ name: "a", value: "1" }], title: "1" }),
       applied("b", { title: "1" }),
       { by: "s", update: { metadata: { labels: { l: "1" } } }, subresource: "status" },
@@ -46,7 +46,7 @@ describe("conflicts", () => {
 
   test("removing a shared field, or changing one's own, is not a conflict", () => {
     expect(
-      refusalOf(
+      errorOf(
         applied("a", { title: "1", list: ["a"] }),
         applied("b", { title: "1" }),
         applied("a", { list: ["b"] }),
@@ -55,7 +55,7 @@ describe("conflicts", () => {
   });
 
   test("a duplicate live item conflicts as a whole", () => {
-    const error = refusalOf(
+    const error = errorOf(
       updated("u", { items: [{ name: "a", value: "1" }, { name: "a" }] }),
       applied("a", { items: [{ name: "a", value: "1" }] }),
     );
@@ -73,6 +73,6 @@ function updated(by: string, spec: Json): Write {
   return { by, update: { spec } };
 }
 
-function refusalOf(...writes: readonly Write[]): StatusError | undefined {
+function errorOf(...writes: readonly Write[]): StatusError | undefined {
   return runWrites(WIDGET, writes).error;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { setText, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
-import { ownedSet } from "../../../src/ownership/values/field-sets.ts";
+import { formatPaths, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
+import { toFieldSet } from "../../../src/ownership/values/field-sets.ts";
 
 const { schema } = WIDGET;
 
@@ -66,7 +66,7 @@ describe("ownedSet", () => {
       out: `.mixed.a .mixed.other .mixed.other.y .mixed.tags[="x"]`,
     },
   ])("$what: $out", ({ spec, out }) => {
-    const set = ownedSet({ spec }, schema);
-    expect(setText(set)).toBe(out);
+    const set = toFieldSet({ spec }, schema);
+    expect(formatPaths(set)).toBe(out);
   });
 });

@@ -194,25 +194,25 @@ describe("an invalid apply", () => {
       out: "400 Incorrect version specified in apply patch. Specified patch version: test.dev/v2, expected: test.dev/v1",
     },
   ])("$out", ({ config, out }) => {
-    expect(refusalText(config, undefined)).toBe(out);
+    expect(errorText(config, undefined)).toBe(out);
   });
 
   test("null managedFields count as absent", () => {
-    expect(refusalText(widget({}, { managedFields: null }), undefined)).toBe("none");
+    expect(errorText(widget({}, { managedFields: null }), undefined)).toBe("none");
   });
 
   test("fails if the live object does not match the schema or has an unknown version", () => {
-    expect(refusalText(widget({}), widget({ title: 1 }))).toBe(
+    expect(errorText(widget({}), widget({ title: 1 }))).toBe(
       "500 failed to create typed live object (/w; test.dev/v1, Kind=Widget): .spec.title: expected string, got &value.valueUnstructured{Value:1}",
     );
     const live = widget({}, { managedFields: [ownedAt("test.dev/v9")] });
-    expect(refusalText(widget({}), live)).toBe(
+    expect(errorText(widget({}), live)).toBe(
       "500 request to convert CR to an invalid group/version: test.dev/v9",
     );
   });
 });
 
-function refusalText(config: JsonObject, live: JsonObject | undefined): string {
+function errorText(config: JsonObject, live: JsonObject | undefined): string {
   const common = { manager: "a", force: false, subresource: "", resource: WIDGET, now: 0 };
   try {
     trackApply({ ...common, live, config });

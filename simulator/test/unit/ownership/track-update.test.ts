@@ -96,8 +96,8 @@ describe("an update", () => {
   test("owns status only through the status subresource, which cannot own spec", () => {
     const both = { ...specOf({ title: "1" }), status: { phase: "a" } };
     expect(ownersAfter({ by: "u", update: both })).toEqual(["u/Update@1 .spec .title"]);
-    const through = { by: "s", update: both, subresource: "status" };
-    expect(ownersAfter({ by: "u", update: specOf({}) }, through)).toEqual([
+    const statusWrite = { by: "s", update: both, subresource: "status" };
+    expect(ownersAfter({ by: "u", update: specOf({}) }, statusWrite)).toEqual([
       "u/Update@1 .spec",
       "s/Update/status@2 .status .status.phase",
     ]);
@@ -121,35 +121,37 @@ describe("managedFields in the body of an update", () => {
 
   test("replace the stored ones, without an entry for the updater", () => {
     expect(
-      given([entry("x", title, { operation: "Apply", time: "1970-01-01T01:00:02+01:00" })]),
+      ownersAfterSending([
+        entry("x", title, { operation: "Apply", time: "1970-01-01T01:00:02+01:00" }),
+      ]),
     ).toEqual(["x/Apply@2 .title"]);
-    expect(given([entry("x", {}), entry("x", title), entry("y", {})])).toEqual([
+    expect(ownersAfterSending([entry("x", {}), entry("x", title), entry("y", {})])).toEqual([
       "x/Update@1 .title",
     ]);
   });
 
   test("leave a custom resource without owners if they have a version that its CRD lacks", () => {
-    expect(given([entry("x", title, { apiVersion: "test.dev/v2" })])).toEqual([
+    expect(ownersAfterSending([entry("x", title, { apiVersion: "test.dev/v2" })])).toEqual([
       "x/Update/test.dev/v2@1 .title",
     ]);
-    expect(given([entry("x", title, { apiVersion: "test.dev/v9" }), entry("y", title)])).toEqual(
-      [],
-    );
+    expect(
+      ownersAfterSending([entry("x", title, { apiVersion: "test.dev/v9" }), entry("y", title)]),
+    ).toEqual([]);
   });
 
   test("are ignored when they are missing or invalid", () => {
-    expect(given(null)).toEqual(live);
-    expect(given([{}, {}])).toEqual(live);
-    expect(given([entry("x", title, { operation: "Replace" })])).toEqual(live);
-    expect(given([entry("x", title, { apiVersion: "" })])).toEqual(live);
-    expect(given([entry("x", title, { fieldsType: "FieldsV2" })])).toEqual(live);
-    expect(given([entry("x", { "k:{": {} })])).toEqual(live);
-    expect(given([entry("x", title)], "status")).toEqual(live);
+    expect(ownersAfterSending(null)).toEqual(live);
+    expect(ownersAfterSending([{}, {}])).toEqual(live);
+    expect(ownersAfterSending([entry("x", title, { operation: "Replace" })])).toEqual(live);
+    expect(ownersAfterSending([entry("x", title, { apiVersion: "" })])).toEqual(live);
+    expect(ownersAfterSending([entry("x", title, { fieldsType: "FieldsV2" })])).toEqual(live);
+    expect(ownersAfterSending([entry("x", { "k:{": {} })])).toEqual(live);
+    expect(ownersAfterSending([entry("x", title)], "status")).toEqual(live);
   });
 
   test("reset ownership with one empty entry, for built-in kinds with an empty list too", () => {
-    expect(given([{}])).toEqual([]);
-    expect(given([])).toEqual(live);
+    expect(ownersAfterSending([{}])).toEqual([]);
+    expect(ownersAfterSending([])).toEqual(live);
     const { object } = runWrites(CONFIG_MAP, [
       { by: "u", update: { data: { a: "1" } } },
       { by: "u", update: { metadata: { managedFields: [] } } },
@@ -189,7 +191,7 @@ describe("managedFields in the body of an update", () => {
     const set = {
       "f:spec": { "f:whole": { "f:a": {} }, "f:list": { 'v:"x"': {} }, "f:map": { "f:a": {} } },
     };
-    expect(given([entry("x", set)])).toEqual(["x/Update@1 .list .map.a .whole"]);
+    expect(ownersAfterSending([entry("x", set)])).toEqual(["x/Update@1 .list .map.a .whole"]);
   });
 });
 
@@ -197,7 +199,7 @@ describe("more than ten updaters", () => {
   const names = Array.from({ length: 12 }, (_, index) => `m${index}`);
 
   test("the oldest become ancient-changes", () => {
-    const owners = ownersAfter(...crowd(...names));
+    const owners = ownersAfter(...updatesBy(...names));
     expect(owners).toHaveLength(10);
     expect(owners[0]).toBe("ancient-changes/Update@3 .spec .open .open.f0 .open.f1 .open.f2");
     expect(owners[1]).toBe("m3/Update@4 .open.f3");
@@ -217,7 +219,7 @@ describe("more than ten updaters", () => {
 
   test("the only entry of another version is not merged, and Apply entries do not count", () => {
     const old = { apiVersion: "test.dev/v2" };
-    const { object } = runWrites(WIDGET, crowd(...names.slice(0, 9)));
+    const { object } = runWrites(WIDGET, updatesBy(...names.slice(0, 9)));
     const next = {
       ...object,
       metadata: {
@@ -252,11 +254,11 @@ function fieldsUntil(last: number): JsonObject {
   return { open: Object.fromEntries(fields) };
 }
 
-function crowd(...managers: readonly string[]): readonly Write[] {
+function updatesBy(...managers: readonly string[]): readonly Write[] {
   return managers.map((by, index) => ({ by, update: specOf(fieldsUntil(index)) }));
 }
 
-function given(managedFields: JsonObject["x"], subresource = ""): readonly string[] {
+function ownersAfterSending(managedFields: JsonObject["x"], subresource = ""): readonly string[] {
   const update = { metadata: { managedFields: managedFields ?? null } };
   return ownersAfter(created, { by: "v", update, subresource });
 }

@@ -12,9 +12,9 @@ type CallInput = Pick<ObjectCall, "verb"> &
   };
 
 /** Sends a request to a cluster context. @throws {StatusError} */
-export function sendCall(world: ClusterContext, input: CallInput): CallResult {
+export function sendCall(context: ClusterContext, input: CallInput): CallResult {
   const { verb, plural, name = "", subresource = "", query = "", body } = input;
-  const resource = world.catalogue.find({ group: "", version: "v1", plural });
+  const resource = context.catalogue.find({ group: "", version: "v1", plural });
   if (resource === undefined) throw new Error(`no resource ${plural}`);
   return handleCall(
     {
@@ -28,6 +28,6 @@ export function sendCall(world: ClusterContext, input: CallInput): CallResult {
       body: body === undefined ? "" : JSON.stringify(body),
       userAgent: "probe/1",
     },
-    world,
+    context,
   );
 }

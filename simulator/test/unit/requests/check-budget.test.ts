@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { StatusError, statusOf } from "../../../src/base/status-error.ts";
+import { StatusError, toStatus } from "../../../src/base/status-error.ts";
 import { checkBudget } from "../../../src/requests/subresources/pod-subresources.ts";
-import { openWorld } from "./cluster-context.ts";
+import { openClusterContext } from "./cluster-context.ts";
 
 interface Pod {
   readonly phase?: string;
@@ -14,7 +14,7 @@ interface Pod {
 interface Budget {
   readonly spec?: JsonObject;
   readonly allowed?: number;
-  readonly seen?: number;
+  readonly observedGeneration?: number;
 }
 
 function pod(name: string, { phase = "Running", ready = "True", metadata = {} }: Pod): JsonObject {
@@ -24,10 +24,13 @@ function pod(name: string, { phase = "Running", ready = "True", metadata = {} }:
   };
 }
 
-function budget(name: string, { spec = {}, allowed = 1, seen = 1 }: Budget): JsonObject {
+function budget(
+  name: string,
+  { spec = {}, allowed = 1, observedGeneration = 1 }: Budget,
+): JsonObject {
   const selector = { matchLabels: { app: "web" } };
   const status = {
-    observedGeneration: seen,
+    observedGeneration,
     desiredHealthy: 2,
     currentHealthy: 3,
     disruptionsAllowed: allowed,
@@ -44,71 +47,86 @@ function evictionResult(
   input: Pod,
   { budgets, others }: { budgets: readonly Budget[]; others: readonly Pod[] },
 ): string {
-  const world = openWorld();
-  const at = { group: "", plural: "pods", namespace: "shop" };
+  const context = openClusterContext();
+  const podCollection = { group: "", plural: "pods", namespace: "shop" };
   const pods = [input, ...others].map((each, index) => pod(`web-${index}`, each));
   for (const [index, each] of pods.entries()) {
-    world.store.put({ ...at, name: `web-${index}` }, each);
+    context.store.put({ ...podCollection, name: `web-${index}` }, each);
   }
   for (const [index, each] of budgets.entries()) {
-    const place = { ...at, group: "policy", plural: "poddisruptionbudgets", name: `b-${index}` };
-    world.store.put(place, budget(place.name, each));
+    const location = {
+      ...podCollection,
+      group: "policy",
+      plural: "poddisruptionbudgets",
+      name: `b-${index}`,
+    };
+    context.store.put(location, budget(location.name, each));
   }
   try {
-    checkBudget(pod("web-0", input), world);
+    checkBudget(pod("web-0", input), context);
     return "allowed";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    const causes = JSON.stringify(statusOf(error)["details"] ?? {});
+    const causes = JSON.stringify(toStatus(error)["details"] ?? {});
     return `${error.code} ${/"message":"(?<text>[^"]*)/.exec(causes)?.groups?.["text"] ?? error.message}`;
   }
 }
 
-const TWO: readonly Pod[] = [{}, {}];
-const NEEDED = "429 The disruption budget b-0 needs 2 healthy pods and has 3 currently";
-const GOING = { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } };
+const TWO_READY_PODS: readonly Pod[] = [{}, {}];
+const BUDGET_EXHAUSTED = "429 The disruption budget b-0 needs 2 healthy pods and has 3 currently";
+const TERMINATING = { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } };
 
 interface Case {
   readonly with: string;
   readonly pod?: Pod;
   readonly budgets: readonly Budget[];
   readonly others?: readonly Pod[];
-  readonly fate: string;
+  readonly expected: string;
 }
 
 test.each<Case>([
-  { with: "no budget", budgets: [], fate: "allowed" },
-  { with: "a budget that allows a disruption", budgets: [{}], fate: "allowed" },
-  { with: "a budget that allows no disruption", budgets: [{ allowed: 0 }], fate: NEEDED },
+  { with: "no budget", budgets: [], expected: "allowed" },
+  { with: "a budget that allows a disruption", budgets: [{}], expected: "allowed" },
+  {
+    with: "a budget that allows no disruption",
+    budgets: [{ allowed: 0 }],
+    expected: BUDGET_EXHAUSTED,
+  },
   {
     with: "a budget whose status is stale",
     budgets: [{}],
-    others: [{}, GOING],
-    fate: "429 The disruption budget b-0 needs 2 healthy pods and has 2 currently",
+    others: [{}, TERMINATING],
+    expected: "429 The disruption budget b-0 needs 2 healthy pods and has 2 currently",
   },
   {
     with: "a budget with an old observedGeneration",
-    budgets: [{ seen: 0 }],
-    fate: "429 The disruption budget b-0 is still being processed by the server.",
+    budgets: [{ observedGeneration: 0 }],
+    expected: "429 The disruption budget b-0 is still being processed by the server.",
   },
   {
     with: "two budgets",
     budgets: [{}, {}],
-    fate: "500 This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
+    expected:
+      "500 This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
   },
   {
     with: "a budget of other pods",
     budgets: [{ allowed: 0, spec: { selector: { matchLabels: { app: "x" } } } }],
-    fate: "allowed",
+    expected: "allowed",
   },
-  { with: "a pending pod", pod: { phase: "Pending" }, budgets: [{ allowed: 0 }], fate: "allowed" },
-  { with: "a terminating pod", pod: GOING, budgets: [{ allowed: 0 }], fate: "allowed" },
+  {
+    with: "a pending pod",
+    pod: { phase: "Pending" },
+    budgets: [{ allowed: 0 }],
+    expected: "allowed",
+  },
+  { with: "a terminating pod", pod: TERMINATING, budgets: [{ allowed: 0 }], expected: "allowed" },
   {
     with: "a pod that is not ready while enough others are",
     pod: { ready: "False" },
     budgets: [{ allowed: 0 }],
-    fate: "allowed",
+    expected: "allowed",
   },
-])("an eviction with $with", ({ pod: input = {}, budgets, others = TWO, fate }) => {
-  expect(evictionResult(input, { budgets, others })).toBe(fate);
+])("an eviction with $with", ({ pod: input = {}, budgets, others = TWO_READY_PODS, expected }) => {
+  expect(evictionResult(input, { budgets, others })).toBe(expected);
 });

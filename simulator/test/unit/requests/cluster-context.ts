@@ -11,18 +11,18 @@ const START = Date.parse("2026-01-01T00:00:00Z");
  * A cluster without controllers and with a fixed clock. It has the namespaces `shop` and `default`,
  * and the CRDs of the transcripts.
  */
-export function openWorld(): ClusterContext {
+export function openClusterContext(): ClusterContext {
   const store = openStore({ folder: undefined, historyMax: 1_000 });
   let count = 0;
   function nextCount(): number {
     count += 1;
     return count;
   }
-  const world: ClusterContext = {
+  const context: ClusterContext = {
     store,
     catalogue: openCatalogue(store),
     now: () => START,
-    randomText: (length) => String(nextCount()).padStart(length, "0"),
+    randomString: (length) => String(nextCount()).padStart(length, "0"),
     newUid: () => `00000000-0000-4000-8000-${String(nextCount()).padStart(12, "0")}`,
   };
   for (const name of ["default", "shop"]) {
@@ -38,5 +38,5 @@ export function openWorld(): ClusterContext {
     const group = "apiextensions.k8s.io";
     store.put({ group, plural: "customresourcedefinitions", namespace: "", name }, crd);
   }
-  return world;
+  return context;
 }

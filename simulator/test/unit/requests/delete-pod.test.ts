@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import { sendCall } from "./calls.ts";
-import { openWorld } from "./cluster-context.ts";
+import { openClusterContext } from "./cluster-context.ts";
 
 /** A cluster context with one scheduled pod. */
-function worldWithPod(spec: JsonObject): ClusterContext {
-  const world = openWorld();
+function contextWithPod(spec: JsonObject): ClusterContext {
+  const context = openClusterContext();
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } };
-  sendCall(world, { verb: "create", plural: "serviceaccounts", body: account });
+  sendCall(context, { verb: "create", plural: "serviceaccounts", body: account });
   const containers = [{ name: "c", image: "web:1" }];
   const body = {
     apiVersion: "v1",
@@ -16,23 +16,23 @@ function worldWithPod(spec: JsonObject): ClusterContext {
     metadata: { name: "web" },
     spec: { nodeName: "node", containers, ...spec },
   };
-  sendCall(world, { verb: "create", plural: "pods", body });
-  return world;
+  sendCall(context, { verb: "create", plural: "pods", body });
+  return context;
 }
 
 /**
  * Deletes the pod. Returns its deletion timestamp, shortened to seconds if it is near the start,
  * and its grace period.
  */
-function deletePod(world: ClusterContext, query: string): string {
-  const { body } = sendCall(world, { verb: "delete", plural: "pods", name: "web", query });
+function deletePod(context: ClusterContext, query: string): string {
+  const { body } = sendCall(context, { verb: "delete", plural: "pods", name: "web", query });
   const end = textAt(body, "metadata", "deletionTimestamp") ?? "";
   const seconds = numberAt(body, "metadata", "deletionGracePeriodSeconds");
   return `${end.replace("2026-01-01T00:00:", "")} ${String(seconds)}`;
 }
 
-function later(world: ClusterContext, seconds: number): ClusterContext {
-  return { ...world, now: () => world.now() + seconds * 1_000 };
+function later(context: ClusterContext, seconds: number): ClusterContext {
+  return { ...context, now: () => context.now() + seconds * 1_000 };
 }
 
 test.each([
@@ -44,9 +44,9 @@ test.each([
 ])(
   "deleting a pod with 30 s of grace again after $at s with $query gives $ends",
   ({ at, query, ends }) => {
-    const world = worldWithPod({ terminationGracePeriodSeconds: 10 });
-    expect(deletePod(world, "gracePeriodSeconds=30")).toBe("30Z 30");
-    expect(deletePod(later(world, at), query)).toBe(ends);
+    const context = contextWithPod({ terminationGracePeriodSeconds: 10 });
+    expect(deletePod(context, "gracePeriodSeconds=30")).toBe("30Z 30");
+    expect(deletePod(later(context, at), query)).toBe(ends);
   },
 );
 
@@ -56,8 +56,8 @@ test.each([
 ])(
   "a huge grace period is capped at the year 9999, and can still be shortened: $spec $query",
   ({ spec, query }) => {
-    const world = worldWithPod(spec);
-    expect(deletePod(world, query)).toBe("9999-12-31T23:59:59Z 1000000000000000");
-    expect(deletePod(later(world, 5), "gracePeriodSeconds=2")).toBe("05Z 1");
+    const context = contextWithPod(spec);
+    expect(deletePod(context, query)).toBe("9999-12-31T23:59:59Z 1000000000000000");
+    expect(deletePod(later(context, 5), "gracePeriodSeconds=2")).toBe("05Z 1");
   },
 );

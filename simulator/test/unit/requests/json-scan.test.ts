@@ -20,7 +20,7 @@ test.each([
   ["é", "invalid character 'Ã' looking for beginning of value"],
   ["[".repeat(1_001), "exceeded max depth"],
 ] as const)("reports Go's error message for %s", (text, wrong) => {
-  expect(scanJson(text, { withOffsets: false }).wrong).toBe(wrong);
+  expect(scanJson(text, { withOffsets: false }).error).toBe(wrong);
 });
 
 test("reports each duplicate key once, at any depth", () => {

@@ -5,11 +5,11 @@ import { StatusError } from "../../../src/base/status-error.ts";
 import { parseYamlBody } from "../../../src/requests/body/parsed-body.ts";
 
 /** The parsed value and its duplicate keys, or the error. */
-function brief(text: string): string {
+function summarize(text: string): string {
   try {
     const parsed = parseYamlBody(text);
-    if (!parsed.ok) return parsed.wrong;
-    return `${JSON.stringify(parsed.value).slice(0, 60)} ${parsed.repeats.join()}`.trim();
+    if (!parsed.ok) return parsed.error;
+    return `${JSON.stringify(parsed.value).slice(0, 60)} ${parsed.duplicateKeyErrors.join()}`.trim();
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     return `${String(error.code)} ${error.message}`;
@@ -39,18 +39,20 @@ test.each(REPEATS)("%s count towards the YAML token limit", (_, build) => {
 test.each(suiteSize({ sample: REPEATS.slice(0, 1), soak: REPEATS }))(
   "a YAML body with too many %s is rejected early",
   (_, build) => {
-    expect(brief(build(250_000))).toBe(TOO_LONG);
+    expect(summarize(build(250_000))).toBe(TOO_LONG);
   },
 );
 
 test("a YAML body with too many aliases of a long string is rejected early", () => {
   const text = `a: &a ${"x".repeat(1_000_000)}\nb: [${"*a, ".repeat(900)}]\n`;
-  expect(brief(text)).toBe("500 etcdserver: request is too large");
+  expect(summarize(text)).toBe("500 etcdserver: request is too large");
 });
 
 test("a JSON body is not subject to the YAML token limit", () => {
   const data = Array.from({ length: 250_000 }, () => 0);
-  expect(brief(JSON.stringify({ kind: "ConfigMap", data }))).toMatch(/^\{"kind":"ConfigMap","data/);
+  expect(summarize(JSON.stringify({ kind: "ConfigMap", data }))).toMatch(
+    /^\{"kind":"ConfigMap","data/,
+  );
 });
 
 test.each([
@@ -69,5 +71,5 @@ test.each([
   ['{"__proto__": 1}', '{"__proto__":1}'],
   ["", "null"],
 ])("%s is parsed as %s", (text, expected) => {
-  expect(brief(text)).toBe(expected);
+  expect(summarize(text)).toBe(expected);
 });

@@ -17,7 +17,12 @@ export interface RecordedResponse {
 /** The longest summary line. Longer ones are truncated. */
 const LINE_MAX = 240;
 /** The metadata that differs between servers. */
-const OWN_METADATA = new Set(["uid", "creationTimestamp", "namespace", "resourceVersion"]);
+const SERVER_SPECIFIC_METADATA = new Set([
+  "uid",
+  "creationTimestamp",
+  "namespace",
+  "resourceVersion",
+]);
 /** The kinds that the real server's controllers modify during a recording. */
 const CONTROLLED_KINDS = new Set(["Deployment", "Pod"]);
 
@@ -26,12 +31,15 @@ const CONTROLLED_KINDS = new Set(["Deployment", "Pod"]);
  * warning.
  */
 export function summarizeResult({ code, body, warnings }: RecordedResponse): readonly string[] {
-  const isRefusal = textAt(body, "status") === "Failure";
-  const text = isRefusal ? refusalText(body) : JSON.stringify(bare(body, []));
-  return [`< ${String(code)} ${cut(clean(text))}`, ...warnings.map((each) => `! ${clean(each)}`)];
+  const isFailure = textAt(body, "status") === "Failure";
+  const text = isFailure ? errorText(body) : JSON.stringify(stripServerValues(body, []));
+  return [
+    `< ${String(code)} ${truncate(maskRandomValues(text))}`,
+    ...warnings.map((each) => `! ${maskRandomValues(each)}`),
+  ];
 }
 
-function refusalText(body: Json): string {
+function errorText(body: Json): string {
   const details = objectAt(body, "details");
   const what = ["kind", "group", "name"].flatMap((field) => textAt(details, field) ?? []);
   const causes = listAt(details, "causes").length;
@@ -43,29 +51,31 @@ function refusalText(body: Json): string {
   ].join(" ");
 }
 
-function bare(value: Json, path: readonly string[]): Json {
-  if (isJsonList(value)) return value.map((item) => bare(item, [...path, "*"]));
+function stripServerValues(value: Json, path: readonly string[]): Json {
+  if (isJsonList(value)) return value.map((item) => stripServerValues(item, [...path, "*"]));
   if (!isJsonObject(value)) return value;
-  const isLively = CONTROLLED_KINDS.has(textAt(value, "kind") ?? "");
+  const isControlled = CONTROLLED_KINDS.has(textAt(value, "kind") ?? "");
   return Object.fromEntries(
     Object.keys(value)
       .toSorted()
-      .filter((key) => isShown(key, path) && !(isLively && (key === "status" || key === "spec")))
-      .map((key) => [key, bareMember(key, value[key] ?? null, path)]),
+      .filter(
+        (key) => isShown(key, path) && !(isControlled && (key === "status" || key === "spec")),
+      )
+      .map((key) => [key, stripMember(key, value[key] ?? null, path)]),
   );
 }
 
 function isShown(key: string, path: readonly string[]): boolean {
-  if (path.at(-1) === "metadata") return !OWN_METADATA.has(key);
+  if (path.at(-1) === "metadata") return !SERVER_SPECIFIC_METADATA.has(key);
   if (path.at(-1) === "annotations") return key !== "deployment.kubernetes.io/revision";
   return !(key === "uid" || (key === "apiVersion" && path.length === 0));
 }
 
-function bareMember(key: string, value: Json, path: readonly string[]): Json {
+function stripMember(key: string, value: Json, path: readonly string[]): Json {
   if (key === "managedFields") return managersOf(value);
   if (key === "continue" && value !== "") return "<token>";
-  const annotations = key === "annotations" ? bare(value, [...path, key]) : undefined;
-  return annotations ?? bare(value, [...path, key]);
+  const annotations = key === "annotations" ? stripServerValues(value, [...path, key]) : undefined;
+  return annotations ?? stripServerValues(value, [...path, key]);
 }
 
 /** One string per managedFields entry, without those of the real server's controllers. */
@@ -90,7 +100,7 @@ function sorted(value: Json): Json {
   );
 }
 
-function clean(text: string): string {
+function maskRandomValues(text: string): string {
   return text
     .replace(/"\{.*\}"(?=: )/s, '"<object>"')
     .replaceAll(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, "<uid>")
@@ -101,7 +111,7 @@ function clean(text: string): string {
     .replaceAll("\n", String.raw`\n`);
 }
 
-function cut(line: string): string {
+function truncate(line: string): string {
   return line.length <= LINE_MAX
     ? line
     : `${line.slice(0, LINE_MAX)}… (${String(line.length)} characters)`;

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { textAt } from "../../../../src/core/model/object/json.ts";
-import { StatusError, statusOf } from "../../../src/base/status-error.ts";
+import { StatusError, toStatus } from "../../../src/base/status-error.ts";
 import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import type { ObjectCall } from "../../../src/requests/call/object-call.ts";
 import { handleCall } from "../../../src/requests/dispatch.ts";
@@ -11,17 +11,17 @@ import { type RecordedResponse, summarizeResult } from "./result-summary.ts";
  */
 export interface Exchange {
   readonly request: string;
-  readonly answer: readonly string[];
+  readonly response: readonly string[];
 }
 
 /** A sequence of requests, with the responses of kube-apiserver 1.34. */
 export interface Transcript {
   readonly title: string;
-  readonly turns: readonly Exchange[];
+  readonly exchanges: readonly Exchange[];
 }
 
 const FOLDER = new URL("talks/", import.meta.url);
-const TYPES: Readonly<Record<string, string>> = {
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   json: "application/json",
   yaml: "application/yaml",
   merge: "application/merge-patch+json",
@@ -64,11 +64,11 @@ export function readTranscripts(): readonly {
 /** Replays a transcript's requests, and returns it with the actual responses. */
 export function replayTranscript(
   transcript: Transcript,
-  { context: world, kept }: { context: ClusterContext; kept: Map<string, string> },
+  { context, kept }: { context: ClusterContext; kept: Map<string, string> },
 ): readonly Exchange[] {
-  return transcript.turns.map(({ request, answer }) => {
-    const said = sendRequest(request, { context: world, kept });
-    return { request, answer: answer.length === 0 ? [] : summarizeResult(said) };
+  return transcript.exchanges.map(({ request, response }) => {
+    const said = sendRequest(request, { context, kept });
+    return { request, response: response.length === 0 ? [] : summarizeResult(said) };
   });
 }
 
@@ -76,31 +76,31 @@ function parseTranscript(text: string): Transcript {
   const [title = "", ...blocks] = text.trim().split("\n\n");
   return {
     title: title.replace(/^# /, ""),
-    turns: blocks.map((block) => {
-      const [request = "", ...answer] = block.split("\n");
-      return { request, answer };
+    exchanges: blocks.map((block) => {
+      const [request = "", ...response] = block.split("\n");
+      return { request, response };
     }),
   };
 }
 
-type Place = Pick<ObjectCall, "resource" | "namespace" | "name" | "subresource" | "query">;
+type RequestTarget = Pick<ObjectCall, "resource" | "namespace" | "name" | "subresource" | "query">;
 
 function sendRequest(
   request: string,
-  { context: world, kept }: { context: ClusterContext; kept: Map<string, string> },
+  { context, kept }: { context: ClusterContext; kept: Map<string, string> },
 ): RecordedResponse {
   const { method, path, contentType, body, names } = partsOf(request);
-  const url = new URL(filled(path, kept), "http://server");
-  const place = placeOf(url, world);
-  const verb = place.name === "" ? COLLECTION_VERBS[method] : VERBS[method];
+  const url = new URL(expand(path, kept), "http://server");
+  const target = parseTarget(url, context);
+  const verb = target.name === "" ? COLLECTION_VERBS[method] : VERBS[method];
   if (verb === undefined) throw new Error(`no verb for ${method}`);
   const userAgent = "probe/1";
-  const call = { ...place, verb, contentType, body: filled(body, kept), userAgent };
-  const answer = answered(call, world);
+  const call = { ...target, verb, contentType, body: expand(body, kept), userAgent };
+  const response = responseTo(call, context);
   for (const name of names) {
-    kept.set(name, textAt(answer.body, "metadata", FIELDS[name] ?? name) ?? "");
+    kept.set(name, textAt(response.body, "metadata", FIELDS[name] ?? name) ?? "");
   }
-  return answer;
+  return response;
 }
 
 interface RequestParts {
@@ -117,11 +117,11 @@ function partsOf(request: string): RequestParts {
   if (groups === undefined) throw new Error(`no request: ${request}`);
   const { method = "", path = "", type = "none", body = "", kept = "" } = groups;
   const names = kept.split(" ").filter((name) => name !== "");
-  return { method, path, contentType: TYPES[type] ?? type, body, names };
+  return { method, path, contentType: CONTENT_TYPES[type] ?? type, body, names };
 }
 
 /** Expands saved values, repetitions and escaped newlines. */
-function filled(text: string, kept: ReadonlyMap<string, string>): string {
+function expand(text: string, kept: ReadonlyMap<string, string>): string {
   return text
     .replaceAll(/\$\{(\w+)\}/g, (_, name: string) => kept.get(name) ?? "")
     .replaceAll(/\{\{(.)\*(\d+)\}\}/g, (_, character: string, count: string) =>
@@ -130,21 +130,21 @@ function filled(text: string, kept: ReadonlyMap<string, string>): string {
     .replaceAll(String.raw`\n`, "\n");
 }
 
-function answered(call: ObjectCall, world: ClusterContext): RecordedResponse {
+function responseTo(call: ObjectCall, context: ClusterContext): RecordedResponse {
   try {
-    return handleCall(call, world);
+    return handleCall(call, context);
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    return { code: error.code, body: statusOf(error), warnings: [] };
+    return { code: error.code, body: toStatus(error), warnings: [] };
   }
 }
 
-function placeOf(url: URL, { catalogue }: ClusterContext): Place {
+function parseTarget(url: URL, { catalogue }: ClusterContext): RequestTarget {
   const [root, ...parts] = url.pathname.split("/").filter((part) => part !== "");
   const [group = "", version = "", ...rest] = root === "api" ? ["", ...parts] : parts;
-  const isWithin = rest[0] === "namespaces" && rest.length > 2 && rest[2] !== "finalize";
-  const namespace = isWithin ? rest[1] : undefined;
-  const [plural = "", name, subresource] = isWithin ? rest.slice(2) : rest;
+  const isNamespaced = rest[0] === "namespaces" && rest.length > 2 && rest[2] !== "finalize";
+  const namespace = isNamespaced ? rest[1] : undefined;
+  const [plural = "", name, subresource] = isNamespaced ? rest.slice(2) : rest;
   const resource = catalogue.find({ group, version, plural });
   if (resource === undefined) throw new Error(`no resource ${url.pathname}`);
   const empty = { namespace: "", name: "", subresource: "" };

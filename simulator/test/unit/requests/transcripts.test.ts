@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { openWorld } from "./cluster-context.ts";
+import { openClusterContext } from "./cluster-context.ts";
 import { readTranscripts, replayTranscript } from "./transcript.ts";
 
 /**
@@ -7,11 +7,11 @@ import { readTranscripts, replayTranscript } from "./transcript.ts";
  * response, and `!` a warning. A request has no response where the simulator differs on purpose.
  */
 describe.each(readTranscripts())("matches kube-apiserver: $file", ({ talks }) => {
-  const place = { context: openWorld(), kept: new Map<string, string>() };
+  const session = { context: openClusterContext(), kept: new Map<string, string>() };
   test.each(talks.map((transcript) => [transcript.title, transcript] as const))(
     "%s",
     (_, transcript) => {
-      expect(replayTranscript(transcript, place)).toEqual(transcript.turns);
+      expect(replayTranscript(transcript, session)).toEqual(transcript.exchanges);
     },
   );
 });

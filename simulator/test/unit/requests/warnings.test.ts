@@ -2,16 +2,16 @@ import { expect, test } from "vitest";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { withWarnings } from "../../../src/requests/call/object-call.ts";
 import { sendCall } from "./calls.ts";
-import { openWorld } from "./cluster-context.ts";
+import { openClusterContext } from "./cluster-context.ts";
 
 test("earlier warnings come first in a result", () => {
-  const answer = withWarnings(["a"], () => ({ code: 200, warnings: ["b"] }));
-  expect(answer).toEqual({ code: 200, warnings: ["a", "b"] });
+  const result = withWarnings(["a"], () => ({ code: 200, warnings: ["b"] }));
+  expect(result).toEqual({ code: 200, warnings: ["a", "b"] });
 });
 
 test("an API error keeps its details and gains the earlier warnings", () => {
   const error = new StatusError(422, { reason: "Invalid", message: "m", details: { name: "x" } });
-  const { code, reason, message, details, warnings } = refused(() =>
+  const { code, reason, message, details, warnings } = catchStatusError(() =>
     withWarnings(["a"], () => {
       throw error.withWarnings(["b"]);
     }),
@@ -40,8 +40,8 @@ test("a rejected object still gets warnings about unknown fields and a deprecate
     metadata: { name: "Bad_Name" },
     surprise: 1,
   };
-  const { code, warnings } = refused(() =>
-    sendCall(openWorld(), { verb: "create", plural: "endpoints", body }),
+  const { code, warnings } = catchStatusError(() =>
+    sendCall(openClusterContext(), { verb: "create", plural: "endpoints", body }),
   );
   expect([code, ...warnings]).toEqual([
     422,
@@ -50,7 +50,7 @@ test("a rejected object still gets warnings about unknown fields and a deprecate
   ]);
 });
 
-function refused(act: () => unknown): StatusError {
+function catchStatusError(act: () => unknown): StatusError {
   try {
     act();
   } catch (error) {

@@ -15,6 +15,6 @@ test.each([
   ["_-8=", 0],
   ["YQ===", 4],
   ["YWI=YWI=", 4],
-])("%j has its first invalid byte at %s", (text, fault) => {
-  expect(findBase64Error(text)).toBe(fault);
+])("%j has its first invalid byte at %s", (text, fieldError) => {
+  expect(findBase64Error(text)).toBe(fieldError);
 });

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
-import { makeSchema, type Schema } from "../../../src/schema/schema.ts";
+import { createSchema, type Schema } from "../../../src/schema/schema.ts";
 
 // Recorded from kube-apiserver 1.34.4. Random zero values in 30 kinds also gave the same results.
 
 function schemaOf(apiVersion: string, kind: string): Schema {
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
-  return loadKubernetesTypes().ofKind({ group, version, kind }) ?? makeSchema({ type: "any" });
+  return loadKubernetesTypes().ofKind({ group, version, kind }) ?? createSchema({ type: "any" });
 }
 
 describe("zero values of a Go struct", () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Json } from "../../../../src/core/model/object/json.ts";
-import { goSyntax, goText, goTypeName } from "../../../src/schema/scalars/go-text.ts";
+import { formatGoSyntax, formatGoValue, goTypeName } from "../../../src/schema/scalars/go-text.ts";
 
 // The output of Go's fmt for values from the Kubernetes JSON decoder.
 test.each<[Json, string]>([
@@ -18,5 +18,7 @@ test.each<[Json, string]>([
     'map[a:map[c:<nil>] b:[]] | map[string]interface {}{"a":map[string]interface {}{"c":interface {}(nil)}, "b":[]interface {}{}} | map[string]interface {}',
   ],
 ])("%j is %s", (value, printed) => {
-  expect([goText(value), goSyntax(value), goTypeName(value)].join(" | ")).toBe(printed);
+  expect([formatGoValue(value), formatGoSyntax(value), goTypeName(value)].join(" | ")).toBe(
+    printed,
+  );
 });

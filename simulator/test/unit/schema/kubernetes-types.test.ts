@@ -7,11 +7,11 @@ const types = loadKubernetesTypes();
 function fieldOf(typeName: string, ...names: readonly string[]): Schema | undefined {
   return names.reduce<Schema | undefined>(
     (schema, name) => schema?.properties.get(name) ?? schema?.items?.properties.get(name),
-    types.named(typeName),
+    types.byName(typeName),
   );
 }
 
-function brief(schema: Schema | undefined): string {
+function summarize(schema: Schema | undefined): string {
   if (schema === undefined) return "none";
   const { type, format, listType, mapKeys, patchStrategies, patchMergeKey, go } = schema;
   const list =
@@ -37,7 +37,7 @@ test.each([
   ],
   ["io.k8s.api.core.v1.PodSpec", "nothing", "none"],
 ])("%s.%s: %s", (typeName, field, expected) => {
-  expect(brief(fieldOf(typeName, field))).toBe(expected);
+  expect(summarize(fieldOf(typeName, field))).toBe(expected);
 });
 
 test("kinds are found by group, version and kind, and types can be cyclic", () => {
@@ -45,7 +45,7 @@ test("kinds are found by group, version and kind, and types can be cyclic", () =
     "io.k8s.api.apps.v1.Deployment",
   );
   expect(types.ofKind({ group: "apps", version: "v2", kind: "Deployment" })).toBeUndefined();
-  const props = types.named(
+  const props = types.byName(
     "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps",
   );
   expect(props?.properties.get("not")?.properties).toBe(props?.properties);

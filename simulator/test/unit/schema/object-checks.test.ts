@@ -1,19 +1,19 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
-import { fieldErrorText } from "../../../src/base/field-error.ts";
+import { formatFieldError } from "../../../src/base/field-error.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
-import { checkValues } from "../../../src/schema/validation/object-checks.ts";
+import { validateCustomResource } from "../../../src/schema/validation/object-checks.ts";
 
 // Recorded from kube-apiserver 1.34.4, for a CRD with these schemas at `spec.x`.
 
 function validationErrorsOf(x: JsonObject, value: Json, more: JsonObject = {}): readonly string[] {
   const spec = { type: "object", properties: { x }, ...more };
   const schema = schemaOfCrd({ type: "object", properties: { spec } });
-  const faults = checkValues({ spec: { x: value } }, schema);
-  return faults.map((fault) => `${fault.field}: ${fieldErrorText(fault)}`);
+  const fieldErrors = validateCustomResource({ spec: { x: value } }, schema);
+  return fieldErrors.map((fieldError) => `${fieldError.field}: ${formatFieldError(fieldError)}`);
 }
 
-const TEXT = { type: "string", minLength: 2, maxLength: 5, pattern: "^[a-z]+$" };
+const STRING = { type: "string", minLength: 2, maxLength: 5, pattern: "^[a-z]+$" };
 const COUNT = { type: "integer", minimum: 1, maximum: 10 };
 const BETWEEN = { ...COUNT, exclusiveMinimum: true, exclusiveMaximum: true };
 const LIST = { type: "array", minItems: 1, maxItems: 2, items: { type: "string" } };
@@ -37,13 +37,13 @@ const SET = { type: "array", "x-kubernetes-list-type": "set", items: { type: "st
 
 describe("scalar values", () => {
   test.each([
-    [TEXT, "abc", ""],
-    [TEXT, 5, 'Invalid value: "integer": spec.x in body must be of type string: "integer"'],
-    [TEXT, "a", 'Invalid value: "a": spec.x in body should be at least 2 chars long'],
-    [TEXT, "éééééé", "Too long: may not be more than 5 bytes"],
-    [TEXT, "A1", `Invalid value: "A1": spec.x in body should match '^[a-z]+$'`],
-    [TEXT, "aaa\n", `Invalid value: "aaa\\n": spec.x in body should match '^[a-z]+$'`],
-    [TEXT, null, 'Invalid value: "null": spec.x in body must be of type string: "null"'],
+    [STRING, "abc", ""],
+    [STRING, 5, 'Invalid value: "integer": spec.x in body must be of type string: "integer"'],
+    [STRING, "a", 'Invalid value: "a": spec.x in body should be at least 2 chars long'],
+    [STRING, "éééééé", "Too long: may not be more than 5 bytes"],
+    [STRING, "A1", `Invalid value: "A1": spec.x in body should match '^[a-z]+$'`],
+    [STRING, "aaa\n", `Invalid value: "aaa\\n": spec.x in body should match '^[a-z]+$'`],
+    [STRING, null, 'Invalid value: "null": spec.x in body must be of type string: "null"'],
     [{ type: "string", nullable: true }, null, ""],
     [
       { enum: ["a", "b"], type: "string" },
@@ -93,9 +93,9 @@ describe("scalar values", () => {
     [{ type: "string", format: "date-time" }, [], ""],
     [{ type: "string", format: "unheard-of" }, "x", ""],
     [{ type: "integer", format: "int32" }, 3_000_000_000, ""],
-  ] as const)("%j: %j → %s", (schema, value, fault) => {
+  ] as const)("%j: %j → %s", (schema, value, fieldError) => {
     expect(validationErrorsOf(schema, value).join(" + ")).toBe(
-      fault === "" ? "" : `spec.x: ${fault}`,
+      fieldError === "" ? "" : `spec.x: ${fieldError}`,
     );
   });
 
@@ -162,8 +162,8 @@ describe("nested values", () => {
       {},
       ["spec.x.apiVersion: Required value", "spec.x.kind: Required value"],
     ],
-  ] as const)("%j: %j", (schema, value, faults) => {
-    expect(validationErrorsOf(schema, value)).toEqual(faults);
+  ] as const)("%j: %j", (schema, value, fieldErrors) => {
+    expect(validationErrorsOf(schema, value)).toEqual(fieldErrors);
   });
 });
 
@@ -207,8 +207,8 @@ describe("anyOf, oneOf, allOf and not", () => {
       ],
     ],
     [{ b: "x", c: 5 }, ['<nil>: Invalid value: "": "spec.x" must not validate the schema (not)']],
-  ] as const)("%j", (value, faults) => {
-    expect(validationErrorsOf(branches, value)).toEqual(faults);
+  ] as const)("%j", (value, fieldErrors) => {
+    expect(validationErrorsOf(branches, value)).toEqual(fieldErrors);
   });
 });
 
@@ -223,8 +223,11 @@ test("an invalid object with CEL rules reports that they were not checked", () =
 test("a CRD may constrain the name", () => {
   const metadata = { type: "object", properties: { name: { type: "string", maxLength: 3 } } };
   const schema = schemaOfCrd({ type: "object", properties: { metadata } });
-  const faults = checkValues({ metadata: { name: "four", ownerReferences: [{}] } }, schema);
-  expect(faults).toEqual([
+  const fieldErrors = validateCustomResource(
+    { metadata: { name: "four", ownerReferences: [{}] } },
+    schema,
+  );
+  expect(fieldErrors).toEqual([
     { kind: "too-long", field: "metadata.name", detail: "may not be more than 3 bytes" },
   ]);
 });

@@ -74,7 +74,7 @@ describe("unknown fields", () => {
     expect(decodeObject(object, SCHEMA)).toEqual({
       object,
       unknownFields: [],
-      wrong: undefined,
+      decodeError: undefined,
       patchDecodeError: undefined,
     });
   });
@@ -101,7 +101,7 @@ describe("decoding errors", () => {
     ],
     [{ spec: "x" }, undefined],
   ] as const)("%j: %s", (body, wrong) => {
-    expect(decodeObject(body, SCHEMA).wrong).toBe(wrong);
+    expect(decodeObject(body, SCHEMA).decodeError).toBe(wrong);
   });
 });
 
@@ -114,22 +114,22 @@ test("metadata is normalized as for built-in kinds", () => {
 });
 
 describe("defaults and nulls", () => {
-  const given = { nullable: "q", given: "q", deep: { a: "x", b: "bb" } };
+  const defaults = { nullable: "q", given: "q", deep: { a: "x", b: "bb" } };
 
   test.each([
-    [{}, given],
+    [{}, defaults],
     [
       { text: null, map: { a: null }, any: null },
-      { ...given, map: {} },
+      { ...defaults, map: {} },
     ],
-    [{ given: null, deep: null }, given],
-    [{ nullable: null }, { ...given, nullable: null }],
-    [{ deep: {} }, { ...given, deep: { b: "bb" } }],
-    [{ deep: { a: null, b: null, c: {} } }, { ...given, deep: { b: "bb", c: { z: 5 } } }],
-    [{ list: [{}, { port: 1 }, null] }, { ...given, list: [{ port: 80 }, { port: 1 }, null] }],
+    [{ given: null, deep: null }, defaults],
+    [{ nullable: null }, { ...defaults, nullable: null }],
+    [{ deep: {} }, { ...defaults, deep: { b: "bb" } }],
+    [{ deep: { a: null, b: null, c: {} } }, { ...defaults, deep: { b: "bb", c: { z: 5 } } }],
+    [{ list: [{}, { port: 1 }, null] }, { ...defaults, list: [{ port: 80 }, { port: 1 }, null] }],
     [
       { any: { a: null }, free: { a: null } },
-      { ...given, any: { a: null }, free: { a: null } },
+      { ...defaults, any: { a: null }, free: { a: null } },
     ],
   ] as readonly (readonly [JsonObject, Json])[])("%j", (spec, expected) => {
     const filled = fillDefaults(decodeObject({ spec }, SCHEMA).object, SCHEMA);
@@ -139,7 +139,7 @@ describe("defaults and nulls", () => {
 
   test("an apply's nulls are not pruned, and are replaced only by defaults", () => {
     const { spec } = fillDefaults({ spec: { text: null, given: null } }, SCHEMA);
-    expect(spec).toEqual({ ...given, text: null });
+    expect(spec).toEqual({ ...defaults, text: null });
   });
 
   test("a missing object gets no defaults", () => {

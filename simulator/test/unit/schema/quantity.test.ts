@@ -5,8 +5,8 @@ const FORMAT =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 const SUFFIX = "unable to parse quantity's suffix";
 
-function brief(written: string): string {
-  const parsed = parseQuantity(written);
+function summarize(input: string): string {
+  const parsed = parseQuantity(input);
   return parsed.kind === "parsed" ? parsed.text : parsed.message;
 }
 
@@ -52,11 +52,11 @@ test.each([
   ["1m5", SUFFIX],
   ["--1", SUFFIX],
   ["1e99999", SUFFIX],
-])("%j is %s", (written, expected) => {
-  expect(brief(written)).toBe(expected);
+])("%j is %s", (input, expected) => {
+  expect(summarize(input)).toBe(expected);
 });
 
 test("a quantity of a million digits is rejected", () => {
-  const said = [`1${"0".repeat(1_000_000)}`, `0.${"1".repeat(1_000_000)}`].map(brief);
-  expect(said).toEqual([FORMAT, FORMAT]);
+  const results = [`1${"0".repeat(1_000_000)}`, `0.${"1".repeat(1_000_000)}`].map(summarize);
+  expect(results).toEqual([FORMAT, FORMAT]);
 });

@@ -8,16 +8,16 @@ import {
 import { suiteSize } from "../../../../test/support/runner/soak.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
-import { makeSchema } from "../../../src/schema/schema.ts";
+import { createSchema } from "../../../src/schema/schema.ts";
 import { strategicMerge } from "../../../src/schema/strategic-merge/strategic-merge.ts";
 
 // Recorded from kube-apiserver 1.34.4. 1,800 random patches of a Deployment also gave the same
 // results.
 
 const types = loadKubernetesTypes();
-const POD_SPEC = types.named("io.k8s.api.core.v1.PodSpec") ?? makeSchema({ type: "any" });
+const POD_SPEC = types.byName("io.k8s.api.core.v1.PodSpec") ?? createSchema({ type: "any" });
 const META =
-  types.named("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta") ?? makeSchema({ type: "any" });
+  types.byName("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta") ?? createSchema({ type: "any" });
 
 const LIVE: JsonObject = {
   containers: [
@@ -38,7 +38,7 @@ const LIVE: JsonObject = {
 };
 
 /** Summarizes containers as `name=image[env]`: `c=i[A=1] d=i`. */
-function brief(spec: JsonObject): string {
+function summarize(spec: JsonObject): string {
   const items = listAt(spec, "containers").map((item) => {
     const env = listAt(item, "env").map((each) => pair(each, "name", "value"));
     return pair(item, "name", "image") + (env.length > 0 ? `[${env.join(",")}]` : "");
@@ -86,7 +86,7 @@ describe("lists with a merge key", () => {
         ? {}
         : { "$setElementOrder/containers": order.map((name) => ({ name })) }),
     };
-    expect(brief(strategicMerge(LIVE, patch, POD_SPEC))).toBe(expected);
+    expect(summarize(strategicMerge(LIVE, patch, POD_SPEC))).toBe(expected);
   });
 });
 
@@ -174,7 +174,7 @@ describe("patches that cannot be applied", () => {
       "500 The order in patch list:\n[map[name:d]]\n doesn't match $setElementOrder list:\n[map[name:c]]\n",
     ],
   ] as readonly (readonly [JsonObject, string])[])("%j: %s", (patch, error) => {
-    expect(refusalOf(patch)).toBe(error);
+    expect(errorOf(patch)).toBe(error);
   });
 });
 
@@ -194,7 +194,7 @@ test.each([
   expect(merged["containers"]).toHaveLength(length);
 });
 
-function refusalOf(patch: JsonObject): string {
+function errorOf(patch: JsonObject): string {
   try {
     strategicMerge(LIVE, patch, POD_SPEC);
     return "none";

@@ -20,13 +20,13 @@ test.each([
   ["2020-1-1T00:00:00Z", 'cannot parse "1-1T00:00:00Z" as "01"'],
   ["2020-01-01T00:00:00+0200", 'cannot parse "+0200" as "Z07:00"'],
   ["", 'cannot parse "" as "2006"'],
-])("%j is %s", (written, expected) => {
-  const parsed = parseTime(written, "seconds");
+])("%j is %s", (input, expected) => {
+  const parsed = parseTime(input, "seconds");
   const layout = expected.startsWith("cannot") ? ' as "2006-01-02T15:04:05Z07:00"' : "";
   expect(parsed).toEqual(
     expected.startsWith("20") || expected.startsWith("99") || expected.startsWith("19")
       ? { kind: "parsed", text: expected }
-      : { kind: "wrong", message: `parsing time ${JSON.stringify(written)}${layout}: ${expected}` },
+      : { kind: "wrong", message: `parsing time ${JSON.stringify(input)}${layout}: ${expected}` },
   );
 });
 
@@ -34,8 +34,8 @@ test.each([
   ["2020-01-01T00:00:00.123456+02:00", "2019-12-31T22:00:00.123456Z"],
   ["2020-01-01T00:00:00Z", 'cannot parse "Z" as ".000000"'],
   ["2020-01-01T00:00:00.1234567Z", 'cannot parse "7Z" as "Z07:00"'],
-])("with microseconds %j is %s", (written, expected) => {
-  const parsed = parseTime(written, "micros");
+])("with microseconds %j is %s", (input, expected) => {
+  const parsed = parseTime(input, "micros");
   const shown = parsed.kind === "parsed" ? parsed.text : parsed.message;
   expect(shown.endsWith(expected)).toBe(true);
 });

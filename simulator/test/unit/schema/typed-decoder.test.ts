@@ -6,13 +6,13 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
-import { makeSchema, type Schema } from "../../../src/schema/schema.ts";
+import { createSchema, type Schema } from "../../../src/schema/schema.ts";
 
 // Recorded from kube-apiserver 1.34.4, as dry-run creates with these bodies.
 
 function schemaOf(apiVersion: string, kind: string): Schema {
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
-  return loadKubernetesTypes().ofKind({ group, version, kind }) ?? makeSchema({ type: "any" });
+  return loadKubernetesTypes().ofKind({ group, version, kind }) ?? createSchema({ type: "any" });
 }
 
 function deployment(fields: { readonly [path: string]: Json }): JsonObject {
@@ -115,8 +115,11 @@ describe("a value of a wrong type", () => {
       says: "bool into Go struct field HTTPGetAction.spec.template.spec.containers.livenessProbe.httpGet.port of type int32",
     },
   ])("$at: $value → $says", ({ at, value, says }) => {
-    const { wrong } = decodeObject(deployment({ [at]: value }), schemaOf("apps/v1", "Deployment"));
-    expect(wrong).toBe(`json: cannot unmarshal ${says}`);
+    const { decodeError } = decodeObject(
+      deployment({ [at]: value }),
+      schemaOf("apps/v1", "Deployment"),
+    );
+    expect(decodeError).toBe(`json: cannot unmarshal ${says}`);
   });
 
   test("reports the first error, unless a later one aborts decoding", () => {
@@ -125,7 +128,7 @@ describe("a value of a wrong type", () => {
       "spec/paused": "y",
       "metadata/creationTimestamp": "yesterday",
     });
-    expect(decodeObject(body, schemaOf("apps/v1", "Deployment")).wrong).toBe(
+    expect(decodeObject(body, schemaOf("apps/v1", "Deployment")).decodeError).toBe(
       'parsing time "yesterday" as "2006-01-02T15:04:05Z07:00": cannot parse "yesterday" as "2006"',
     );
   });
@@ -144,11 +147,11 @@ describe("a value of a wrong type", () => {
       says: "json: cannot unmarshal bool into Go value of type int32",
     },
   ])("after a strategic merge patch, $at: $value → $says", ({ at, value, says }) => {
-    const { patchDecodeError: wrongInPatch } = decodeObject(
+    const { patchDecodeError } = decodeObject(
       deployment({ [at]: value }),
       schemaOf("apps/v1", "Deployment"),
     );
-    expect(wrongInPatch).toBe(says);
+    expect(patchDecodeError).toBe(says);
   });
 });
 
@@ -183,10 +186,10 @@ describe("a schema in a CRD", () => {
   });
 
   test("a type error inside `items` is reported at `items`", () => {
-    expect(decodeObject(crd({ type: 5 }), schema).wrong).toBe(
+    expect(decodeObject(crd({ type: 5 }), schema).decodeError).toBe(
       "json: cannot unmarshal number into Go struct field JSONSchemaProps.spec.versions.schema.openAPIV3Schema.properties.items of type string",
     );
-    expect(decodeObject(crd(null, { additionalProperties: 5 }), schema).wrong).toBe(
+    expect(decodeObject(crd(null, { additionalProperties: 5 }), schema).decodeError).toBe(
       "boolean or JSON schema expected",
     );
   });

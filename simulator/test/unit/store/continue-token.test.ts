@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { statusOf } from "../../../src/base/status-error.ts";
+import { toStatus } from "../../../src/base/status-error.ts";
 import {
   decodeContinueToken,
   encodeContinueToken,
-  expiredToken,
-  isFrom,
+  expiredTokenError,
+  isAtOrAfter,
   positionAfter,
 } from "../../../src/store/continue-token.ts";
 
@@ -14,7 +14,7 @@ function token(value: unknown): string {
 
 // The tokens and messages were recorded from kube-apiserver 1.34.
 test("tokens match those of the real server", () => {
-  const last = { within: "", namespace: "h1-a", name: "a" };
+  const last = { listNamespace: "", namespace: "h1-a", name: "a" };
   const position = positionAfter(1138, last);
   const text = "eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6MTEzOCwic3RhcnQiOiIvaDEtYS9hXHUwMDAwIn0";
   expect(encodeContinueToken(position)).toBe(text);
@@ -24,25 +24,25 @@ test("tokens match those of the real server", () => {
 test.each([
   [
     "in a namespace",
-    { within: "shop", namespace: "shop", name: "b" },
+    { listNamespace: "shop", namespace: "shop", name: "b" },
     "b: no, b-: yes, b.c: yes, c: yes, a: no",
   ],
   [
     "across namespaces",
-    { within: "", namespace: "shop", name: "b" },
+    { listNamespace: "", namespace: "shop", name: "b" },
     "b: no, b-: yes, b.c: yes, c: yes, a: no",
   ],
   [
     "of a cluster-scoped kind",
-    { within: "", namespace: "", name: "b" },
+    { listNamespace: "", namespace: "", name: "b" },
     "b: no, b-: yes, b.c: yes, c: yes, a: no",
   ],
 ])("the next page of a list %s starts after the last object", (_, last, expected) => {
   const position = positionAfter(7, last);
-  const said = ["b", "b-", "b.c", "c", "a"].map(
-    (name) => `${name}: ${isFrom(position, { ...last, name }) ? "yes" : "no"}`,
+  const results = ["b", "b-", "b.c", "c", "a"].map(
+    (name) => `${name}: ${isAtOrAfter(position, { ...last, name }) ? "yes" : "no"}`,
   );
-  expect(said.join(", ")).toBe(expected);
+  expect(results.join(", ")).toBe(expected);
 });
 
 test.each([
@@ -72,7 +72,7 @@ test.each([
 });
 
 test("the error for an expired token has a new token that continues from the latest state", () => {
-  const status = statusOf(expiredToken({ revision: 1, start: "/default\0" }));
+  const status = toStatus(expiredTokenError({ revision: 1, start: "/default\0" }));
   expect(status).toMatchObject({ code: 410, reason: "Expired" });
   const text = "eyJ2IjoibWV0YS5rOHMuaW8vdjEiLCJydiI6LTEsInN0YXJ0IjoiL2RlZmF1bHRcdTAwMDAifQ";
   expect(status["metadata"]).toEqual({ continue: text });

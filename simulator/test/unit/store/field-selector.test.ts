@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
-  type FieldOwner,
+  type SelectableKind,
   matchesFields,
   parseFieldSelector,
 } from "../../../src/store/selectors/field-selector.ts";
 
-function owner(name: string): FieldOwner {
+function owner(name: string): SelectableKind {
   const [kind = "", ...group] = name.split(".");
   const isNamespaced = !["Namespace", "Node", "Plain"].includes(kind);
   const isCustom = ["Color", "Plain"].includes(kind);

@@ -2,17 +2,17 @@ import { spawnSync } from "node:child_process";
 import { utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { filesOf, newFolder, refusalOf } from "../../../../test/support/embedded/embedded-store.ts";
+import { filesOf, newFolder, errorOf } from "../../../../test/support/embedded/embedded-store.ts";
 import { lockFolder, processStartTime } from "../../../src/store/folder-lock.ts";
 
-const OWN_BIRTH = processStartTime(process.pid) ?? "";
+const PROCESS_START_TIME = processStartTime(process.pid) ?? "";
 
 function folderWithLock(text: string, { ageSeconds = 0 }: { ageSeconds?: number } = {}): string {
   const folder = newFolder();
   const path = join(folder, "lock");
   writeFileSync(path, text);
-  const changed = Date.now() / 1000 - ageSeconds;
-  utimesSync(path, changed, changed);
+  const modifiedAtSeconds = Date.now() / 1000 - ageSeconds;
+  utimesSync(path, modifiedAtSeconds, modifiedAtSeconds);
   return folder;
 }
 
@@ -23,7 +23,7 @@ function deadPid(): number {
 test("a folder stays locked until it is unlocked", () => {
   const folder = newFolder();
   const unlock = lockFolder(folder);
-  expect(refusalOf(() => lockFolder(folder))).toBe(
+  expect(errorOf(() => lockFolder(folder))).toBe(
     `in-use: The embedded cluster's folder is in use by process ${String(process.pid)} (${folder}/lock): stop it, or change agent.workDir.`,
   );
   unlock();
@@ -32,7 +32,9 @@ test("a folder stays locked until it is unlocked", () => {
 });
 
 test("the lock of a process that died is taken over", () => {
-  const folder = folderWithLock(JSON.stringify({ pid: deadPid(), birth: OWN_BIRTH, token: "x" }));
+  const folder = folderWithLock(
+    JSON.stringify({ pid: deadPid(), birth: PROCESS_START_TIME, token: "x" }),
+  );
   const unlock = lockFolder(folder);
   expect(() => lockFolder(folder)).toThrow("in use");
   unlock();

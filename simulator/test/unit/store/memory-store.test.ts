@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import {
-  briefChanges,
-  briefList,
-  briefObject,
+  summarizeChanges,
+  summarizeList,
+  summarizeObject,
   CONFIG_MAPS,
   newFolder,
   openTestStore,
-  place,
+  locationOf,
   put,
-  refusalOf,
+  errorOf,
 } from "../../../../test/support/embedded/embedded-store.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 
@@ -17,37 +17,37 @@ import type { Change } from "../../../src/store/object-store.ts";
 test("an object gets the next version with each put", () => {
   const store = openTestStore();
   expect(store.revision).toBe(1);
-  expect(briefObject(put(store, "shop/a", "1"))).toBe("shop/a=1@2");
-  expect(briefObject(put(store, "shop/a", "2"))).toBe("shop/a=2@3");
-  expect(briefObject(store.get(place("shop/a")))).toBe("shop/a=2@3");
+  expect(summarizeObject(put(store, "shop/a", "1"))).toBe("shop/a=1@2");
+  expect(summarizeObject(put(store, "shop/a", "2"))).toBe("shop/a=2@3");
+  expect(summarizeObject(store.get(locationOf("shop/a")))).toBe("shop/a=2@3");
   expect(store.revision).toBe(3);
 });
 
 test("a removed object carries the version of its removal", () => {
   const store = openTestStore();
   put(store, "shop/a", "1");
-  expect(briefObject(store.remove(place("shop/a")))).toBe("shop/a=1@3");
-  expect(store.get(place("shop/a"))).toBe(undefined);
-  expect(store.remove(place("shop/a"))).toBe(undefined);
+  expect(summarizeObject(store.remove(locationOf("shop/a")))).toBe("shop/a=1@3");
+  expect(store.get(locationOf("shop/a"))).toBe(undefined);
+  expect(store.remove(locationOf("shop/a"))).toBe(undefined);
   expect(store.revision).toBe(3);
 });
 
 test("a list is ordered by the bytes of namespace/name", () => {
   const store = openTestStore();
   for (const key of ["b/x", "a/z", "a/😀", "a/\uFFFD", "a-b/y", "a/b", "a0/q"]) put(store, key);
-  const names = store.list(CONFIG_MAPS).items.map((item) => briefObject(item).split("=")[0]);
+  const names = store.list(CONFIG_MAPS).items.map((item) => summarizeObject(item).split("=")[0]);
   expect(names).toEqual(["a-b/y", "a/b", "a/z", "a/\uFFFD", "a/😀", "a0/q", "b/x"]);
-  expect(briefList(store.list(CONFIG_MAPS, "a"))).toBe("a/b=@7 a/z=@3 a/\uFFFD=@5 a/😀=@4");
-  expect(briefList(store.list(CONFIG_MAPS, "A"))).toBe("");
+  expect(summarizeList(store.list(CONFIG_MAPS, "a"))).toBe("a/b=@7 a/z=@3 a/\uFFFD=@5 a/😀=@4");
+  expect(summarizeList(store.list(CONFIG_MAPS, "A"))).toBe("");
   expect(store.list({ group: "x", plural: "configmaps" })).toEqual({ items: [], revision: 8 });
 });
 
 test("collections do not mix", () => {
   const store = openTestStore();
   put(store, "shop/a");
-  store.put(place("shop/a", "secrets"), {});
+  store.put(locationOf("shop/a", "secrets"), {});
   expect(store.list(CONFIG_MAPS).items).toHaveLength(1);
-  expect(store.get({ ...place("shop/a"), group: "x" })).toBe(undefined);
+  expect(store.get({ ...locationOf("shop/a"), group: "x" })).toBe(undefined);
 });
 
 test("lists an earlier revision while its later changes are still kept", () => {
@@ -56,9 +56,9 @@ test("lists an earlier revision while its later changes are still kept", () => {
   put(store, "b/y", "1");
   put(store, "a/x", "2");
   put(store, "a/z", "1");
-  store.remove(place("b/y"));
+  store.remove(locationOf("b/y"));
   function at(revision: number, namespace = ""): string {
-    return briefList(store.listAt(CONFIG_MAPS, { namespace, revision }));
+    return summarizeList(store.listAt(CONFIG_MAPS, { namespace, revision }));
   }
   expect(at(6)).toBe("a/x=2@4 a/z=1@5");
   expect(at(5)).toBe("a/x=2@4 a/z=1@5 b/y=1@3");
@@ -67,17 +67,19 @@ test("lists an earlier revision while its later changes are still kept", () => {
   expect(at(3, "a")).toBe("a/x=1@2");
   expect(at(2)).toBe("gone");
   expect(at(7)).toBe("gone");
-  expect(briefList(store.listAt(place("a", "secrets"), { namespace: "", revision: 1 }))).toBe("");
+  expect(
+    summarizeList(store.listAt(locationOf("a", "secrets"), { namespace: "", revision: 1 })),
+  ).toBe("");
 });
 
 test("keeps a change history that is limited by count and by size", () => {
   const store = openTestStore({ historyMax: 2 });
   put(store, "a/x", "1");
   put(store, "a/x", "2");
-  store.remove(place("a/x"));
-  store.put(place("a", "namespaces"), {});
+  store.remove(locationOf("a/x"));
+  store.put(locationOf("a", "namespaces"), {});
   function since(revision: number): string {
-    return briefChanges(store.changesSince(CONFIG_MAPS, revision));
+    return summarizeChanges(store.changesSince(CONFIG_MAPS, revision));
   }
   expect(since(1)).toBe("gone");
   expect(since(2)).toBe("modified a/x=2@3, deleted a/x=2@4");
@@ -87,7 +89,7 @@ test("keeps a change history that is limited by count and by size", () => {
 
   const small = openTestStore({ limits: { historyBytesMax: 300 } });
   for (const data of ["1", "2", "3", "4"]) put(small, "a/x", data.repeat(20));
-  expect(briefChanges(small.changesSince(CONFIG_MAPS, 2))).toBe("gone");
+  expect(summarizeChanges(small.changesSince(CONFIG_MAPS, 2))).toBe("gone");
   expect(small.changesSince(CONFIG_MAPS, 4)).toHaveLength(1);
 });
 
@@ -102,14 +104,14 @@ test("watchers receive changes in order, including those that a watcher makes", 
   const store = openTestStore();
   const received: string[] = [];
   const stopFirst = store.watch((change) => {
-    received.push(`1: ${briefChanges([change])}`);
-    if (change.kind === "added" && change.place.name === "x") put(store, "a/y");
+    received.push(`1: ${summarizeChanges([change])}`);
+    if (change.kind === "added" && change.location.name === "x") put(store, "a/y");
   });
-  store.watch((change) => received.push(`2: ${briefChanges([change])}`), CONFIG_MAPS);
+  store.watch((change) => received.push(`2: ${summarizeChanges([change])}`), CONFIG_MAPS);
   put(store, "a/x");
   stopFirst();
-  store.remove(place("a/x"));
-  store.put(place("a", "namespaces"), {});
+  store.remove(locationOf("a/x"));
+  store.put(locationOf("a", "namespaces"), {});
   expect(received).toEqual([
     "1: added a/x=@2",
     "2: added a/x=@2",
@@ -123,14 +125,14 @@ test("a watcher added during a change gets only later ones, and a stopped one ge
   const store = openTestStore();
   const received: string[] = [];
   function late(change: Change): void {
-    received.push(`late: ${briefChanges([change])}`);
+    received.push(`late: ${summarizeChanges([change])}`);
   }
   const stop = store.watch(() => {
     stop();
     stopOther();
     store.watch(late);
   });
-  const stopOther = store.watch((change) => received.push(`other: ${briefChanges([change])}`));
+  const stopOther = store.watch((change) => received.push(`other: ${summarizeChanges([change])}`));
   put(store, "a/x");
   expect(received).toEqual([]);
   put(store, "a/x");
@@ -143,12 +145,12 @@ test("a watcher that throws does not block later changes", () => {
   const stop = store.watch(() => {
     throw new Error("defect");
   });
-  store.watch((change) => received.push(briefChanges([change])));
+  store.watch((change) => received.push(summarizeChanges([change])));
   expect(() => put(store, "a/x")).toThrow("defect");
   stop();
   put(store, "a/y");
   expect(received).toEqual(["added a/y=@3"]);
-  expect(briefList(store.list(CONFIG_MAPS))).toBe("a/x=@2 a/y=@3");
+  expect(summarizeList(store.list(CONFIG_MAPS))).toBe("a/x=@2 a/y=@3");
 });
 
 test.each([
@@ -167,14 +169,14 @@ test.each([
   const store = openTestStore({ limits });
   put(store, "a/x");
   put(store, "a/y");
-  const before = briefList(store.list(CONFIG_MAPS));
-  expect(refusalOf(() => put(store, "a/z", "z".repeat(50)))).toBe(error);
-  expect(briefList(store.list(CONFIG_MAPS))).toBe(before);
+  const before = summarizeList(store.list(CONFIG_MAPS));
+  expect(errorOf(() => put(store, "a/z", "z".repeat(50)))).toBe(error);
+  expect(summarizeList(store.list(CONFIG_MAPS))).toBe(before);
   expect(store.revision).toBe(3);
   put(store, "a/x", "1");
-  store.remove(place("a/y"));
+  store.remove(locationOf("a/y"));
   put(store, "a/z", "1");
-  expect(briefList(store.list(CONFIG_MAPS))).toBe("a/x=1@4 a/z=1@6");
+  expect(summarizeList(store.list(CONFIG_MAPS))).toBe("a/x=1@4 a/z=1@6");
 });
 
 test("a reopened store has the saved objects but no history", () => {
@@ -182,16 +184,16 @@ test("a reopened store has the saved objects but no history", () => {
   const first = openTestStore({ folder });
   put(first, "a/x", "1");
   put(first, "a/y", "é\n😀\u2028");
-  first.remove(place("a/x"));
+  first.remove(locationOf("a/x"));
   first.close();
   const store = openTestStore({ folder });
   expect(store.revision).toBe(4);
-  expect(briefList(store.list(CONFIG_MAPS))).toBe("a/y=é\n😀\u2028@3");
+  expect(summarizeList(store.list(CONFIG_MAPS))).toBe("a/y=é\n😀\u2028@3");
   expect(store.changesSince(CONFIG_MAPS, 3)).toBe(undefined);
   expect(store.changesSince(CONFIG_MAPS, 4)).toEqual([]);
-  expect(store.changesSince(place("x", "never-seen"), 3)).toBe(undefined);
-  expect(briefList(store.listAt(CONFIG_MAPS, { namespace: "", revision: 3 }))).toBe("gone");
-  expect(briefObject(put(store, "a/x", "2"))).toBe("a/x=2@5");
+  expect(store.changesSince(locationOf("x", "never-seen"), 3)).toBe(undefined);
+  expect(summarizeList(store.listAt(CONFIG_MAPS, { namespace: "", revision: 3 }))).toBe("gone");
+  expect(summarizeObject(put(store, "a/x", "2"))).toBe("a/x=2@5");
   store.close();
 });
 

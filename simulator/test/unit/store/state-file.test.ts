@@ -11,22 +11,22 @@ import {
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
-  briefList,
+  summarizeList,
   CONFIG_MAPS,
   filesOf,
   folderWith,
   newFolder,
   openTestStore,
-  place,
+  locationOf,
   put,
   readState,
-  refusalOf,
+  errorOf,
   stateFile,
 } from "../../../../test/support/embedded/embedded-store.ts";
 import {
   encodeStateLine,
-  type ReadState,
-  readState as readStateOf,
+  type ParsedState,
+  parseState as readStateOf,
 } from "../../../src/store/state-format.ts";
 
 /** The state file after three changes, and the offset at which each line ends. */
@@ -38,13 +38,13 @@ function threeChanges(): { bytes: Buffer; ends: readonly number[] } {
   ends.push(readState(folder).length);
   put(store, "a/y", "ü");
   ends.push(readState(folder).length);
-  store.remove(place("a/x"));
+  store.remove(locationOf("a/x"));
   ends.push(readState(folder).length);
   store.close();
   return { bytes: readState(folder), ends };
 }
 
-function readStateBytes(bytes: Buffer): ReadState {
+function readStateBytes(bytes: Buffer): ParsedState {
   return readStateOf(bytes, "/state.jsonl");
 }
 
@@ -52,51 +52,55 @@ function readStateBytes(bytes: Buffer): ReadState {
 function reopen(folder: string): string {
   const messages: string[] = [];
   const store = openTestStore({ folder, report: (message) => messages.push(message) });
-  const seen = `${String(store.revision)}: ${briefList(store.list(CONFIG_MAPS))}`;
+  const summary = `${String(store.revision)}: ${summarizeList(store.list(CONFIG_MAPS))}`;
   put(store, "a/z", "new");
   store.close();
-  const again = openTestStore({ folder, report: (message) => messages.push(message) });
-  expect(again.revision).toBe(store.revision);
-  again.close();
-  return messages.length === 0 ? seen : `${seen} (${messages.join(" ").replace(folder, "")})`;
+  const reopened = openTestStore({ folder, report: (message) => messages.push(message) });
+  expect(reopened.revision).toBe(store.revision);
+  reopened.close();
+  return messages.length === 0 ? summary : `${summary} (${messages.join(" ").replace(folder, "")})`;
 }
 
 /** The store after each change, as `revision: namespace/name=data@resourceVersion …`. */
 const STATES = ["1: ", "2: a/x=1@2", "3: a/x=1@2 a/y=ü@3", "4: a/y=ü@3"];
 
 /** Sample offsets at which to cut or corrupt a line: both ends, the checksum and the JSON. */
-function somePlaces(from: number, to: number): readonly number[] {
+function sampleOffsets(from: number, to: number): readonly number[] {
   const middle = Math.floor((from + to) / 2);
   return [from, from + 4, from + 8, from + 9, from + 10, middle, to - 2, to - 1];
 }
 
-function cutMessage(sizeBytes: number): string {
+function truncationMessage(sizeBytes: number): string {
   return ` (Truncated ${String(sizeBytes)} bytes from the end of /state.jsonl: the embedded cluster's last write was interrupted before it was acknowledged.)`;
 }
 
-function damagedAt(bytes: Buffer, at: number): Buffer {
+function damagedAt(bytes: Buffer, offset: number): Buffer {
   const damaged = Buffer.from(bytes);
-  damaged[at] = (damaged[at] ?? 0) ^ 1;
+  damaged[offset] = (damaged[offset] ?? 0) ^ 1;
   return damaged;
 }
 
 test("a file truncated anywhere after its header is read up to the interrupted write", () => {
   const { bytes, ends } = threeChanges();
   for (let length = ends[0] ?? 0; length <= bytes.length; length += 1) {
-    const whole = ends.findLastIndex((end) => end <= length);
+    const completeChanges = ends.findLastIndex((end) => end <= length);
     const { revision, changes, intactBytes } = readStateBytes(bytes.subarray(0, length));
-    expect([revision, changes.length, intactBytes]).toEqual([whole + 1, whole, ends[whole]]);
+    expect([revision, changes.length, intactBytes]).toEqual([
+      completeChanges + 1,
+      completeChanges,
+      ends[completeChanges],
+    ]);
   }
 });
 
 test("a store opened on a truncated file has the state before the interrupted write", () => {
   const { bytes, ends } = threeChanges();
-  for (const [whole, start] of ends.entries()) {
-    const end = ends[whole + 1];
-    for (const length of end === undefined ? [start] : somePlaces(start, end)) {
-      const cut = length - start;
+  for (const [completeChanges, start] of ends.entries()) {
+    const end = ends[completeChanges + 1];
+    for (const length of end === undefined ? [start] : sampleOffsets(start, end)) {
+      const truncatedBytes = length - start;
       expect(reopen(folderWith(bytes.subarray(0, length)))).toBe(
-        `${STATES[whole] ?? ""}${cut === 0 ? "" : cutMessage(cut)}`,
+        `${STATES[completeChanges] ?? ""}${truncatedBytes === 0 ? "" : truncationMessage(truncatedBytes)}`,
       );
     }
   }
@@ -105,12 +109,12 @@ test("a store opened on a truncated file has the state before the interrupted wr
 test("a last line with any corrupt byte is dropped and truncated on disk", () => {
   const { bytes, ends } = threeChanges();
   const start = ends[2] ?? 0;
-  for (let at = start; at < bytes.length; at += 1) {
-    const { revision, intactBytes } = readStateBytes(damagedAt(bytes, at));
+  for (let offset = start; offset < bytes.length; offset += 1) {
+    const { revision, intactBytes } = readStateBytes(damagedAt(bytes, offset));
     expect([revision, intactBytes]).toEqual([3, start]);
   }
-  for (const at of somePlaces(start, bytes.length)) {
-    expect(reopen(folderWith(damagedAt(bytes, at)))).toContain("3: a/x=1@2 a/y=ü@3 (Truncated");
+  for (const offset of sampleOffsets(start, bytes.length)) {
+    expect(reopen(folderWith(damagedAt(bytes, offset)))).toContain("3: a/x=1@2 a/y=ü@3 (Truncated");
   }
 });
 
@@ -124,7 +128,7 @@ test("all corrupt lines at the end are dropped", () => {
 test("trailing zero bytes, as after a power cut, are truncated once", () => {
   const { bytes } = threeChanges();
   expect(reopen(folderWith(Buffer.concat([bytes, Buffer.alloc(500)])))).toBe(
-    `4: a/y=ü@3${cutMessage(500)}`,
+    `4: a/y=ü@3${truncationMessage(500)}`,
   );
 });
 
@@ -135,12 +139,12 @@ test("corruption in the middle is an error that names the file and the next step
   const { bytes, ends } = threeChanges();
   // Corrupting the line break before the last line would merge the two into one last line.
   const end = (ends[2] ?? 0) - 1;
-  for (let at = 0; at < end; at += 1) {
-    expect(refusalOf(() => readStateBytes(damagedAt(bytes, at)))).toMatch(DAMAGED);
+  for (let offset = 0; offset < end; offset += 1) {
+    expect(errorOf(() => readStateBytes(damagedAt(bytes, offset)))).toMatch(DAMAGED);
   }
-  for (const at of somePlaces(0, end)) {
-    const folder = folderWith(damagedAt(bytes, at));
-    expect(refusalOf(() => openTestStore({ folder }))).toMatch(DAMAGED);
+  for (const offset of sampleOffsets(0, end)) {
+    const folder = folderWith(damagedAt(bytes, offset));
+    expect(errorOf(() => openTestStore({ folder }))).toMatch(DAMAGED);
     expect(filesOf(folder)).toBe("state.jsonl");
   }
 });
@@ -171,7 +175,7 @@ test.each([
     "state-damaged",
   ],
 ])("a state file that is %s is rejected: %s", (...[, bytes, code]) => {
-  const error = refusalOf(() => reopen(folderWith(bytes)));
+  const error = errorOf(() => reopen(folderWith(bytes)));
   expect(error.split(":")[0]).toBe(code);
   expect(error).toContain("remove it to start with an empty cluster");
 });
@@ -182,7 +186,7 @@ test("the file is compacted when the log outgrows the snapshot", () => {
   put(store, "a/y", "kept");
   for (let count = 0; count < 200; count += 1) put(store, "a/x", String(count));
   expect(readState(folder).length).toBeLessThan(3000);
-  expect(briefList(store.list(CONFIG_MAPS))).toBe("a/x=199@202 a/y=kept@2");
+  expect(summarizeList(store.list(CONFIG_MAPS))).toBe("a/x=199@202 a/y=kept@2");
   store.close();
   expect(filesOf(folder)).toBe("state.jsonl");
   expect(reopen(folder)).toBe("202: a/x=199@202 a/y=kept@2");
@@ -212,11 +216,11 @@ test.each([
   ["a link to itself", "loop"],
   ["named with too many characters", "x".repeat(300)],
 ])("a folder that is %s is rejected", (_, path) => {
-  const above = newFolder();
-  writeFileSync(join(above, "state"), "");
-  symlinkSync(join(above, "loop"), join(above, "loop"));
-  const folder = join(above, path);
-  expect(refusalOf(() => openTestStore({ folder }))).toContain(
+  const parent = newFolder();
+  writeFileSync(join(parent, "state"), "");
+  symlinkSync(join(parent, "loop"), join(parent, "loop"));
+  const folder = join(parent, path);
+  expect(errorOf(() => openTestStore({ folder }))).toContain(
     `folder-not-writable: The embedded cluster cannot write into its folder ${folder} (`,
   );
 });
@@ -225,7 +229,7 @@ test.each([
 test.skipIf(process.getuid?.() === 0)("a folder without write permission is rejected", () => {
   const folder = newFolder();
   chmodSync(folder, 0o500);
-  expect(refusalOf(() => openTestStore({ folder }))).toContain("folder-not-writable: ");
+  expect(errorOf(() => openTestStore({ folder }))).toContain("folder-not-writable: ");
 });
 
 test("writes succeed for a limited time while compaction fails", () => {
@@ -235,7 +239,7 @@ test("writes succeed for a limited time while compaction fails", () => {
   // A non-empty folder at the temporary path makes compaction fail.
   mkdirSync(join(`${stateFile(folder)}.new`, "in the way"), { recursive: true });
   let writes = 0;
-  const error = refusalOf(() => {
+  const error = errorOf(() => {
     for (; writes < 1000; writes += 1) put(store, "a/x", String(writes));
   });
   expect(error).toMatch(/^500: the change was not made, because the state file .* \(E[A-Z_]+\)$/);
@@ -269,7 +273,7 @@ test.each([
   const folder = newFolder();
   mkdirSync(folder, { recursive: true });
   make(stateFile(folder));
-  expect(refusalOf(() => openTestStore({ folder }))).toMatch(
+  expect(errorOf(() => openTestStore({ folder }))).toMatch(
     /^state-damaged: .*state\.jsonl is not a regular file of at most 1024 MiB: remove it/,
   );
   // The failed open released the lock.
@@ -281,7 +285,7 @@ test("a pipe in place of the lock is rejected without blocking", () => {
   const folder = newFolder();
   mkdirSync(folder, { recursive: true });
   makePipe(join(folder, "lock"));
-  expect(refusalOf(() => openTestStore({ folder }))).toMatch(
+  expect(errorOf(() => openTestStore({ folder }))).toMatch(
     /^folder-not-writable: .*lock, which is not a regular file .*: remove it/,
   );
 });

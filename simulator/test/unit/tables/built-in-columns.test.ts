@@ -24,13 +24,13 @@ const FIXTURE = join(import.meta.dirname, "../../../../test/fixtures/kubectl-tab
 const TABLES = JSON.parse(readFileSync(FIXTURE, "utf8")) as readonly RealTable[];
 
 test.each(TABLES)("$kind $group has the columns of the real server", ({ group, kind, columns }) => {
-  const own = builtInColumns({ group, kind }).map(({ name, type, format, priority }) => ({
+  const actual = builtInColumns({ group, kind }).map(({ name, type, format, priority }) => ({
     name,
     type,
     format,
     priority,
   }));
-  expect(own).toEqual(columns);
+  expect(actual).toEqual(columns);
 });
 
 const ROWS = TABLES.flatMap(({ group, kind, rows }) =>

@@ -83,16 +83,18 @@ test.each<[Json, string, Json]>([
   expect(cell({ spec: { value } }, ".spec.value", type)).toBe(shown);
 });
 
-function brief(versionEntry: JsonObject): string {
+function summarize(versionEntry: JsonObject): string {
   return columnsOfCrd(versionEntry)
     .map(({ name, type, format, priority }) => `${name}:${type}:${format}:${String(priority)}`)
     .join(" ");
 }
 
 test("a CRD without columns shows the age, one with columns only those", () => {
-  expect(brief({})).toBe("Name:string:name:0 Age:date::0");
+  expect(summarize({})).toBe("Name:string:name:0 Age:date::0");
   const columns = [{ name: "N", type: "number", format: "double", jsonPath: ".n", priority: 1 }];
-  expect(brief({ additionalPrinterColumns: columns })).toBe("Name:string:name:0 N:number:double:1");
+  expect(summarize({ additionalPrinterColumns: columns })).toBe(
+    "Name:string:name:0 N:number:double:1",
+  );
 });
 
 test("a column's description defaults to its JSON path", () => {

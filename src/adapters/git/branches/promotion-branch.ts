@@ -50,8 +50,11 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
       if (!mayPush()) return false;
       // The server has all objects, and moves the branch only if it is still at the tip that was compared.
       return (
-        (await clone.push({ branch, expected: tip, commit: { commit, made: new Set() } })) ===
-        "pushed"
+        (await clone.push({
+          branch,
+          expected: tip,
+          commit: { commit, newObjectIds: new Set() },
+        })) === "pushed"
       );
     },
     close: async () => history.close(),

@@ -49,8 +49,8 @@ interface ProposalBranchOptions extends Authorship {
 class RemoteProposalBranch implements ProposalBranchPort {
   readonly #options: ProposalBranchOptions;
 
-  constructor(parts: ProposalBranchOptions) {
-    this.#options = parts;
+  constructor(options: ProposalBranchOptions) {
+    this.#options = options;
   }
 
   async findTip(): Promise<ProposalTip | undefined> {
@@ -59,16 +59,16 @@ class RemoteProposalBranch implements ProposalBranchPort {
     if (commit === undefined) return undefined;
     // Creates the clone that the commit is fetched into.
     await clone.findTip();
-    return { commit, isOurs: (await this.#read(commit))?.isOurs ?? false };
+    return { commit, isOurs: (await this.#readCommit(commit))?.isOurs ?? false };
   }
 
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
     const { clone, branch, clock, committer, sign } = this.#options;
     const { base, files, expected } = change;
     if ((await clone.findTip()) !== base) return { kind: "lost" };
-    const staged = await clone.rollout(async () => await stageFiles(clone.store, base, files));
-    if (staged.isSame) return { kind: "empty" };
-    const current = expected === undefined ? undefined : await this.#read(expected);
+    const staged = await clone.withRepair(async () => await stageFiles(clone.store, base, files));
+    if (staged.isUnchanged) return { kind: "empty" };
+    const current = expected === undefined ? undefined : await this.#readCommit(expected);
     const isUpToDate = current?.tree === staged.tree && current.parents.join() === base;
     if (expected !== undefined && isUpToDate) return { kind: "same", commit: expected };
     const request = {
@@ -79,7 +79,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
       sign,
       atMs: clock.now(),
     };
-    const commit = await clone.rollout(async () => await commitTree(request, staged));
+    const commit = await clone.withRepair(async () => await commitTree(request, staged));
     const outcome = await clone.push({ commit, expected, branch });
     return outcome === "pushed" ? { kind: "pushed", commit: commit.commit } : { kind: "lost" };
   }
@@ -89,14 +89,17 @@ class RemoteProposalBranch implements ProposalBranchPort {
   }
 
   /** Fetches and parses a commit. Returns `undefined` if the server does not serve it. */
-  async #read(commit: string): Promise<BranchCommit | undefined> {
+  async #readCommit(commit: string): Promise<BranchCommit | undefined> {
     const { clone, committer } = this.#options;
     if (!(await clone.tryFetch(commit))) return undefined;
-    const bytes = await clone.rollout(async () => await clone.store.read(commit, "commit"));
-    const read = parseGitCommit(bytes);
-    if (read === undefined) return undefined;
+    const bytes = await clone.withRepair(async () => await clone.store.read(commit, "commit"));
+    const parsedCommit = parseGitCommit(bytes);
+    if (parsedCommit === undefined) return undefined;
     // Amending our commit or adding another one changes the tip's committer.
-    return { ...read, isOurs: read.committer === `${committer.name} <${committer.email}>` };
+    return {
+      ...parsedCommit,
+      isOurs: parsedCommit.committer === `${committer.name} <${committer.email}>`,
+    };
   }
 }
 

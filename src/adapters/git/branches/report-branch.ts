@@ -66,22 +66,22 @@ interface RemoteReportBranchOptions extends Authorship {
 class RemoteReportBranch implements ReportBranchPort {
   readonly #options: RemoteReportBranchOptions;
 
-  constructor(parts: RemoteReportBranchOptions) {
-    this.#options = parts;
+  constructor(options: RemoteReportBranchOptions) {
+    this.#options = options;
   }
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const { clone } = this.#options;
     const tip = await clone.findTip();
     if (tip === undefined) return new Map();
-    return await clone.rollout(async () => await readFilesAt(clone.store, tip, paths));
+    return await clone.withRepair(async () => await readFilesAt(clone.store, tip, paths));
   }
 
   async commit(change: ReportBranchChange): Promise<string | undefined> {
     const { clone, clock, where } = this.#options;
     return await retryCommit(
       clock,
-      async () => await clone.rollout(async () => await this.#tryCommit(change)),
+      async () => await clone.withRepair(async () => await this.#tryCommit(change)),
       `${where}: push failed because the branch kept moving`,
     );
   }
@@ -93,9 +93,9 @@ class RemoteReportBranch implements ReportBranchPort {
   async #tryCommit(change: ReportBranchChange): Promise<CommitAttempt> {
     const { clone, clock, committer, sign } = this.#options;
     const tip = await clone.findTip();
-    if (tip === undefined) await clone.prepare();
+    if (tip === undefined) await clone.ensureInitialized();
     const { store } = clone;
-    const written = await writeCommit({
+    const newCommit = await writeCommit({
       store,
       parent: tip,
       change,
@@ -103,9 +103,9 @@ class RemoteReportBranch implements ReportBranchPort {
       sign,
       atMs: clock.now(),
     });
-    if (written === undefined) return { kind: "done", commit: undefined };
-    const outcome = await clone.push({ commit: written, expected: tip });
-    return outcome === "pushed" ? { kind: "done", commit: written.commit } : { kind: "lost" };
+    if (newCommit === undefined) return { kind: "done", commit: undefined };
+    const outcome = await clone.push({ commit: newCommit, expected: tip });
+    return outcome === "pushed" ? { kind: "done", commit: newCommit.commit } : { kind: "lost" };
   }
 }
 
@@ -123,9 +123,9 @@ class LocalReportBranch implements ReportBranchPort {
   readonly #options: LocalReportBranchOptions;
   readonly #ref: string;
 
-  constructor(parts: LocalReportBranchOptions) {
-    this.#options = parts;
-    this.#ref = `refs/heads/${parts.branch}`;
+  constructor(options: LocalReportBranchOptions) {
+    this.#options = options;
+    this.#ref = `refs/heads/${options.branch}`;
   }
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
@@ -152,9 +152,9 @@ class LocalReportBranch implements ReportBranchPort {
     const { folder, branch, clock, committer, sign } = this.#options;
     const tip = await readRef(store.gitdir, this.#ref);
     const atMs = clock.now();
-    const written = await writeCommit({ store, parent: tip, change, committer, sign, atMs });
-    if (written === undefined) return { kind: "done", commit: undefined };
-    const { commit } = written;
+    const newCommit = await writeCommit({ store, parent: tip, change, committer, sign, atMs });
+    if (newCommit === undefined) return { kind: "done", commit: undefined };
+    const { commit } = newCommit;
     if (await isCheckedOut(store.gitdir, this.#ref)) {
       throw new SourceError(
         "push-refused",
@@ -198,8 +198,11 @@ class LocalReportBranch implements ReportBranchPort {
 /** Whether the main work tree or a linked one has the branch checked out. */
 async function isCheckedOut(gitdir: string, ref: string): Promise<boolean> {
   const isBare = /^\s*bare\s*=\s*true\s*$/im.test(await readTextFile(join(gitdir, "config")));
-  const linked = await readdir(join(gitdir, "worktrees")).catch(() => []);
-  const heads = [...(isBare ? [] : ["HEAD"]), ...linked.map((name) => `worktrees/${name}/HEAD`)];
+  const linkedWorkTrees = await readdir(join(gitdir, "worktrees")).catch(() => []);
+  const heads = [
+    ...(isBare ? [] : ["HEAD"]),
+    ...linkedWorkTrees.map((name) => `worktrees/${name}/HEAD`),
+  ];
   const texts = await Promise.all(
     heads.map(async (head) => await readTextFile(join(gitdir, head))),
   );

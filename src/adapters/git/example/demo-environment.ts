@@ -11,7 +11,8 @@ export const EXAMPLE_MANIFESTS = fileURLToPath(
 export function openDemoEnvironment(folder: string): DemoEnvironment {
   return {
     folder,
-    makeRepository: async (at) => seedRepository({ ...at, manifests: EXAMPLE_MANIFESTS }),
+    createRepository: async (location) =>
+      seedRepository({ ...location, manifests: EXAMPLE_MANIFESTS }),
     commitEdit,
     patchAs,
   };

@@ -30,8 +30,7 @@ export async function seedRepository(seed: SeedOptions): Promise<boolean> {
   const files = needsSeeding(seed) ? await readWorkTree(manifests) : undefined;
   const staging = `${repository}.new`;
   try {
-    const isCreated =
-      files !== undefined && (await createAtomically(seed, { aside: staging, files }));
+    const isCreated = files !== undefined && (await createAtomically(seed, { staging, files }));
     // This also removes what a crashed process left in the staging folder.
     if (existsSync(repository)) await removeFolder(staging);
     return isCreated;
@@ -43,10 +42,7 @@ export async function seedRepository(seed: SeedOptions): Promise<boolean> {
 /** @returns false if another process created the repository first. */
 async function createAtomically(
   { repository, branch }: SeedOptions,
-  {
-    aside: staging,
-    files,
-  }: { readonly aside: string; readonly files: ReadonlyMap<string, string> },
+  { staging, files }: { readonly staging: string; readonly files: ReadonlyMap<string, string> },
 ): Promise<boolean> {
   let attemptFolder: string | undefined;
   try {
@@ -105,13 +101,14 @@ interface ExampleCommit {
 const EXAMPLE_HISTORY: readonly ExampleCommit[] = [
   {
     message: "Add the shop",
-    edit: (path, text) => (path.startsWith("elastic/") ? undefined : earlierShop(path, text)),
+    edit: (path, text) =>
+      path.startsWith("elastic/") ? undefined : withEarlierShopVersion(path, text),
   },
-  { message: "Add the Elastic stack", edit: earlierShop },
+  { message: "Add the Elastic stack", edit: withEarlierShopVersion },
   { message: "Raise the shop to 1.4.0", edit: (_path, text) => text },
 ];
 
-function earlierShop(path: string, text: string): string {
+function withEarlierShopVersion(path: string, text: string): string {
   return path.startsWith("shop/") ? text.replaceAll("1.4.0", "1.3.0") : text;
 }
 

@@ -41,14 +41,14 @@ type ParsedSshKey =
 function parseOpensshKey(bytes: Buffer): ParsedSshKey {
   try {
     const reader = new SshReader(bytes);
-    if (reader.take(MAGIC.length).toString("latin1") !== MAGIC) return { kind: "damaged" };
-    const cipher = reader.text();
-    reader.text();
-    reader.bytes();
+    if (reader.readRaw(MAGIC.length).toString("latin1") !== MAGIC) return { kind: "damaged" };
+    const cipher = reader.readString();
+    reader.readString();
+    reader.readBytes();
     if (cipher !== "none") return { kind: "passphrase" };
-    if (reader.number() !== 1) return { kind: "damaged" };
-    reader.bytes();
-    return parsePrivatePart(new SshReader(reader.bytes()));
+    if (reader.readUint32() !== 1) return { kind: "damaged" };
+    reader.readBytes();
+    return parsePrivatePart(new SshReader(reader.readBytes()));
   } catch (error) {
     if (error instanceof SshFormatError) return { kind: "damaged" };
     // Node rejected the key's parameters.
@@ -59,8 +59,8 @@ function parseOpensshKey(bytes: Buffer): ParsedSshKey {
 
 function parsePrivatePart(reader: SshReader): ParsedSshKey {
   // The two check integers must be equal.
-  if (reader.number() !== reader.number()) return { kind: "damaged" };
-  const type = reader.text();
+  if (reader.readUint32() !== reader.readUint32()) return { kind: "damaged" };
+  const type = reader.readString();
   const jwk = readJwk(type, reader);
   if (jwk === undefined) return { kind: "unknown-type", type };
   return { kind: "key", key: createPrivateKey({ key: jwk, format: "jwk" }) };
@@ -70,9 +70,9 @@ function parsePrivatePart(reader: SshReader): ParsedSshKey {
 function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
   switch (type) {
     case "ssh-ed25519": {
-      const x = reader.bytes();
-      const seed = reader.bytes().subarray(0, x.length);
-      return { kty: "OKP", crv: "Ed25519", x: encode(x), d: encode(seed) };
+      const x = reader.readBytes();
+      const seed = reader.readBytes().subarray(0, x.length);
+      return { kty: "OKP", crv: "Ed25519", x: toBase64Url(x), d: toBase64Url(seed) };
     }
     case "ecdsa-sha2-nistp256":
       return readEcdsa("P-256", 32, reader);
@@ -88,35 +88,35 @@ function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
 }
 
 function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
-  reader.text();
-  const point = reader.bytes();
-  const secret = reader.bytes();
+  reader.readString();
+  const point = reader.readBytes();
+  const secret = reader.readBytes();
   return {
     kty: "EC",
     crv,
-    x: encode(point.subarray(1, 1 + size)),
-    y: encode(point.subarray(1 + size)),
-    d: encode(Buffer.concat([Buffer.alloc(size), secret]).subarray(-size)),
+    x: toBase64Url(point.subarray(1, 1 + size)),
+    y: toBase64Url(point.subarray(1 + size)),
+    d: toBase64Url(Buffer.concat([Buffer.alloc(size), secret]).subarray(-size)),
   };
 }
 
 function readRsa(reader: SshReader): JsonWebKey {
-  const [n, e, d, qi, p, q] = Array.from({ length: 6 }, () => reader.bytes());
+  const [n, e, d, qi, p, q] = Array.from({ length: 6 }, () => reader.readBytes());
   if (q === undefined || p === undefined || d === undefined) throw new SshFormatError("no numbers");
   return {
     kty: "RSA",
-    n: encode(n),
-    e: encode(e),
-    d: encode(d),
-    p: encode(p),
-    q: encode(q),
-    dp: encode(crtExponent(d, p)),
-    dq: encode(crtExponent(d, q)),
-    qi: encode(qi),
+    n: toBase64Url(n),
+    e: toBase64Url(e),
+    d: toBase64Url(d),
+    p: toBase64Url(p),
+    q: toBase64Url(q),
+    dp: toBase64Url(crtExponent(d, p)),
+    dq: toBase64Url(crtExponent(d, q)),
+    qi: toBase64Url(qi),
   };
 }
 
-function encode(bytes: Buffer = Buffer.alloc(0)): string {
+function toBase64Url(bytes: Buffer = Buffer.alloc(0)): string {
   return bytes.toString("base64url");
 }
 

@@ -5,7 +5,7 @@ import { translateFileError } from "../../files/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
 import { removeAbandoned } from "../store/clone-folder.ts";
 
-const INSTALL = {
+const INSTALL_ADVICE = {
   ssh: "install OpenSSH (apt-get install openssh-client) to use SSH repositories",
   "ssh-keygen": "install OpenSSH (apt-get install openssh-client) to verify SSH signatures",
   gpgv: "install GnuPG (apt-get install gpgv, brew install gnupg) to verify OpenPGP signatures",
@@ -16,13 +16,13 @@ const INSTALL = {
  * @throws {SourceError} `program-missing`, with installation advice.
  */
 export async function requireProgram(
-  name: keyof typeof INSTALL,
+  name: keyof typeof INSTALL_ADVICE,
   searchPath: string,
 ): Promise<string> {
   const folders = searchPath.split(delimiter).filter((each) => each !== "");
   const path = await findExecutable(folders.map((folder) => resolve(folder, name)));
   if (path !== undefined) return path;
-  throw new SourceError("program-missing", `${name} is not on the PATH; ${INSTALL[name]}`);
+  throw new SourceError("program-missing", `${name} is not on the PATH; ${INSTALL_ADVICE[name]}`);
 }
 
 /**

@@ -12,27 +12,27 @@ export class SshReader {
   }
 
   /** @throws {SshFormatError} if the input is truncated. */
-  number(): number {
-    return this.take(4).readUInt32BE();
+  readUint32(): number {
+    return this.readRaw(4).readUInt32BE();
   }
 
   /** A length-prefixed `string`. @throws {SshFormatError} */
-  bytes(): Buffer {
-    return this.take(this.number());
+  readBytes(): Buffer {
+    return this.readRaw(this.readUint32());
   }
 
   /** @throws {SshFormatError} */
-  text(): string {
-    return this.bytes().toString("latin1");
+  readString(): string {
+    return this.readBytes().toString("latin1");
   }
 
   /** The next `count` bytes. @throws {SshFormatError} */
-  take(count: number): Buffer {
+  readRaw(count: number): Buffer {
     const end = this.#offset + count;
     if (end > this.#bytes.length) throw new SshFormatError("it ends too early");
-    const taken = this.#bytes.subarray(this.#offset, end);
+    const slice = this.#bytes.subarray(this.#offset, end);
     this.#offset = end;
-    return taken;
+    return slice;
   }
 }
 

@@ -17,7 +17,7 @@ export async function findGitdir(folder: string): Promise<string> {
       `the folder ${folder} does not exist: check source.url (paths are relative to the configuration file)`,
     );
   }
-  const gitdir = await commonFolder(await dotGit(folder));
+  const gitdir = await commonFolder(await resolveDotGit(folder));
   const isRepository =
     (await isFolder(join(gitdir, "objects"))) && (await isFolder(join(gitdir, "refs")));
   if (!isRepository) {
@@ -26,15 +26,15 @@ export async function findGitdir(folder: string): Promise<string> {
       `the folder ${folder} is not a Git repository: check source.url, or run git init there`,
     );
   }
-  const reason = await findUnsupported(gitdir);
+  const reason = await findUnsupportedReason(gitdir);
   if (reason !== undefined) throw new SourceError("unsupported", `${folder}: ${reason}`);
   return gitdir;
 }
 
-export async function dotGit(folder: string): Promise<string> {
-  const inside = join(folder, ".git");
-  if (await isFolder(inside)) return inside;
-  const target = /^gitdir: (.+)/.exec(await readTextFile(inside))?.[1];
+export async function resolveDotGit(folder: string): Promise<string> {
+  const dotGitPath = join(folder, ".git");
+  if (await isFolder(dotGitPath)) return dotGitPath;
+  const target = /^gitdir: (.+)/.exec(await readTextFile(dotGitPath))?.[1];
   return target === undefined ? folder : resolve(folder, target.trim());
 }
 
@@ -48,7 +48,7 @@ async function commonFolder(gitdir: string): Promise<string> {
 }
 
 /** Why the repository cannot be read, and what to do. */
-async function findUnsupported(gitdir: string): Promise<string | undefined> {
+async function findUnsupportedReason(gitdir: string): Promise<string | undefined> {
   const config = await readTextFile(join(gitdir, "config"));
   if (/^\s*objectformat\s*=\s*sha256\s*$/im.test(config)) {
     return "SHA-256 repositories are not supported; use a SHA-1 repository";

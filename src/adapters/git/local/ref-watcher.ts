@@ -35,8 +35,8 @@ export class RefWatcher {
   /** The ref's last value, or `null` until the first read. */
   #value: string | undefined | null = null;
   #watchers: FSWatcher[] = [];
-  #watched = "";
-  #cancel: (() => void) | undefined;
+  #watchedGitdir = "";
+  #cancelCheck: (() => void) | undefined;
   #isCheckPending = false;
   #isStopped = false;
 
@@ -47,7 +47,7 @@ export class RefWatcher {
 
   stop(): void {
     this.#isStopped = true;
-    this.#cancel?.();
+    this.#cancelCheck?.();
     this.#closeWatchers();
   }
 
@@ -64,15 +64,15 @@ export class RefWatcher {
 
   #onEvent(): void {
     // The folder may have been replaced, so the next check recreates the watchers.
-    this.#watched = "";
+    this.#watchedGitdir = "";
     if (this.#isCheckPending || this.#isStopped) return;
     this.#isCheckPending = true;
     this.#scheduleCheck(COALESCE_MS);
   }
 
   #scheduleCheck(delayMs: number): void {
-    this.#cancel?.();
-    this.#cancel = this.#options.clock.after(delayMs, () => void this.#check());
+    this.#cancelCheck?.();
+    this.#cancelCheck = this.#options.clock.after(delayMs, () => void this.#check());
   }
 
   async #readValue(): Promise<string | undefined> {
@@ -95,9 +95,9 @@ export class RefWatcher {
     const name = followsBranch(ref) ? HEADS + ref.branch : TAGS + (ref.tag ?? "*");
     const folders = [gitdir, ...foldersOf(name).map((folder) => join(gitdir, folder))];
     if (this.#isStopped) return;
-    if (this.#watched === gitdir && this.#watchers.length === folders.length) return;
+    if (this.#watchedGitdir === gitdir && this.#watchers.length === folders.length) return;
     this.#closeWatchers();
-    this.#watched = gitdir;
+    this.#watchedGitdir = gitdir;
     for (const folder of folders) this.#watchFolder(folder);
   }
 

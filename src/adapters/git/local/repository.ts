@@ -9,7 +9,7 @@ import type { CommitVerifier } from "../signing/commit-verifier.ts";
 import { relateCommits } from "../store/ancestry.ts";
 import { CommitReader } from "../store/commit-reader.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
-import { findRef, missingRef, peelRef } from "../store/refs.ts";
+import { findRef, missingRefError, peelRef } from "../store/refs.ts";
 import { findGitdir } from "./gitdir.ts";
 import { listLocalRefs } from "./ref-files.ts";
 import { RefWatcher } from "./ref-watcher.ts";
@@ -34,11 +34,11 @@ interface OpenedStore {
 /** A repository in a folder, bare or not, read in place: no clone, no work tree, no network. */
 export class LocalRepository implements SourcePort {
   readonly #options: LocalRepositoryOptions;
-  #opened: OpenedStore | undefined;
+  #openedStore: OpenedStore | undefined;
   readonly #watchers = new Set<RefWatcher>();
 
-  constructor(source: LocalRepositoryOptions) {
-    this.#options = source;
+  constructor(options: LocalRepositoryOptions) {
+    this.#options = options;
   }
 
   async findTip(): Promise<string> {
@@ -48,7 +48,7 @@ export class LocalRepository implements SourcePort {
     if (tip === undefined) {
       const list = listLocalRefs.bind(undefined, store.gitdir);
       const found = await findRef(ref, list);
-      if (found === undefined) throw await missingRef(folder, ref, list);
+      if (found === undefined) throw await missingRefError(folder, ref, list);
       tip = await this.#readWithRetry(undefined, async () => await peelRef(store, found));
     }
     if (ref.commit !== undefined || this.#options.verifier !== undefined) {
@@ -109,19 +109,19 @@ export class LocalRepository implements SourcePort {
    * replaced while the agent runs.
    */
   async #open(): Promise<OpenedStore> {
-    const { folder, seedFolder: madeFrom } = this.#options;
-    if (madeFrom !== undefined && needsSeeding({ repository: folder, manifests: madeFrom })) {
+    const { folder, seedFolder } = this.#options;
+    if (seedFolder !== undefined && needsSeeding({ repository: folder, manifests: seedFolder })) {
       throw new SourceError(
         "not-found",
-        `there is no repository at ${folder} yet: npm start creates it from ${basename(madeFrom)}`,
+        `there is no repository at ${folder} yet: npm start creates it from ${basename(seedFolder)}`,
       );
     }
     const gitdir = await findGitdir(folder);
-    if (this.#opened?.store.gitdir !== gitdir) {
+    if (this.#openedStore?.store.gitdir !== gitdir) {
       const store = new ObjectStore(gitdir);
-      this.#opened = { store, reader: new CommitReader(store) };
+      this.#openedStore = { store, reader: new CommitReader(store) };
     }
-    return this.#opened;
+    return this.#openedStore;
   }
 
   /**
@@ -132,7 +132,7 @@ export class LocalRepository implements SourcePort {
     commit: string | undefined,
     work: (reader: CommitReader) => Promise<Result>,
   ): Promise<Result> {
-    const { reader, store } = this.#opened ?? (await this.#open());
+    const { reader, store } = this.#openedStore ?? (await this.#open());
     const { verifier } = this.#options;
     async function attempt(): Promise<Result> {
       if (commit !== undefined) await verifier?.verify(store, commit);
@@ -147,24 +147,24 @@ export class LocalRepository implements SourcePort {
       return await attempt();
     } catch (error) {
       if (!(error instanceof DamagedStoreError)) throw error;
-      throw await this.#explain(error, commit);
+      throw await this.#toSourceError(error, commit);
     }
   }
 
-  async #explain(damage: DamagedStoreError, commit: string | undefined): Promise<SourceError> {
+  async #toSourceError(cause: DamagedStoreError, commit: string | undefined): Promise<SourceError> {
     const { folder } = this.#options;
     const { store } = await this.#open();
     if (commit !== undefined && (await isMissing(store, commit))) {
       return new SourceError(
         "lost-commit",
         `${folder}: commit ${commit} is not in the repository`,
-        damage,
+        cause,
       );
     }
     return new SourceError(
       "not-found",
-      `${folder}: ${damage.message}; run git fsck for details`,
-      damage,
+      `${folder}: ${cause.message}; run git fsck for details`,
+      cause,
     );
   }
 }

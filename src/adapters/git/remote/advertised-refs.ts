@@ -74,7 +74,7 @@ function addHead(advertisement: Buffer, branch: string): Buffer {
   ]);
 }
 
-function lengthAt(buffer: Buffer, at: number): number {
-  const length = Number.parseInt(buffer.toString("latin1", at, at + LENGTH_DIGITS), 16);
+function lengthAt(buffer: Buffer, offset: number): number {
+  const length = Number.parseInt(buffer.toString("latin1", offset, offset + LENGTH_DIGITS), 16);
   return Number.isNaN(length) ? 0 : length;
 }

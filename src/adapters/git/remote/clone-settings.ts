@@ -54,19 +54,19 @@ export function openTransport(
   options: RepositoryOptions,
   limits: GitLimits,
 ): Transport {
-  const { configFolder, token, githubApp, ...rest } = options;
-  const shared = { ...rest, ...limits, url: source.url };
+  const { configFolder, token, githubApp, ...otherOptions } = options;
+  const transportOptions = { ...otherOptions, ...limits, url: source.url };
   const address = parseSshAddress(source.url);
   if (address !== undefined) {
     return new SshTransport({
-      ...shared,
+      ...transportOptions,
       address,
       keyFile: source.sshKeyFile && resolve(configFolder, source.sshKeyFile),
       knownHostsFile: source.knownHostsFile && resolve(configFolder, source.knownHostsFile),
     });
   }
   return new HttpTransport({
-    ...shared,
+    ...transportOptions,
     username: source.username,
     tokenEnv: source.tokenEnv,
     readToken:

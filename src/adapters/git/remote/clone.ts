@@ -15,7 +15,7 @@ import {
 import { hasCommit } from "../store/commit-format.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
-import { findRef, type GitRef, HEADS, missingRef, peelRef, TAGS } from "../store/refs.ts";
+import { findRef, type GitRef, HEADS, missingRefError, peelRef, TAGS } from "../store/refs.ts";
 import { libraryUrl, type Transport } from "../transport/transport.ts";
 import { advertiseHead, findRemoteTip, listRemoteRefs } from "./advertised-refs.ts";
 import { fetchIfExists, translateGitError } from "./errors.ts";
@@ -52,23 +52,23 @@ interface CloneOptions {
  */
 export class RemoteClone {
   readonly store: ObjectStore;
-  readonly #remote: CloneOptions;
+  readonly #options: CloneOptions;
   readonly #queue = pLimit(1);
   /**
    * Incremented for each new clone, so that two readers of a damaged clone replace it only once.
    */
   #generation = 0;
   #deepestFetch = 0;
-  #pushes = 0;
+  #pushCount = 0;
   /**
    * The last fetched commit. A fetch of a tag, which has no tracking ref, reports it to the server
    * as already present.
    */
   #lastTip: string | undefined;
 
-  constructor(remote: CloneOptions) {
-    this.#remote = remote;
-    this.store = new ObjectStore(remote.gitdir);
+  constructor(options: CloneOptions) {
+    this.#options = options;
+    this.store = new ObjectStore(options.gitdir);
   }
 
   /**
@@ -76,9 +76,9 @@ export class RemoteClone {
    * no such ref.
    */
   async findTip(): Promise<string | undefined> {
-    const { ref } = this.#remote;
+    const { ref } = this.#options;
     if (ref.commit !== undefined) {
-      await this.rollout(this.fetchCommit.bind(this, ref.commit));
+      await this.withRepair(this.fetchCommit.bind(this, ref.commit));
       return ref.commit;
     }
     return await this.#exclusively(async () => {
@@ -86,16 +86,16 @@ export class RemoteClone {
       if (found === undefined) return undefined;
       const tip = await this.#localCommitOf(found);
       this.#lastTip =
-        tip !== undefined && this.#pushes <= PUSHES_MAX ? tip : await this.#fetchTip(found.ref);
+        tip !== undefined && this.#pushCount <= PUSHES_MAX ? tip : await this.#fetchTip(found.ref);
       return this.#lastTip;
     });
   }
 
   async describeMissingRef(): Promise<SourceError> {
-    const { url, ref } = this.#remote;
+    const { url, ref } = this.#options;
     // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.
     return await this.#exclusively(async () =>
-      missingRef(url, ref, async (prefix) => listRemoteRefs(this.#refsRemote(), prefix, 1)),
+      missingRefError(url, ref, async (prefix) => listRemoteRefs(this.#refsRemote(), prefix, 1)),
     );
   }
 
@@ -104,9 +104,9 @@ export class RemoteClone {
    *
    * @throws {SourceError} `unreachable` if the new clone is damaged too.
    */
-  async rollout<Result>(work: () => Promise<Result>): Promise<Result> {
+  async withRepair<Result>(work: () => Promise<Result>): Promise<Result> {
     const generation = this.#generation;
-    const { gitdir } = this.#remote;
+    const { gitdir } = this.#options;
     try {
       return await work();
     } catch (error) {
@@ -121,7 +121,7 @@ export class RemoteClone {
       if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
       throw new SourceError(
         "unreachable",
-        `${this.#remote.url}: a fresh clone is incomplete: ${error.message}`,
+        `${this.#options.url}: a fresh clone is incomplete: ${error.message}`,
         error,
       );
     }
@@ -172,9 +172,9 @@ export class RemoteClone {
     readonly expected: string | undefined;
     readonly branch?: string;
   }): Promise<PushOutcome> {
-    const { url, ref, gitdir, transport, limits } = this.#remote;
+    const { url, ref, gitdir, transport, limits } = this.#options;
     return await this.#exclusively(async () => {
-      this.#pushes += 1;
+      this.#pushCount += 1;
       const requestLimits = {
         responseBytesMax: limits.refsBytesMax,
         timeoutMs: limits.shortTimeoutMs,
@@ -192,15 +192,15 @@ export class RemoteClone {
   }
 
   /** Creates an empty clone if there is none, for the first commit of a new branch. */
-  async prepare(): Promise<void> {
+  async ensureInitialized(): Promise<void> {
     await this.#exclusively(async () => {
-      const { gitdir } = this.#remote;
+      const { gitdir } = this.#options;
       if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
     });
   }
 
   async close(): Promise<void> {
-    await this.#remote.transport.close();
+    await this.#options.transport.close();
   }
 
   async #exclusively<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -209,17 +209,17 @@ export class RemoteClone {
         return await work();
       } catch (error) {
         throw translateGitError(
-          translateFileError(error, this.#remote.gitdir),
+          translateFileError(error, this.#options.gitdir),
           this.#errorContext(),
         );
       } finally {
-        await this.#remote.transport.release?.();
+        await this.#options.transport.release?.();
       }
     });
   }
 
   async #findRef(): Promise<GitRef | undefined> {
-    return await findRef(this.#remote.ref, async (prefix) =>
+    return await findRef(this.#options.ref, async (prefix) =>
       listRemoteRefs(this.#refsRemote(), prefix),
     );
   }
@@ -235,9 +235,9 @@ export class RemoteClone {
   }
 
   async #fetchTip(remoteRef: string): Promise<string> {
-    const { gitdir, limits } = this.#remote;
-    const packs = await countPacks(gitdir);
-    if (packs === 0 || packs > PACKS_MAX || this.#pushes > PUSHES_MAX) {
+    const { gitdir, limits } = this.#options;
+    const packCount = await countPacks(gitdir);
+    if (packCount === 0 || packCount > PACKS_MAX || this.#pushCount > PUSHES_MAX) {
       return await this.#reclone(remoteRef);
     }
     try {
@@ -260,7 +260,7 @@ export class RemoteClone {
    * branch that began before the shallow clone makes the server send all older history.
    */
   async #historyBytesMax(): Promise<number> {
-    const { gitdir, limits } = this.#remote;
+    const { gitdir, limits } = this.#options;
     return Math.min(limits.fetchBytesMax, HISTORY_BYTES_MIN + (await largestPackBytes(gitdir)));
   }
 
@@ -269,7 +269,7 @@ export class RemoteClone {
    * to the commit, and the history of our ref.
    */
   async #fetchCommit(commit: string): Promise<void> {
-    const { url, gitdir, limits } = this.#remote;
+    const { url, gitdir, limits } = this.#options;
     const bytesMax = limits.cloneBytesMax;
     if (await this.#hasCommit(commit)) return;
     if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
@@ -289,17 +289,17 @@ export class RemoteClone {
         if (await this.#hasCommit(commit)) return;
       }
     }
-    const searched =
+    const searchedSuffix =
       found === undefined ? "" : ` or in the last ${this.#deepestFetch} commits of ${found.ref}`;
     throw new SourceError(
       "lost-commit",
-      `${url}: commit ${commit} was not found by its SHA${searched}`,
+      `${url}: commit ${commit} was not found by its SHA${searchedSuffix}`,
     );
   }
 
   /** Replaces a damaged clone. */
   async #repair(): Promise<void> {
-    const { ref, gitdir } = this.#remote;
+    const { ref, gitdir } = this.#options;
     if (followsBranch(ref) && ref.mayBeTag !== true) {
       await this.#reclone(HEADS + ref.branch);
       return;
@@ -315,7 +315,7 @@ export class RemoteClone {
     this.store.dropCache();
     this.#generation += 1;
     this.#deepestFetch = 1;
-    this.#pushes = 0;
+    this.#pushCount = 0;
   }
 
   /**
@@ -323,35 +323,35 @@ export class RemoteClone {
    * clone in its place.
    */
   async #reclone(remoteRef: string): Promise<string> {
-    const { gitdir, limits, url } = this.#remote;
+    const { gitdir, limits, url } = this.#options;
     await removeAbandoned(gitdir);
-    const fresh = `${gitdir}.new-${randomUUID()}`;
+    const newGitdir = `${gitdir}.new-${randomUUID()}`;
     try {
-      await this.#initialize(fresh);
+      await this.#initialize(newGitdir);
       const fetched = await this.#fetch({
-        gitdir: fresh,
+        gitdir: newGitdir,
         remoteRef,
         depth: 1,
         bytesMax: limits.cloneBytesMax,
       });
-      const store = new ObjectStore(fresh);
+      const store = new ObjectStore(newGitdir);
       const tip = fetched && (await peelRef(store, fetched));
       if (tip === undefined || !(await hasCommit(store, tip))) {
         throw new SourceError("unreachable", `${url}: the server sent an incomplete pack`);
       }
       await rm(gitdir, { recursive: true, force: true });
-      await rename(fresh, gitdir);
+      await rename(newGitdir, gitdir);
       this.#reset();
       return tip;
     } finally {
-      await rm(fresh, { recursive: true, force: true });
+      await rm(newGitdir, { recursive: true, force: true });
     }
   }
 
   async #initialize(gitdir: string): Promise<void> {
     await mkdir(gitdir, { recursive: true });
     await init({ fs: atomicFs, gitdir, bare: true });
-    await addRemote({ fs: atomicFs, gitdir, remote: REMOTE, url: this.#remote.url, force: true });
+    await addRemote({ fs: atomicFs, gitdir, remote: REMOTE, url: this.#options.url, force: true });
   }
 
   /**
@@ -363,11 +363,12 @@ export class RemoteClone {
       await this.#fetch({
         remoteRef: commit,
         depth: 1,
-        bytesMax: this.#remote.limits.cloneBytesMax,
+        bytesMax: this.#options.limits.cloneBytesMax,
       });
     } catch (error) {
-      const known = translateGitError(error, this.#errorContext());
-      if (!(known instanceof SourceError) || known.code !== "unreachable") throw error;
+      const translatedError = translateGitError(error, this.#errorContext());
+      if (!(translatedError instanceof SourceError) || translatedError.code !== "unreachable")
+        throw error;
     }
   }
 
@@ -384,14 +385,14 @@ export class RemoteClone {
     readonly depth?: number;
     readonly bytesMax: number;
   }): Promise<GitRef | undefined> {
-    const { url, ref, transport, limits } = this.#remote;
+    const { url, ref, transport, limits } = this.#options;
     const { branch } = ref;
-    const { gitdir = this.#remote.gitdir, remoteRef, depth } = request;
+    const { gitdir = this.#options.gitdir, remoteRef, depth } = request;
     const requestLimits = { responseBytesMax: request.bytesMax, timeoutMs: limits.packTimeoutMs };
     const fetched = await fetchIfExists({
       fs: atomicFs,
       gitdir,
-      cache: gitdir === this.#remote.gitdir ? this.store.cache : {},
+      cache: gitdir === this.#options.gitdir ? this.store.cache : {},
       http: advertiseHead(transport.client(requestLimits), branch),
       url: libraryUrl(url),
       remote: REMOTE,
@@ -417,11 +418,11 @@ export class RemoteClone {
   }
 
   #errorContext(): Parameters<typeof translateGitError>[1] {
-    return { url: this.#remote.url, mask: (text) => this.#remote.transport.mask(text) };
+    return { url: this.#options.url, mask: (text) => this.#options.transport.mask(text) };
   }
 
   #refsRemote(): Parameters<typeof findRemoteTip>[0] {
-    const { url, transport, limits } = this.#remote;
+    const { url, transport, limits } = this.#options;
     return {
       url,
       http: transport.client({

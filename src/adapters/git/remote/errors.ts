@@ -2,7 +2,7 @@ import { Errors, type FetchResult, fetch as fetchPack } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { DamagedStoreError } from "../store/object-store.ts";
 
-const TEXT_MAX = 500;
+const MESSAGE_LENGTH_MAX = 500;
 const PROTOCOL_ERRORS = [Errors.SmartHttpError, Errors.EmptyServerResponseError, Errors.ParseError];
 const CORRUPTION_ERRORS = [Errors.InternalError, Errors.NotFoundError];
 
@@ -16,7 +16,7 @@ export function translateGitError(
   { url, mask }: { readonly url: string; readonly mask: (text: string) => string },
 ): unknown {
   if (error instanceof SourceError || !(error instanceof Error)) return error;
-  const serverText = mask(error.message).replace(/\s+/g, " ").slice(0, TEXT_MAX);
+  const serverText = mask(error.message).replace(/\s+/g, " ").slice(0, MESSAGE_LENGTH_MAX);
   if (PROTOCOL_ERRORS.some((kind) => error instanceof kind)) {
     return new SourceError(
       "not-found",

@@ -16,7 +16,7 @@ type RepositoryLocation =
  * @throws {SourceError} `unsupported` for other schemes, and for URLs with credentials.
  */
 export function locateRepository(url: string, baseFolder: string): RepositoryLocation {
-  const shown = maskCredentials(url);
+  const maskedUrl = maskCredentials(url);
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1]?.toLowerCase();
   if (isSshUrl(url)) {
     if (parseSshAddress(url) !== undefined) return { kind: "remote", url };
@@ -27,34 +27,34 @@ export function locateRepository(url: string, baseFolder: string): RepositoryLoc
   }
   if (scheme === undefined) return { kind: "folder", path: resolve(baseFolder, url) };
   if (scheme === "https" || scheme === "http") {
-    return { kind: "remote", url: checkedUrl(url, shown) };
+    return { kind: "remote", url: validateUrl(url, maskedUrl) };
   }
-  throw unsupported(
-    shown,
+  throw unsupportedUrlError(
+    maskedUrl,
     `${scheme}:// is not supported; use an HTTPS or SSH URL, or a local path`,
   );
 }
 
-function checkedUrl(written: string, shown: string): string {
-  if (!URL.canParse(written)) throw unsupported(shown, "invalid URL");
-  const url = new URL(written);
+function validateUrl(rawUrl: string, maskedUrl: string): string {
+  if (!URL.canParse(rawUrl)) throw unsupportedUrlError(maskedUrl, "invalid URL");
+  const url = new URL(rawUrl);
   // A password that contains a slash parses as a path, so any @ counts as credentials. A path must
   // use %40.
-  if (written.includes("@")) {
-    throw unsupported(
-      shown,
+  if (rawUrl.includes("@")) {
+    throw unsupportedUrlError(
+      maskedUrl,
       "credentials are not allowed in the URL; use source.username and source.tokenFile",
     );
   }
   if (url.protocol === "http:" && !isLoopback(url.hostname)) {
-    throw unsupported(shown, "plain HTTP is only allowed on loopback; use https://");
+    throw unsupportedUrlError(maskedUrl, "plain HTTP is only allowed on loopback; use https://");
   }
   if (url.search !== "" || url.hash !== "") {
-    throw unsupported(shown, "a repository URL cannot have a query or fragment");
+    throw unsupportedUrlError(maskedUrl, "a repository URL cannot have a query or fragment");
   }
   return url.href.replace(/\/+$/, "");
 }
 
-function unsupported(shown: string, reason: string): SourceError {
-  return new SourceError("unsupported", `${shown}: ${reason}`);
+function unsupportedUrlError(maskedUrl: string, reason: string): SourceError {
+  return new SourceError("unsupported", `${maskedUrl}: ${reason}`);
 }

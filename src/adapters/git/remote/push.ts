@@ -18,7 +18,7 @@ import { findRemoteTip, type Remote } from "./advertised-refs.ts";
  */
 export type PushOutcome = "pushed" | "behind";
 
-const TEXT_MAX = 500;
+const MESSAGE_LENGTH_MAX = 500;
 
 interface PushRequest extends Remote {
   readonly mask: (text: string) => string;
@@ -39,18 +39,18 @@ interface PushRequest extends Remote {
  */
 export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   const { gitdir, cache, branch, expected } = request;
-  const { commit, made } = request.commit;
+  const { commit, newObjectIds } = request.commit;
   const ref = `refs/heads/${branch}`;
-  const before = await readRefForPush(request, ref);
-  if (before !== expected) return before === commit ? "pushed" : "behind";
-  const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...made] });
+  const tipBeforePush = await readRefForPush(request, ref);
+  if (tipBeforePush !== expected) return tipBeforePush === commit ? "pushed" : "behind";
+  const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...newObjectIds] });
   if (packfile === undefined) throw new Error("the library made no pack");
   const rejection = await updateRemoteRef(request, ref, packfile);
   if (rejection === undefined) return "pushed";
   const tip = await findRemoteTip(request, branch);
   if (tip === commit) return "pushed";
   if (tip !== expected) return "behind";
-  const reason = request.mask(rejection.replace(/\s+/g, " ").trim()).slice(0, TEXT_MAX);
+  const reason = request.mask(rejection.replace(/\s+/g, " ").trim()).slice(0, MESSAGE_LENGTH_MAX);
   throw new SourceError(
     "push-refused",
     `${request.url}: the server rejected the push to ${branch}: ${reason.replace(/[.\s]+$/, "")}; ${advisePush(reason)}`,
@@ -140,17 +140,17 @@ function invalidResponseError(url: string): SourceError {
 }
 
 /** Advice by the server's rejection message. The first match wins. */
-const ADVICE: readonly { readonly words: RegExp; readonly advice: string }[] = [
+const ADVICE: readonly { readonly pattern: RegExp; readonly advice: string }[] = [
   {
-    words: /verified signature|unsigned|not signed|must be (?:gpg |ssh )?signed/i,
+    pattern: /verified signature|unsigned|not signed|must be (?:gpg |ssh )?signed/i,
     advice: "sign the commits with reports.signingKeyFile",
   },
   {
-    words: /(?:committer|author)\b.{0,60}\be-?mail|e-?mail\b.{0,60}\b(?:committer|author)/i,
+    pattern: /(?:committer|author)\b.{0,60}\be-?mail|e-?mail\b.{0,60}\b(?:committer|author)/i,
     advice: "set reports.author to a committer that the server accepts",
   },
   {
-    words: /non-fast-forward|force[- ]push/i,
+    pattern: /non-fast-forward|force[- ]push/i,
     advice:
       "allow the account to force-push to that branch, because the pull request branch is rewritten",
   },
@@ -159,5 +159,5 @@ const ADVICE: readonly { readonly words: RegExp; readonly advice: string }[] = [
 const DEFAULT_ADVICE = "allow the account to push to that branch";
 
 function advisePush(reason: string): string {
-  return ADVICE.find((each) => each.words.test(reason))?.advice ?? DEFAULT_ADVICE;
+  return ADVICE.find((each) => each.pattern.test(reason))?.advice ?? DEFAULT_ADVICE;
 }

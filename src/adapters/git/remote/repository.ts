@@ -17,15 +17,15 @@ export class RemoteRepository implements SourcePort {
   readonly #path: string;
   readonly #reader: CommitReader;
 
-  constructor(parts: {
+  constructor(options: {
     readonly clone: RemoteClone;
     readonly verifier: CommitVerifier | undefined;
     readonly path: string;
   }) {
-    this.#clone = parts.clone;
-    this.#verifier = parts.verifier;
-    this.#path = parts.path;
-    this.#reader = new CommitReader(parts.clone.store);
+    this.#clone = options.clone;
+    this.#verifier = options.verifier;
+    this.#path = options.path;
+    this.#reader = new CommitReader(options.clone.store);
   }
 
   async findTip(): Promise<string> {
@@ -48,11 +48,11 @@ export class RemoteRepository implements SourcePort {
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    return await this.#clone.rollout(async () => await this.#reader.readBytes(blob));
+    return await this.#clone.withRepair(async () => await this.#reader.readBytes(blob));
   }
 
   async readText(blob: string): Promise<string> {
-    return await this.#clone.rollout(async () => await this.#reader.readText(blob));
+    return await this.#clone.withRepair(async () => await this.#reader.readText(blob));
   }
 
   async readCommit(commit: string): Promise<GitCommit> {
@@ -66,7 +66,7 @@ export class RemoteRepository implements SourcePort {
   async relate(commit: string, other: string): Promise<CommitRelation> {
     if (commit === other) return "same";
     try {
-      await this.#clone.rollout(async () => {
+      await this.#clone.withRepair(async () => {
         await this.#ensureFetched(commit);
         await this.#ensureFetched(other);
       });
@@ -93,7 +93,7 @@ export class RemoteRepository implements SourcePort {
    * this.
    */
   async #readVerified<Result>(commit: string, work: () => Promise<Result>): Promise<Result> {
-    return await this.#clone.rollout(async () => {
+    return await this.#clone.withRepair(async () => {
       await this.#ensureFetched(commit);
       await this.#verifier?.verify(this.#clone.store, commit);
       return await work();
@@ -107,7 +107,7 @@ export class RemoteRepository implements SourcePort {
   }
 
   async #relateLocally(commit: string, other: string): Promise<CommitRelation> {
-    return await this.#clone.rollout(
+    return await this.#clone.withRepair(
       async () =>
         await relateCommits({ commit, other }, async (id) => await this.#reader.readParents(id)),
     );

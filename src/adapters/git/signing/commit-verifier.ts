@@ -9,7 +9,7 @@ const PROGRAM_TIMEOUT_MS = 30_000;
 /** How long a successful verification is cached. Keys can expire. */
 const VERDICT_TTL_MS = 600_000;
 const UNTRUSTED = "is not signed by a valid key in source.verify.keysFile";
-const ALTERED = "has a signature that does not match its content";
+const SIGNATURE_MISMATCH = "has a signature that does not match its content";
 
 interface VerifierOptions {
   readonly keysFile: string;
@@ -26,7 +26,7 @@ interface SignedCommit {
 /** Checks commit signatures with ssh-keygen and gpgv. Only the keys file is trusted, never the user's keyrings. */
 export class CommitVerifier {
   readonly #options: VerifierOptions;
-  readonly #verified = new LRUCache<string, string>({ max: 100, ttl: VERDICT_TTL_MS });
+  readonly #verifiedCommits = new LRUCache<string, string>({ max: 100, ttl: VERDICT_TTL_MS });
 
   constructor(options: VerifierOptions) {
     this.#options = options;
@@ -40,7 +40,7 @@ export class CommitVerifier {
   async verify(store: ObjectStore, commit: string): Promise<void> {
     const { keysFile } = this.#options;
     const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
-    if (this.#verified.get(commit) === keys) return;
+    if (this.#verifiedCommits.get(commit) === keys) return;
     const rejection = await this.#findRejection(
       splitSignature(await store.read(commit, "commit")),
       keys,
@@ -48,7 +48,7 @@ export class CommitVerifier {
     if (rejection !== undefined) {
       throw new SourceError("unverified-commit", `commit ${commit} ${rejection}`);
     }
-    this.#verified.set(commit, keys);
+    this.#verifiedCommits.set(commit, keys);
   }
 
   async #findRejection(
@@ -56,14 +56,14 @@ export class CommitVerifier {
     keys: string,
   ): Promise<string | undefined> {
     const { keysFile, workDir, searchPath } = this.#options;
-    const trusted = parseTrustedKeys(keys, keysFile);
+    const trustedKeys = parseTrustedKeys(keys, keysFile);
     if (commit === undefined) return "is not signed";
     const { signature, payload } = commit;
     const isSsh = signature.startsWith("-----BEGIN SSH SIGNATURE-----");
     if (!isSsh && !signature.startsWith("-----BEGIN PGP SIGNATURE-----")) {
       return "has a signature that is neither SSH nor OpenPGP";
     }
-    const files = { signature, keys: isSsh ? trusted.allowedSigners : trusted.keyring };
+    const files = { signature, keys: isSsh ? trustedKeys.allowedSigners : trustedKeys.keyring };
     if (files.keys.length === 0) {
       return `${UNTRUSTED}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
     }
@@ -100,7 +100,9 @@ async function findSshRejection(run: Run): Promise<string | undefined> {
     }
   }
   const checked = await run("-Y", "check-novalidate", ...signature);
-  return checked.isOk ? untrusted(/SHA256:\S+/.exec(checked.stdout)?.[0]) : ALTERED;
+  return checked.isOk
+    ? untrustedMessage(/SHA256:\S+/.exec(checked.stdout)?.[0])
+    : SIGNATURE_MISMATCH;
 }
 
 /**
@@ -123,10 +125,10 @@ async function findOpenPgpRejection(run: Run): Promise<string | undefined> {
   if (isOk && result === "GOOD") return undefined;
   if (result === "REVKEY") return `is signed by revoked key ${key}`;
   if (result === "EXPKEY") return `is signed by expired key ${key}`;
-  return result === "BAD" ? ALTERED : untrusted(key);
+  return result === "BAD" ? SIGNATURE_MISMATCH : untrustedMessage(key);
 }
 
-function untrusted(key: string | undefined): string {
+function untrustedMessage(key: string | undefined): string {
   return key === undefined ? UNTRUSTED : `${UNTRUSTED}: its key is ${key}`;
 }
 
@@ -174,23 +176,23 @@ const SSH_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-\S+\s+AAAA/;
  */
 function parseTrustedKeys(text: string, path: string): TrustedKeys {
   const packets: Buffer[] = [];
-  const rest = text.replace(OPENPGP_BLOCK, (block) => {
+  const withoutPgpBlocks = text.replace(OPENPGP_BLOCK, (block) => {
     packets.push(Buffer.from(block.match(BASE64_LINE)?.join("") ?? "", "base64"));
     // Keeps the line numbers of what follows.
     return block.replace(/[^\n]/g, "");
   });
-  const signers = rest.split("\n").flatMap((written, index) => {
-    const line = written.trim();
+  const signers = withoutPgpBlocks.split("\n").flatMap((rawLine, index) => {
+    const line = rawLine.trim();
     if (line === "" || line.startsWith("#")) return [];
     const keyAt = line.search(SSH_KEY);
-    if (keyAt === -1) throw invalidKeys(`${path}:${index + 1} is not a public key`);
+    if (keyAt === -1) throw invalidKeysError(`${path}:${index + 1} is not a public key`);
     return [keyAt === 0 ? `trusted ${line}\n` : `${line}\n`];
   });
-  if (packets.length + signers.length === 0) throw invalidKeys(`${path} has no keys`);
+  if (packets.length + signers.length === 0) throw invalidKeysError(`${path} has no keys`);
   return { allowedSigners: signers.join(""), keyring: Buffer.concat(packets) };
 }
 
-function invalidKeys(cause: string): SourceError {
+function invalidKeysError(cause: string): SourceError {
   return new SourceError(
     "cannot-verify",
     `${cause}; source.verify.keysFile takes SSH public keys and the output of gpg --export --armor`,

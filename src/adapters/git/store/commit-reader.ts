@@ -1,7 +1,7 @@
 import { LRUCache } from "lru-cache";
 import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { checkFileSize, editableText } from "../../files/folder-source.ts";
+import { checkFileSize, decodeEditableText } from "../../files/folder-source.ts";
 import { type GitCommit, parseGitCommit } from "./commit-format.ts";
 import { DamagedStoreError, type ObjectStore } from "./object-store.ts";
 import { TreeReader } from "./tree-reader.ts";
@@ -49,8 +49,8 @@ export class CommitReader {
       );
     }
     const { kind, oid } = found;
-    const at = { oid, path: normalizeFolder(path) };
-    return kind === "folder" ? await this.#trees.list(at) : [{ ...at, kind }];
+    const location = { oid, path: normalizeFolder(path) };
+    return kind === "folder" ? await this.#trees.list(location) : [{ ...location, kind }];
   }
 
   async findFile(id: string, path: string): Promise<TreeEntry | undefined> {
@@ -63,7 +63,7 @@ export class CommitReader {
   }
 
   async readText(blob: string): Promise<string> {
-    return editableText(await this.#blobs.readBytes(blob));
+    return decodeEditableText(await this.#blobs.readBytes(blob));
   }
 
   async readParents(id: string): Promise<readonly string[] | undefined> {
@@ -80,7 +80,7 @@ const CACHED_BYTES_MAX = 16 * 1024 * 1024;
 /** Reads blobs through an LRU cache. */
 class BlobReader {
   readonly #store: ObjectStore;
-  readonly #recent = new LRUCache<string, Uint8Array>({
+  readonly #cache = new LRUCache<string, Uint8Array>({
     maxSize: CACHED_BYTES_MAX,
     sizeCalculation: (bytes) => bytes.length + 1,
   });
@@ -91,13 +91,13 @@ class BlobReader {
 
   /** @throws {SourceError} `too-large` over 128 MiB. */
   async readBytes(blob: string): Promise<Uint8Array> {
-    const known = this.#recent.get(blob);
-    if (known !== undefined) return known;
+    const cachedBytes = this.#cache.get(blob);
+    if (cachedBytes !== undefined) return cachedBytes;
     const stored = await this.#store.read(blob, "blob");
     checkFileSize(stored.length);
     // Copied, because a view would keep its whole backing buffer in the cache.
     const bytes = new Uint8Array(stored);
-    this.#recent.set(blob, bytes);
+    this.#cache.set(blob, bytes);
     return bytes;
   }
 }

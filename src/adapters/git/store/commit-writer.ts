@@ -35,21 +35,21 @@ interface CommitRequest {
 interface StagedTree {
   readonly tree: string;
   /** Whether it equals the parent's tree. */
-  readonly isSame: boolean;
-  readonly made: ReadonlySet<string>;
+  readonly isUnchanged: boolean;
+  readonly newObjectIds: ReadonlySet<string>;
 }
 
 /** A commit in the store. */
 export interface WrittenCommit {
   readonly commit: string;
   /** The ids of the new objects, including the commit. */
-  readonly made: ReadonlySet<string>;
+  readonly newObjectIds: ReadonlySet<string>;
 }
 
 /** A store, and the ids of the objects written to it so far. */
 interface ObjectWriter {
   readonly store: ObjectStore;
-  readonly made: Set<string>;
+  readonly newObjectIds: Set<string>;
 }
 
 /** Entries by name: a string is a file's text, and a map is a folder. */
@@ -62,7 +62,7 @@ type FileTree = ReadonlyMap<string, string | FileTree>;
  */
 export async function writeCommit(request: CommitRequest): Promise<WrittenCommit | undefined> {
   const staged = await stageFiles(request.store, request.parent, request.change.files);
-  return staged.isSame ? undefined : await commitTree(request, staged);
+  return staged.isUnchanged ? undefined : await commitTree(request, staged);
 }
 
 /** Writes the files and their trees, keeping the parent's other entries. */
@@ -71,22 +71,22 @@ export async function stageFiles(
   parent: string | undefined,
   files: ReadonlyMap<string, string>,
 ): Promise<StagedTree> {
-  const before = parent === undefined ? undefined : await readRootTree(store, parent);
-  const writer: ObjectWriter = { store, made: new Set() };
-  const tree = await writeFolder(writer, before, nest(files));
-  return { tree, isSame: tree === before, made: writer.made };
+  const previousTree = parent === undefined ? undefined : await readRootTree(store, parent);
+  const writer: ObjectWriter = { store, newObjectIds: new Set() };
+  const tree = await writeFolder(writer, previousTree, toFileTree(files));
+  return { tree, isUnchanged: tree === previousTree, newObjectIds: writer.newObjectIds };
 }
 
 /** Writes the commit of a staged tree. */
 export async function commitTree(
   request: CommitRequest,
-  { tree, made }: StagedTree,
+  { tree, newObjectIds }: StagedTree,
 ): Promise<WrittenCommit> {
-  const writer: ObjectWriter = { store: request.store, made: new Set(made) };
+  const writer: ObjectWriter = { store: request.store, newObjectIds: new Set(newObjectIds) };
   const text = renderCommit(request, tree);
   const signed = request.sign === undefined ? text : addSignature(text, await request.sign(text));
   const commit = await write(writer, "commit", Buffer.from(signed, "utf8"));
-  return { commit, made: writer.made };
+  return { commit, newObjectIds: writer.newObjectIds };
 }
 
 /** @see https://git-scm.com/docs/git-commit-tree#_commit_information */
@@ -113,13 +113,13 @@ function addSignature(text: string, signature: string): string {
 }
 
 async function write(
-  { store, made }: ObjectWriter,
+  { store, newObjectIds }: ObjectWriter,
   type: "commit" | "tree",
   object: Uint8Array,
 ): Promise<string> {
   const { gitdir } = store;
   const oid = await writeObject({ fs: atomicFs, gitdir, type, object, format: "content" });
-  made.add(oid);
+  newObjectIds.add(oid);
   return oid;
 }
 
@@ -149,10 +149,11 @@ async function readFileIn(
   tree: string,
   segments: readonly string[],
 ): Promise<string | undefined> {
-  const [first = "", ...rest] = segments;
-  const entry = (await readEntries(store, tree)).find(({ name }) => name === bytesOf(first));
+  const [first = "", ...remainingSegments] = segments;
+  const entry = (await readEntries(store, tree)).find(({ name }) => name === toStoredName(first));
   if (entry === undefined) return undefined;
-  if (rest.length > 0) return isTree(entry) ? await readFileIn(store, entry.oid, rest) : undefined;
+  if (remainingSegments.length > 0)
+    return isTree(entry) ? await readFileIn(store, entry.oid, remainingSegments) : undefined;
   if (!entry.mode.startsWith("100")) return undefined;
   const bytes = await store.read(entry.oid, "blob");
   return bytes.length > TEXT_BYTES_MAX ? undefined : Buffer.from(bytes).toString("utf8");
@@ -160,38 +161,39 @@ async function readFileIn(
 
 async function writeFolder(
   writer: ObjectWriter,
-  before: string | undefined,
+  previousTree: string | undefined,
   fileTree: FileTree,
 ): Promise<string> {
-  const old = before === undefined ? [] : await readEntries(writer.store, before);
-  const replaced = new Map<string, StoredEntry>();
+  const previousEntries =
+    previousTree === undefined ? [] : await readEntries(writer.store, previousTree);
+  const writtenEntries = new Map<string, StoredEntry>();
   for (const [segment, content] of fileTree) {
-    const name = bytesOf(segment);
-    const existing = old.find((entry) => entry.name === name);
-    replaced.set(name, await writeEntry(writer, { name, present: existing, content }));
+    const name = toStoredName(segment);
+    const existing = previousEntries.find((entry) => entry.name === name);
+    writtenEntries.set(name, await writeEntry(writer, { name, existing, content }));
   }
-  const kept = old.filter(({ name }) => !replaced.has(name));
-  return await write(writer, "tree", renderGitTree([...kept, ...replaced.values()]));
+  const keptEntries = previousEntries.filter(({ name }) => !writtenEntries.has(name));
+  return await write(writer, "tree", renderGitTree([...keptEntries, ...writtenEntries.values()]));
 }
 
 async function writeEntry(
   writer: ObjectWriter,
   entry: {
     readonly name: string;
-    readonly present: StoredEntry | undefined;
+    readonly existing: StoredEntry | undefined;
     readonly content: string | FileTree;
   },
 ): Promise<StoredEntry> {
-  const { name, present: existing, content } = entry;
+  const { name, existing, content } = entry;
   if (typeof content === "string") {
     const blob = Buffer.from(content, "utf8");
     const oid = await writeBlob({ fs: atomicFs, gitdir: writer.store.gitdir, blob });
-    writer.made.add(oid);
+    writer.newObjectIds.add(oid);
     return { mode: modeOf(existing), name, oid };
   }
   // A file at the path of our folder is replaced. It remains in the history.
-  const before = existing !== undefined && isTree(existing) ? existing.oid : undefined;
-  return { mode: TREE_MODE, name, oid: await writeFolder(writer, before, content) };
+  const previousTree = existing !== undefined && isTree(existing) ? existing.oid : undefined;
+  return { mode: TREE_MODE, name, oid: await writeFolder(writer, previousTree, content) };
 }
 
 /** The mode for a rewritten file. It keeps the executable bit. */
@@ -205,20 +207,23 @@ async function readEntries(store: ObjectStore, tree: string): Promise<readonly S
   return entries;
 }
 
-function nest(files: ReadonlyMap<string, string>): FileTree {
-  return group([...files].map(([path, text]) => ({ segments: segmentsOf(path), text })));
+function toFileTree(files: ReadonlyMap<string, string>): FileTree {
+  return groupBySegment([...files].map(([path, text]) => ({ segments: segmentsOf(path), text })));
 }
 
-function group(
+function groupBySegment(
   files: readonly { readonly segments: readonly string[]; readonly text: string }[],
 ): FileTree {
-  const firsts = new Set(files.map(({ segments }) => segments[0] ?? ""));
+  const firstSegments = new Set(files.map(({ segments }) => segments[0] ?? ""));
   return new Map(
-    [...firsts].map((first) => {
-      const inside = files.filter(({ segments }) => segments[0] === first);
-      const file = inside.find(({ segments }) => segments.length === 1);
-      const below = inside.map(({ segments, text }) => ({ segments: segments.slice(1), text }));
-      return [first, file?.text ?? group(below)] as const;
+    [...firstSegments].map((first) => {
+      const matchingFiles = files.filter(({ segments }) => segments[0] === first);
+      const file = matchingFiles.find(({ segments }) => segments.length === 1);
+      const childFiles = matchingFiles.map(({ segments, text }) => ({
+        segments: segments.slice(1),
+        text,
+      }));
+      return [first, file?.text ?? groupBySegment(childFiles)] as const;
     }),
   );
 }
@@ -226,16 +231,16 @@ function group(
 /** @throws {SourceError} `unsupported` for a path that Git rejects. */
 function segmentsOf(path: string): readonly string[] {
   const segments = path.split("/");
-  const isBad = segments.some(
+  const hasInvalidSegment = segments.some(
     (part) => part === "" || part === "." || part === ".." || part.toLowerCase() === ".git",
   );
-  if (isBad || path.includes("\0")) {
+  if (hasInvalidSegment || path.includes("\0")) {
     throw new SourceError("unsupported", `${path} is not a valid file path in Git`);
   }
   return segments;
 }
 
-function bytesOf(name: string): string {
+function toStoredName(name: string): string {
   return Buffer.from(name, "utf8").toString("latin1");
 }
 

@@ -25,18 +25,18 @@ export function isTree(entry: StoredEntry): boolean {
 export function parseGitTree(bytes: Uint8Array): readonly StoredEntry[] | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const entries: StoredEntry[] = [];
-  let at = 0;
-  while (at < buffer.length) {
-    const space = buffer.indexOf(SPACE, at);
-    const nul = buffer.indexOf(NUL, at);
+  let offset = 0;
+  while (offset < buffer.length) {
+    const space = buffer.indexOf(SPACE, offset);
+    const nul = buffer.indexOf(NUL, offset);
     const end = nul + 1 + OID_BYTES;
     if (space === -1 || nul <= space || end > buffer.length) return undefined;
     entries.push({
-      mode: buffer.toString("latin1", at, space),
+      mode: buffer.toString("latin1", offset, space),
       name: buffer.toString("latin1", space + 1, nul),
       oid: buffer.toString("hex", nul + 1, end),
     });
-    at = end;
+    offset = end;
   }
   return entries;
 }

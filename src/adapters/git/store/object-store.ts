@@ -48,7 +48,7 @@ export class ObjectStore {
    * Reads in progress, by object id. They are shared, because after a push every stack of the
    * repository reads the same commit and root tree.
    */
-  readonly #reading = new Map<string, Promise<GitObject | undefined>>();
+  readonly #pendingReads = new Map<string, Promise<GitObject | undefined>>();
   #packs = new PackCache();
   #servedBytes = 0;
 
@@ -72,12 +72,12 @@ export class ObjectStore {
    * @throws {DamagedStoreError} if it is corrupt.
    */
   async find(oid: string): Promise<GitObject | undefined> {
-    const shared = this.#reading.get(oid);
+    const pendingRead = this.#pendingReads.get(oid);
     // A fetch may have added the object since that read began.
-    if (shared !== undefined) return (await shared) ?? this.#load(oid);
-    const own = this.#load(oid).finally(() => this.#reading.delete(oid));
-    this.#reading.set(oid, own);
-    return own;
+    if (pendingRead !== undefined) return (await pendingRead) ?? this.#load(oid);
+    const newRead = this.#load(oid).finally(() => this.#pendingReads.delete(oid));
+    this.#pendingReads.set(oid, newRead);
+    return newRead;
   }
 
   async #load(oid: string): Promise<GitObject | undefined> {

@@ -2,7 +2,7 @@ import { LRUCache } from "lru-cache";
 
 const BASE_BYTES_MAX = 4 * 1024 * 1024;
 
-interface Unpacked {
+interface UnpackedObject {
   readonly object: Uint8Array;
 }
 
@@ -16,11 +16,11 @@ export class PackCache {
    * a private symbol.
    */
   readonly option: Record<symbol, unknown> = {};
-  readonly #unpacked = new LRUCache<string, Unpacked>({
+  readonly #unpacked = new LRUCache<string, UnpackedObject>({
     maxSize: BASE_BYTES_MAX,
     sizeCalculation: ({ object }) => object.length + 1,
   });
-  readonly #prepared = new WeakSet<Promise<unknown>>();
+  readonly #patchedPacks = new WeakSet<Promise<unknown>>();
 
   /** Makes the packs that have been opened so far reuse delta bases. This sets private fields, so a test checks its effect. */
   async reuseBases(): Promise<void> {
@@ -28,11 +28,11 @@ export class PackCache {
       .map((key) => this.option[key])
       .filter((each): each is Map<string, Promise<unknown>> => each instanceof Map)
       .flatMap((each) => [...each]);
-    for (const [file, opening] of packs) {
-      if (this.#prepared.has(opening)) continue;
-      this.#prepared.add(opening);
+    for (const [file, packPromise] of packs) {
+      if (this.#patchedPacks.has(packPromise)) continue;
+      this.#patchedPacks.add(packPromise);
       // The read that opened the pack reports its error.
-      const pack = await opening.catch(() => undefined);
+      const pack = await packPromise.catch(() => undefined);
       Object.assign(pack ?? {}, { readDepth: Infinity, offsetCache: this.#byOffset(file) });
     }
   }
@@ -40,7 +40,8 @@ export class PackCache {
   #byOffset(file: string): object {
     return new Proxy(this.#unpacked, {
       get: (cache, offset: string) => cache.get(offset + file),
-      set: (cache, offset: string, value: Unpacked) => Boolean(cache.set(offset + file, value)),
+      set: (cache, offset: string, value: UnpackedObject) =>
+        Boolean(cache.set(offset + file, value)),
     });
   }
 }

@@ -22,43 +22,49 @@ export interface GitRef {
 type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
 
 /** The branch or tag that a source selects, if it exists. `commit` is not a ref and is left to the caller. */
-export async function findRef(wanted: SourceRef, list: ListRefs): Promise<GitRef | undefined> {
-  async function named(name: string): Promise<GitRef | undefined> {
+export async function findRef(sourceRef: SourceRef, list: ListRefs): Promise<GitRef | undefined> {
+  async function findByName(name: string): Promise<GitRef | undefined> {
     return (await list(name)).find(({ ref }) => ref === name);
   }
-  if (wanted.tag !== undefined) return await named(TAGS + wanted.tag);
-  if (wanted.semver !== undefined) {
+  if (sourceRef.tag !== undefined) return await findByName(TAGS + sourceRef.tag);
+  if (sourceRef.semver !== undefined) {
     const tags = (await list(TAGS)).filter(({ ref }) => ref.startsWith(TAGS));
     const highest = highestTag(
       tags.map(({ ref }) => ref.slice(TAGS.length)),
-      wanted.semver,
+      sourceRef.semver,
     );
     return tags.find(({ ref }) => ref.slice(TAGS.length) === highest);
   }
-  const branch = await named(HEADS + wanted.branch);
-  return branch ?? (wanted.mayBeTag === true ? await named(TAGS + wanted.branch) : undefined);
+  const branch = await findByName(HEADS + sourceRef.branch);
+  return (
+    branch ?? (sourceRef.mayBeTag === true ? await findByName(TAGS + sourceRef.branch) : undefined)
+  );
 }
 
 /** The error for a ref that `findRef` did not find. Its message lists some existing refs. */
-export async function missingRef(
+export async function missingRefError(
   where: string,
-  wanted: SourceRef,
+  sourceRef: SourceRef,
   list: ListRefs,
 ): Promise<SourceError> {
-  const { branch, tag, semver } = wanted;
+  const { branch, tag, semver } = sourceRef;
   const namespace = (tag ?? semver) === undefined ? HEADS : TAGS;
   const names = (await list(namespace)).map(({ ref }) => ref.slice(namespace.length)).toSorted();
-  const more = names.length > NAMES_SHOWN_MAX ? `, and ${names.length - NAMES_SHOWN_MAX} more` : "";
-  const shown = names.slice(0, NAMES_SHOWN_MAX).join(", ") + more;
+  const moreSuffix =
+    names.length > NAMES_SHOWN_MAX ? `, and ${names.length - NAMES_SHOWN_MAX} more` : "";
+  const nameList = names.slice(0, NAMES_SHOWN_MAX).join(", ") + moreSuffix;
   if (namespace === TAGS) {
     const cause = tag === undefined ? `no tag matches ${semver}` : `tag ${tag} not found`;
-    return new SourceError("no-such-tag", `${where}: ${cause}; existing tags: ${shown || "none"}`);
+    return new SourceError(
+      "no-such-tag",
+      `${where}: ${cause}; existing tags: ${nameList || "none"}`,
+    );
   }
   return new SourceError(
     "no-such-branch",
     names.length === 0
       ? `${where}: the repository is empty; push a commit to branch ${branch}`
-      : `${where}: branch ${branch} not found; existing branches: ${shown}`,
+      : `${where}: branch ${branch} not found; existing branches: ${nameList}`,
   );
 }
 

@@ -42,7 +42,7 @@ export class TreeReader {
    * The id of the tree last read at each path. The next version of that tree reuses its unchanged
    * entries, which saves validation and memory.
    */
-  readonly #latest = new LRUCache<string, string>({
+  readonly #latestTreeByPath = new LRUCache<string, string>({
     maxSize: FOLDERS_MAX,
     sizeCalculation: () => 1,
   });
@@ -70,19 +70,19 @@ export class TreeReader {
   async list(tree: { readonly oid: string; readonly path: string }): Promise<readonly TreeEntry[]> {
     const prefix = tree.path === "." || tree.path === "" ? "" : `${tree.path}/`;
     const key = `${tree.oid} ${prefix}`;
-    const known = this.#lists.get(key);
-    if (known !== undefined) return known;
-    const listed = await this.#walk({ prefix, oid: tree.oid, depth: 0 });
-    this.#lists.set(key, listed);
-    return listed;
+    const cached = this.#lists.get(key);
+    if (cached !== undefined) return cached;
+    const entries = await this.#walk({ prefix, oid: tree.oid, depth: 0 });
+    this.#lists.set(key, entries);
+    return entries;
   }
 
   async #walk(start: Folder): Promise<readonly TreeEntry[]> {
     const found: TreeEntry[] = [];
-    const open: Folder[] = [start];
-    for (let visited = 0; open.length > 0; visited += 1) {
-      const folder = open.pop() ?? start;
-      if (visited === FOLDERS_MAX || folder.depth > DEPTH_MAX) {
+    const pendingFolders: Folder[] = [start];
+    for (let visitedCount = 0; pendingFolders.length > 0; visitedCount += 1) {
+      const folder = pendingFolders.pop() ?? start;
+      if (visitedCount === FOLDERS_MAX || folder.depth > DEPTH_MAX) {
         throw new SourceError(
           "too-large",
           `the tree has more than ${FOLDERS_MAX} folders or is deeper than ${DEPTH_MAX}, at ${folder.prefix.slice(0, 200)}`,
@@ -91,7 +91,8 @@ export class TreeReader {
       const entries = await this.#read(folder);
       for (const { kind, name, oid } of entries) {
         const path = `${folder.prefix}${name}`;
-        if (kind === "folder") open.push({ prefix: `${path}/`, oid, depth: folder.depth + 1 });
+        if (kind === "folder")
+          pendingFolders.push({ prefix: `${path}/`, oid, depth: folder.depth + 1 });
         else found.push({ path, kind, oid });
       }
       if (found.length > ENTRIES_MAX) {
@@ -102,11 +103,11 @@ export class TreeReader {
   }
 
   async #read(folder: Folder): Promise<readonly FolderEntry[]> {
-    const known = this.#folders.get(folder.oid);
-    if (known !== undefined) return known;
+    const cached = this.#folders.get(folder.oid);
+    if (cached !== undefined) return cached;
     const stored = parseGitTree(await this.#store.read(folder.oid, "tree"));
     if (stored === undefined) throw new DamagedStoreError(`tree ${folder.oid} does not parse`);
-    const previous = this.#folders.peek(this.#latest.get(folder.prefix) ?? "") ?? [];
+    const previous = this.#folders.peek(this.#latestTreeByPath.get(folder.prefix) ?? "") ?? [];
     const entries = stored.map(
       (entry, index) =>
         // Entries after an added or removed file are found by counting from the end.
@@ -114,21 +115,21 @@ export class TreeReader {
         reuseIfUnchanged(previous.at(index - stored.length), entry) ??
         toFolderEntry(entry, folder.prefix),
     );
-    this.#latest.set(folder.prefix, folder.oid);
+    this.#latestTreeByPath.set(folder.prefix, folder.oid);
     this.#folders.set(folder.oid, entries);
     return entries;
   }
 }
 
 function reuseIfUnchanged(
-  known: FolderEntry | undefined,
+  cached: FolderEntry | undefined,
   entry: StoredEntry,
 ): FolderEntry | undefined {
   const isSame =
-    known?.oid === entry.oid &&
-    known.storedName === entry.name &&
-    known.kind === kindOf(entry, known.name);
-  return isSame ? known : undefined;
+    cached?.oid === entry.oid &&
+    cached.storedName === entry.name &&
+    cached.kind === kindOf(entry, cached.name);
+  return isSame ? cached : undefined;
 }
 
 function toFolderEntry(entry: StoredEntry, prefix: string): FolderEntry {

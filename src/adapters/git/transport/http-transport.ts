@@ -5,7 +5,7 @@ import { CaFileError, type NetworkSettings } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { translateNetworkError } from "../../http/network-errors.ts";
 import type { HttpResponse } from "../../http/response.ts";
-import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
+import { findErrorPacket, formatServerMessage, serverError } from "./server-message.ts";
 import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transport.ts";
 
 interface HttpAccess extends NetworkSettings {
@@ -61,7 +61,7 @@ export class HttpTransport implements Transport {
   }
 
   async #request(request: GitHttpRequest, requestLimits: RequestLimits): Promise<GitHttpResponse> {
-    const url = new URL(this.#applyMove(request.url));
+    const url = new URL(this.#applyRedirect(request.url));
     const method = request.method === "POST" ? "POST" : "GET";
     const body = request.body === undefined ? undefined : await bytesOf(request.body);
     try {
@@ -87,7 +87,7 @@ export class HttpTransport implements Transport {
     }
   }
 
-  #applyMove(url: string): string {
+  #applyRedirect(url: string): string {
     const base = this.#access.url;
     const isMoved = this.#movedTo !== undefined && url.startsWith(`${base}/`);
     return isMoved ? `${this.#movedTo}${url.slice(base.length)}` : url;
@@ -110,7 +110,7 @@ export class HttpTransport implements Transport {
     if (serverText !== undefined) {
       throw serverError(this.#access.url, this.mask(serverText), method === "GET");
     }
-    if (method === "GET") this.#rememberMove(response.url);
+    if (method === "GET") this.#recordRedirect(response.url);
     return {
       url: response.url.href,
       method,
@@ -157,11 +157,11 @@ export class HttpTransport implements Transport {
   async #readErrorText(response: HttpResponse): Promise<string> {
     const body = await response.read(ERROR_BYTES_MAX).catch(() => undefined);
     if (String(response.headers["content-type"]).includes("html")) return "";
-    return quoteServer(this.mask(body?.toString("utf8") ?? ""));
+    return formatServerMessage(this.mask(body?.toString("utf8") ?? ""));
   }
 
   /** Records the repository's new URL after a redirect of `/info/refs`. */
-  #rememberMove({ origin, pathname }: URL): void {
+  #recordRedirect({ origin, pathname }: URL): void {
     const tail = "/info/refs";
     if (!pathname.endsWith(tail)) return;
     const base = `${origin}${pathname.slice(0, -tail.length)}`;
@@ -174,7 +174,7 @@ function statusError(status: number, serverText: string, access: HttpAccess): So
     const message = `${access.url}: ${cause} (HTTP ${status}${serverText === "" ? "" : `: ${serverText}`})`;
     return new SourceError(code, advice === undefined ? message : `${message}; ${advice}`);
   }
-  const unset =
+  const unsetVariableAdvice =
     access.readToken === undefined && access.tokenEnv !== undefined
       ? `the environment variable ${access.tokenEnv} (source.tokenEnv) is unset or empty`
       : undefined;
@@ -185,7 +185,7 @@ function statusError(status: number, serverText: string, access: HttpAccess): So
         ? error(
             "unauthorized",
             "authentication required",
-            unset ?? "set source.tokenFile or source.tokenEnv",
+            unsetVariableAdvice ?? "set source.tokenFile or source.tokenEnv",
           )
         : error(
             "unauthorized",
@@ -193,13 +193,13 @@ function statusError(status: number, serverText: string, access: HttpAccess): So
             "check the token and source.username (Bitbucket access tokens need x-token-auth)",
           );
     case 403:
-      return error("forbidden", "access denied", unset);
+      return error("forbidden", "access denied", unsetVariableAdvice);
     case 404:
     case 410:
       return error(
         "not-found",
         "repository not found",
-        unset ?? "check source.url and that the credentials can read it",
+        unsetVariableAdvice ?? "check source.url and that the credentials can read it",
       );
     case 408:
     case 504:

@@ -20,20 +20,20 @@ export const PKT_FLUSH = Buffer.from(FLUSH, "latin1");
 /** The pkt-lines of a response, or `undefined` if it is truncated or malformed. */
 export function parsePktLines(bytes: Buffer): readonly PktLine[] | undefined {
   const lines: PktLine[] = [];
-  let at = 0;
-  while (at < bytes.length) {
-    const written = bytes.toString("latin1", at, at + LENGTH_BYTES);
-    if (!/^[0-9a-f]{4}$/i.test(written)) return undefined;
-    const length = Number.parseInt(written, 16);
+  let offset = 0;
+  while (offset < bytes.length) {
+    const lengthHex = bytes.toString("latin1", offset, offset + LENGTH_BYTES);
+    if (!/^[0-9a-f]{4}$/i.test(lengthHex)) return undefined;
+    const length = Number.parseInt(lengthHex, 16);
     if (length === 0) {
       lines.push({ kind: "flush" });
-      at += LENGTH_BYTES;
+      offset += LENGTH_BYTES;
       continue;
     }
     // Lengths 1 to 3 are markers of protocol version 2, which pushes do not use.
-    if (length < LENGTH_BYTES || at + length > bytes.length) return undefined;
-    lines.push({ kind: "line", data: bytes.subarray(at + LENGTH_BYTES, at + length) });
-    at += length;
+    if (length < LENGTH_BYTES || offset + length > bytes.length) return undefined;
+    lines.push({ kind: "line", data: bytes.subarray(offset + LENGTH_BYTES, offset + length) });
+    offset += length;
   }
   return lines;
 }

@@ -6,8 +6,8 @@ const QUOTE_LENGTH_MAX = 500;
 const SCANNED_BYTES_MAX = 1024 * 1024;
 
 /** A server's text as one printable line. Mask it first: a credential that is cut in half is no longer recognized. */
-export function quoteServer(masked: string): string {
-  return masked
+export function formatServerMessage(maskedMessage: string): string {
+  return maskedMessage
     .replace(/[\s\p{C}]+/gu, " ")
     .trim()
     .slice(0, QUOTE_LENGTH_MAX)
@@ -32,12 +32,19 @@ export function findErrorPacket(chunks: readonly Uint8Array[]): string | undefin
  *
  * @param isFirstRequest In later requests, "not found" refers to an object and not the repository.
  */
-export function serverError(url: string, masked: string, isFirstRequest: boolean): SourceError {
-  const message = `${url}: the server reported an error: ${quoteServer(masked)}`;
-  if (isFirstRequest && /not (?:be )?found|cannot find|does not (?:appear|exist)/i.test(masked)) {
+export function serverError(
+  url: string,
+  maskedMessage: string,
+  isFirstRequest: boolean,
+): SourceError {
+  const message = `${url}: the server reported an error: ${formatServerMessage(maskedMessage)}`;
+  if (
+    isFirstRequest &&
+    /not (?:be )?found|cannot find|does not (?:appear|exist)/i.test(maskedMessage)
+  ) {
     return new SourceError("not-found", `${message}; check source.url`);
   }
   const isDenied =
-    isFirstRequest && /denied|read.only|not (?:allowed|authorized)|permission/i.test(masked);
+    isFirstRequest && /denied|read.only|not (?:allowed|authorized)|permission/i.test(maskedMessage);
   return new SourceError(isDenied ? "forbidden" : "unreachable", message);
 }

@@ -2,7 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import { PKT_FLUSH } from "./pkt-line.ts";
-import { findErrorPacket, quoteServer, serverError } from "./server-message.ts";
+import { findErrorPacket, formatServerMessage, serverError } from "./server-message.ts";
 import type { RequestLimits } from "./transport.ts";
 
 const STDERR_LENGTH_MAX = 16 * 1024;
@@ -47,22 +47,22 @@ export class SshSession {
   /** Reads up to the first flush packet. */
   async readAdvertisement(requestLimits: RequestLimits): Promise<readonly Buffer[]> {
     const chunks: Buffer[] = [];
-    let rest = Buffer.alloc(0);
+    let unparsedBytes = Buffer.alloc(0);
     for await (const chunk of this.#read(requestLimits)) {
       chunks.push(chunk);
-      rest = Buffer.concat([rest, chunk]);
-      while (rest.length >= PKT_FLUSH.length) {
-        const length = Number(`0x${rest.toString("latin1", 0, PKT_FLUSH.length)}`);
+      unparsedBytes = Buffer.concat([unparsedBytes, chunk]);
+      while (unparsedBytes.length >= PKT_FLUSH.length) {
+        const length = Number(`0x${unparsedBytes.toString("latin1", 0, PKT_FLUSH.length)}`);
         if (length === 0) return this.#throwOnErrorPacket(chunks, true);
         if (Number.isNaN(length)) {
-          const serverText = quoteServer(maskCredentials(rest.toString("utf8")));
+          const serverText = formatServerMessage(maskCredentials(unparsedBytes.toString("utf8")));
           throw this.abort(
             "unsupported",
             `the server's login shell printed text instead of Git data: ${serverText}`,
           );
         }
-        if (length > rest.length) break;
-        rest = rest.subarray(length);
+        if (length > unparsedBytes.length) break;
+        unparsedBytes = unparsedBytes.subarray(length);
       }
     }
     this.#throwOnErrorPacket(chunks, true);
@@ -100,8 +100,8 @@ export class SshSession {
   }
 
   async *#read({ timeoutMs, responseBytesMax }: RequestLimits): AsyncGenerator<Buffer> {
-    const total = this.#abortAfter(timeoutMs);
-    const idle = this.#abortAfter(this.#command.idleTimeoutMs);
+    const totalTimer = this.#abortAfter(timeoutMs);
+    const idleTimer = this.#abortAfter(this.#command.idleTimeoutMs);
     let size = 0;
     try {
       for (
@@ -109,7 +109,7 @@ export class SshSession {
         next.done !== true;
         next = await this.#output.next()
       ) {
-        idle.refresh();
+        idleTimer.refresh();
         size += next.value.length;
         if (size > responseBytesMax) {
           throw this.abort("too-large", `the response is larger than ${responseBytesMax} bytes`);
@@ -120,8 +120,8 @@ export class SshSession {
     } catch (error) {
       throw this.#abortReason ?? error;
     } finally {
-      clearTimeout(total);
-      clearTimeout(idle);
+      clearTimeout(totalTimer);
+      clearTimeout(idleTimer);
     }
   }
 
@@ -180,5 +180,5 @@ function sshError(url: string, stderr: string): SourceError {
     );
   }
   const code = stderr.includes("timed out") ? "timed-out" : "unreachable";
-  return new SourceError(code, `${url}: ${quoteServer(stderr)}`);
+  return new SourceError(code, `${url}: ${formatServerMessage(stderr)}`);
 }

@@ -95,8 +95,8 @@ export class SshTransport implements Transport {
       ? "git-receive-pack"
       : "git-upload-pack";
     const args = sshArguments(this.#access, service, request.headers?.["Git-Protocol"]);
-    const received = await this.#connect(args, requestLimits);
-    const chunks = received[0]?.equals(PKT_FLUSH) === true ? NO_REFS : received;
+    const advertisement = await this.#connect(args, requestLimits);
+    const chunks = advertisement[0]?.equals(PKT_FLUSH) === true ? NO_REFS : advertisement;
     return {
       ...ok,
       headers: { "content-type": `application/x-${service}-advertisement` },
@@ -112,14 +112,7 @@ export class SshTransport implements Transport {
     args: readonly string[],
     requestLimits: RequestLimits,
   ): Promise<readonly Buffer[]> {
-    const {
-      url,
-      keyFile,
-      knownHostsFile,
-      workDir,
-      searchPath,
-      idleTimeoutMs: silenceTimeoutMs,
-    } = this.#access;
+    const { url, keyFile, knownHostsFile, workDir, searchPath, idleTimeoutMs } = this.#access;
     await this.release();
     const program = await requireProgram("ssh", searchPath);
     const files = {
@@ -130,7 +123,7 @@ export class SshTransport implements Transport {
     };
     return await withPrivateFiles(workDir, files, async (cwd) => {
       if (this.#isClosed) throw new SourceError("unreachable", `${url}: the connection is closed`);
-      this.#session = new SshSession({ program, args, cwd, url, idleTimeoutMs: silenceTimeoutMs });
+      this.#session = new SshSession({ program, args, cwd, url, idleTimeoutMs });
       return await this.#session.readAdvertisement(requestLimits);
     });
   }

@@ -75,29 +75,34 @@ export async function loadCredentials(
   const cluster = parseCluster(context);
   const { user } = context;
   const token = await readToken(user);
-  const plain: Credentials = {
+  const baseCredentials: Credentials = {
     server: cluster.server.replace(/\/+$/, ""),
     context: context.name,
     namespace: context.namespace,
     tls: {},
-    headers: { ...bearer(token), ...impersonation(user.fields) },
+    headers: { ...bearerHeader(token), ...impersonationHeaders(user.fields) },
     proxyUrl:
       textAt(context.cluster.fields, "proxy-url") ||
       proxyFromEnvironment(new URL(cluster.server), env),
   };
   // `kubectl proxy` serves plain HTTP, and authenticates on our behalf.
-  if (cluster.server.startsWith("http:")) return plain;
+  if (cluster.server.startsWith("http:")) return baseCredentials;
   const ca = await readPem(context.cluster, "certificate-authority");
-  const own = {
+  const configuredCertificate = {
     cert: await readPem(user, "client-certificate"),
     key: await readPem(user, "client-key"),
   };
-  const issued = token === undefined ? await runPlugin(context, ca, options) : {};
-  const { cert, key } = own.cert === undefined ? issued : own;
+  const pluginCredential = token === undefined ? await runPlugin(context, ca, options) : {};
+  const { cert, key } =
+    configuredCertificate.cert === undefined ? pluginCredential : configuredCertificate;
   return {
-    ...plain,
-    expiresAtMs: issued.expiresAtMs,
-    headers: { ...basic(user.fields), ...bearer(issued.token), ...plain.headers },
+    ...baseCredentials,
+    expiresAtMs: pluginCredential.expiresAtMs,
+    headers: {
+      ...basicAuthHeader(user.fields),
+      ...bearerHeader(pluginCredential.token),
+      ...baseCredentials.headers,
+    },
     // Node's TLS treats an explicit `undefined` as a value.
     tls: {
       ...(ca === undefined ? {} : { ca }),
@@ -198,18 +203,18 @@ async function readPem(
 }
 
 /** The bearer token header. The token is trimmed, because a token file may end in a newline. */
-function bearer(token: string | undefined): Credentials["headers"] {
+function bearerHeader(token: string | undefined): Credentials["headers"] {
   return token === undefined ? {} : { authorization: `Bearer ${token.trim()}` };
 }
 
-function basic(user: JsonObject): Credentials["headers"] {
+function basicAuthHeader(user: JsonObject): Credentials["headers"] {
   const [name = "", password = ""] = [textAt(user, "username"), textAt(user, "password")];
   return name === ""
     ? {}
     : { authorization: `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}` };
 }
 
-function impersonation(user: JsonObject): Credentials["headers"] {
+function impersonationHeaders(user: JsonObject): Credentials["headers"] {
   const headers: [string, string | string[]][] = [
     ["impersonate-user", textAt(user, "as") ?? ""],
     ["impersonate-uid", textAt(user, "as-uid") ?? ""],

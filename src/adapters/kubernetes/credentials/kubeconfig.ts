@@ -39,23 +39,25 @@ const SERVICE_ACCOUNT_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount";
  */
 export async function readContext(
   paths: readonly string[],
-  chosen: string | undefined,
+  requestedContext: string | undefined,
 ): Promise<KubeContext> {
   const where = `kubeconfig ${paths.join(", ")}`;
   const existing = paths.filter((path) => existsSync(path));
   // If no file exists, reading the first one reports why.
-  const read = await Promise.all(
+  const parsedFiles = await Promise.all(
     (existing.length > 0 ? existing : paths.slice(0, 1)).map(readKubeconfig),
   );
-  const files = read.filter((file) => file !== undefined);
-  if (files.length === 0) throw invalidFile(where, "the file is empty");
+  const files = parsedFiles.filter((file) => file !== undefined);
+  if (files.length === 0) throw invalidFileError(where, "the file is empty");
   const name =
-    chosen ?? files.map(({ fields }) => textAt(fields, "current-context")).find(Boolean) ?? "";
+    requestedContext ??
+    files.map(({ fields }) => textAt(fields, "current-context")).find(Boolean) ??
+    "";
   const contexts = mergeEntries(files, "context");
   const context = contexts.get(name)?.fields;
   const cluster = mergeEntries(files, "cluster").get(textAt(context, "cluster") ?? "");
   if (context === undefined || cluster === undefined) {
-    const known =
+    const contextList =
       contexts.size === 0
         ? "it has no contexts"
         : `available contexts: ${[...contexts.keys()].join(", ")}`;
@@ -63,7 +65,7 @@ export async function readContext(
       name === ""
         ? "no current context is set"
         : `context "${name}" does not exist or has no cluster`;
-    throw new ClusterError("no-cluster", `${where}: ${what} (${known}); set cluster.context`);
+    throw new ClusterError("no-cluster", `${where}: ${what} (${contextList}); set cluster.context`);
   }
   const user = mergeEntries(files, "user").get(textAt(context, "user") ?? "") ?? {
     fields: {},
@@ -86,10 +88,10 @@ export async function readPodContext(env: Readonly<NodeJS.ProcessEnv>): Promise<
     );
   }
   // These ports belong to a sidecar such as `kubectl proxy`, which authenticates on our behalf.
-  const isPlain = ["80", "8080", "8001"].includes(port);
-  const server = `${isPlain ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+  const isPlainHttp = ["80", "8080", "8001"].includes(port);
+  const server = `${isPlainHttp ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
   const advice = "set automountServiceAccountToken: true on the pod";
-  const token = isPlain
+  const token = isPlainHttp
     ? ""
     : await readCredentialFile("token file", resolve(folder, "token"), advice);
   const namespace = await readFile(resolve(folder, "namespace"), "utf8").catch(() => undefined);
@@ -112,8 +114,9 @@ export async function readCredentialFile(
     return decodeText(await readFile(path)).text;
   } catch (cause) {
     if (!(cause instanceof Error && "code" in cause)) throw cause;
-    const why = explainUnreadable(cause.code, "file") ?? `cannot be read (${String(cause.code)})`;
-    throw new ClusterError("no-cluster", `${what} ${path}: ${why}; ${advice}`, { cause });
+    const reason =
+      explainUnreadable(cause.code, "file") ?? `cannot be read (${String(cause.code)})`;
+    throw new ClusterError("no-cluster", `${what} ${path}: ${reason}; ${advice}`, { cause });
   }
 }
 
@@ -125,13 +128,14 @@ async function readKubeconfig(path: string): Promise<KubeconfigEntry | undefined
   } catch (error) {
     // The parser's message quotes the file, which holds credentials.
     const line = error instanceof YAMLError ? error.linePos?.[0].line : undefined;
-    throw invalidFile(
+    throw invalidFileError(
       `kubeconfig ${path}`,
       line === undefined ? "invalid YAML" : `invalid YAML at line ${line}`,
     );
   }
   if (fields === null) return undefined;
-  if (!isJsonObject(fields)) throw invalidFile(`kubeconfig ${path}`, "expected a YAML mapping");
+  if (!isJsonObject(fields))
+    throw invalidFileError(`kubeconfig ${path}`, "expected a YAML mapping");
   return { fields, folder: dirname(resolve(path)) };
 }
 
@@ -151,6 +155,6 @@ function mergeEntries(
   return merged;
 }
 
-function invalidFile(where: string, why: string): ClusterError {
-  return new ClusterError("no-cluster", `${where}: ${why}; correct the file, or ${ADVICE}`);
+function invalidFileError(where: string, reason: string): ClusterError {
+  return new ClusterError("no-cluster", `${where}: ${reason}; correct the file, or ${ADVICE}`);
 }

@@ -21,7 +21,7 @@ export interface KindQuery {
   readonly version?: string | undefined;
 }
 
-const AGGREGATED =
+const AGGREGATED_DISCOVERY_ACCEPT =
   "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
 
 /** A missing kind reloads discovery at most this often. */
@@ -35,13 +35,13 @@ interface DiscoveryResult {
   /** The discovery error of each group that failed. */
   readonly failures: ReadonlyMap<string, ClusterError>;
   /** Groups whose aggregated API server is down, so their kinds are unknown. */
-  readonly silent: readonly string[];
+  readonly unavailableGroups: readonly string[];
 }
 
 /** All discovered kinds, and the groups whose discovery is incomplete. */
 export interface AllKinds {
   readonly kinds: readonly DiscoveredKind[];
-  readonly silent: readonly string[];
+  readonly unavailableGroups: readonly string[];
 }
 
 /** Caches API discovery until `invalidate` or a miss. A load normally costs two requests. */
@@ -64,9 +64,9 @@ export class Discovery {
   async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
     this.#index ??= this.#load();
     const discovered = await this.#index;
-    const isKnown = choose(discovered.index, query) !== undefined;
-    if (isKnown || !this.#mayReload(query)) return chooseOrThrow(discovered, query);
-    return chooseOrThrow(await this.#reloadOnce(), query);
+    const isKnown = findInIndex(discovered.index, query) !== undefined;
+    if (isKnown || !this.#mayReload(query)) return findInIndexOrThrow(discovered, query);
+    return findInIndexOrThrow(await this.#reloadOnce(), query);
   }
 
   /**
@@ -76,10 +76,10 @@ export class Discovery {
    */
   async all(): Promise<AllKinds> {
     this.#index ??= this.#load();
-    let known = await this.#index;
-    if (unavailableGroupsOf(known).length > 0) known = await this.#reloadOnce();
-    const kinds = [...known.index.values()].flatMap(([preferred]) => preferred ?? []);
-    return { kinds, silent: unavailableGroupsOf(known) };
+    let discovered = await this.#index;
+    if (unavailableGroupsOf(discovered).length > 0) discovered = await this.#reloadOnce();
+    const kinds = [...discovered.index.values()].flatMap(([preferred]) => preferred ?? []);
+    return { kinds, unavailableGroups: unavailableGroupsOf(discovered) };
   }
 
   /** @throws {ClusterError} */
@@ -87,12 +87,14 @@ export class Discovery {
     if (isFresh || this.#version === undefined) {
       this.#version = textAt(await this.#get("/version"), "gitVersion") ?? "";
     }
-    const known = await (isFresh || this.#index === undefined ? this.#reloadOnce() : this.#index);
+    const discovered = await (isFresh || this.#index === undefined
+      ? this.#reloadOnce()
+      : this.#index);
 
     return {
       kubeVersion: this.#version,
-      apiVersions: known.apiVersions,
-      unavailableGroups: unavailableGroupsOf(known),
+      apiVersions: discovered.apiVersions,
+      unavailableGroups: unavailableGroupsOf(discovered),
     };
   }
 
@@ -123,14 +125,14 @@ export class Discovery {
 
   async #load(): Promise<DiscoveryResult> {
     const failures = new Map<string, ClusterError>();
-    const unavailable: string[] = [];
+    const unavailableGroups: string[] = [];
     try {
       const [core, groups] = await Promise.all([
         this.#readCoreGroup(failures),
-        this.#readGroups(failures, unavailable),
+        this.#readGroups(failures, unavailableGroups),
       ]);
       const index = indexKinds([...core, ...groups]);
-      return { index, apiVersions: listApiVersions(index), failures, silent: unavailable };
+      return { index, apiVersions: listApiVersions(index), failures, unavailableGroups };
     } catch (error) {
       // Failures are not cached, so the next call tries again.
       this.#index = undefined;
@@ -145,12 +147,12 @@ export class Discovery {
 
   async #readGroups(
     failures: Map<string, ClusterError>,
-    unavailable: string[],
+    unavailableGroups: string[],
   ): Promise<readonly DiscoveredKind[]> {
     const body = await this.#get("/apis");
     const aggregated = parseAggregated(body);
     if (aggregated !== undefined) {
-      unavailable.push(...findUnavailableGroups(body));
+      unavailableGroups.push(...findUnavailableGroups(body));
       return aggregated;
     }
     const versions = await Promise.all(
@@ -181,7 +183,11 @@ export class Discovery {
   }
 
   async #get(path: string): Promise<JsonObject> {
-    const response = await this.#client.send({ method: "GET", path, accept: AGGREGATED });
+    const response = await this.#client.send({
+      method: "GET",
+      path,
+      accept: AGGREGATED_DISCOVERY_ACCEPT,
+    });
     if (response.status === 200) return response.body;
     throw translateApiError(response, { what: "discovery", isSecret: false });
   }
@@ -194,24 +200,21 @@ function listApiVersions(index: KindIndex): readonly string[] {
   return [...new Set(names)].toSorted();
 }
 
-function unavailableGroupsOf({
-  failures,
-  silent: unavailable,
-}: DiscoveryResult): readonly string[] {
-  return [...new Set([...failures.keys(), ...unavailable])];
+function unavailableGroupsOf({ failures, unavailableGroups }: DiscoveryResult): readonly string[] {
+  return [...new Set([...failures.keys(), ...unavailableGroups])];
 }
 
-function chooseOrThrow(
+function findInIndexOrThrow(
   { index, failures }: DiscoveryResult,
   query: KindQuery,
 ): DiscoveredKind | undefined {
-  const chosen = choose(index, query);
-  const failure = chosen === undefined ? failures.get(query.group) : undefined;
+  const kind = findInIndex(index, query);
+  const failure = kind === undefined ? failures.get(query.group) : undefined;
   if (failure !== undefined) throw failure;
-  return chosen;
+  return kind;
 }
 
-function choose(index: KindIndex, query: KindQuery): DiscoveredKind | undefined {
+function findInIndex(index: KindIndex, query: KindQuery): DiscoveredKind | undefined {
   const versions = index.get(kindKey(query)) ?? [];
   if (query.version === undefined) return versions[0];
   return versions.find((each) => each.version === query.version);

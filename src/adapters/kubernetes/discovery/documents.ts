@@ -19,7 +19,7 @@ export interface DiscoveredKind {
   readonly isNamespaced: boolean;
   readonly hasStatusSubresource: boolean;
   /** Whether it supports list and patch, which managing it in a stack requires. */
-  readonly mayHoldMembers: boolean;
+  readonly isManageable: boolean;
 }
 
 /**
@@ -56,7 +56,7 @@ export function parseAggregated(body: JsonObject): readonly DiscoveredKind[] | u
         hasStatusSubresource: listAt(resource, "subresources").some(
           (subresource) => textAt(subresource, "subresource") === "status",
         ),
-        mayHoldMembers: mayHoldMembers(resource),
+        isManageable: isManageable(resource),
       }));
     });
   });
@@ -94,7 +94,7 @@ export function parseResourceList(
       shortNames: textsAt(resource, "shortNames"),
       isNamespaced: resource["namespaced"] === true,
       hasStatusSubresource: names.has(`${nameOf(resource)}/status`),
-      mayHoldMembers: mayHoldMembers(resource),
+      isManageable: isManageable(resource),
     }));
 }
 
@@ -112,7 +112,7 @@ export function parseGroupList(
 }
 
 /** Whether a resource supports list and patch. A resource that lists no verbs is assumed to. */
-function mayHoldMembers(resource: Json): boolean {
+function isManageable(resource: Json): boolean {
   const verbs = listAt(resource, "verbs");
   return verbs.length === 0 || (verbs.includes("list") && verbs.includes("patch"));
 }

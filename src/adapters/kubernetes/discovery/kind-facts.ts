@@ -11,7 +11,7 @@ import type { DiscoveredKind } from "./documents.ts";
  *
  * @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/
  */
-const BUILT_IN: ReadonlySet<string> = new Set([
+const KINDS_WITH_OBSERVED_GENERATION: ReadonlySet<string> = new Set([
   "Deployment.apps",
   "StatefulSet.apps",
   "DaemonSet.apps",
@@ -42,8 +42,8 @@ export class KindFactsReader {
    */
   async read(kind: DiscoveredKind): Promise<KindFacts> {
     const key = keyOf(kind);
-    const known = this.#facts.get(key);
-    if (known !== undefined) return known;
+    const cachedFacts = this.#facts.get(key);
+    if (cachedFacts !== undefined) return cachedFacts;
     const pending = this.#readCrd(kind);
     this.#facts.set(key, pending);
     pending.catch(() => this.#facts.delete(key));
@@ -65,7 +65,8 @@ export class KindFactsReader {
     const { hasStatusSubresource } = kind;
     const withoutCrd = {
       hasStatusSubresource,
-      declaresObservedGeneration: hasStatusSubresource && BUILT_IN.has(kindKey(kind)),
+      declaresObservedGeneration:
+        hasStatusSubresource && KINDS_WITH_OBSERVED_GENERATION.has(kindKey(kind)),
     };
     if (BUILT_IN_GROUP.test(kind.group)) return withoutCrd;
     const name = `${kind.plural}.${kind.group}`;

@@ -82,8 +82,8 @@ const CODE_BY_STATUS: ReadonlyMap<number, ClusterErrorCode> = new Map([
 function codeOf(response: ApiResponse): ClusterErrorCode {
   const message = messageOf(response.body);
   if (DENIED.test(message)) return "invalid";
-  const known = CODE_BY_STATUS.get(response.status);
-  if (known !== undefined) return known;
+  const statusErrorCode = CODE_BY_STATUS.get(response.status);
+  if (statusErrorCode !== undefined) return statusErrorCode;
   if (response.status === 403) return codeOfForbidden(response.body, message);
   if (response.status === 404) return codeOfNotFound(response.body);
   if (response.status === 422) return codeOfInvalid(response.body, message);
@@ -154,14 +154,15 @@ function describeError(
   code: ClusterErrorCode,
   subject: ErrorSubject,
 ): string {
-  if (subject.isSecret && MAY_ECHO_VALUES.has(code)) return withoutValues(response.body, code);
+  if (subject.isSecret && MAY_ECHO_VALUES.has(code))
+    return describeWithoutValues(response.body, code);
   const message = messageOf(response.body);
   const causes = causesOf(response.body).filter(({ field }) => field !== "" && field !== "[]");
   const text =
     response.status === 422 && causes.length > 0
       ? joinCauses(causes)
       : message.replace(TYPED_PATCH_ERROR, "");
-  return clip(withFallback(text, response.status, code));
+  return truncateLine(withFallback(text, response.status, code));
 }
 
 /** Replaces a terse or empty server message with a useful one. */
@@ -171,17 +172,21 @@ function withFallback(text: string, status: number, code: ClusterErrorCode): str
 }
 
 function joinCauses(causes: readonly Cause[]): string {
-  const lines = [...new Set(causes.map(({ field, message }) => `${field}: ${shorten(message)}`))];
-  const shown = lines.slice(0, CAUSES_SHOWN_MAX);
-  const rest = lines.length - shown.length;
-  return rest === 0 ? shown.join("; ") : `${shown.join("; ")}; and ${rest} more`;
+  const lines = [
+    ...new Set(causes.map(({ field, message }) => `${field}: ${shortenCause(message)}`)),
+  ];
+  const shownLines = lines.slice(0, CAUSES_SHOWN_MAX);
+  const omittedCount = lines.length - shownLines.length;
+  return omittedCount === 0
+    ? shownLines.join("; ")
+    : `${shownLines.join("; ")}; and ${omittedCount} more`;
 }
 
 /**
  * Describes an error by its fields and webhook, without any text that could come from the Secret's
  * values.
  */
-function withoutValues(body: JsonObject, code: ClusterErrorCode): string {
+function describeWithoutValues(body: JsonObject, code: ClusterErrorCode): string {
   const message = messageOf(body);
   const webhook = /webhook "([a-z0-9.-]+)"/.exec(message)?.[1];
   const fields = [
@@ -190,9 +195,9 @@ function withoutValues(body: JsonObject, code: ClusterErrorCode): string {
       ([, path = ""]) => path,
     ),
   ].filter((field) => field !== "" && field !== "[]");
-  const at = fields.length === 0 ? "" : ` at ${[...new Set(fields)].join(", ")}`;
-  const by = webhook === undefined ? "the server" : `admission webhook "${webhook}"`;
-  return `rejected by ${by}${at} (${code}; message redacted because it may contain Secret values)`;
+  const fieldsSuffix = fields.length === 0 ? "" : ` at ${[...new Set(fields)].join(", ")}`;
+  const rejecter = webhook === undefined ? "the server" : `admission webhook "${webhook}"`;
+  return `rejected by ${rejecter}${fieldsSuffix} (${code}; message redacted because it may contain Secret values)`;
 }
 
 function causesOf(body: JsonObject): readonly Cause[] {
@@ -209,11 +214,11 @@ function messageOf(body: JsonObject): string {
 }
 
 /** Drops the value between "Invalid value" and the reason, which may be a Job's whole template. */
-function shorten(message: string): string {
+function shortenCause(message: string): string {
   const line = firstLine(message);
   if (line.length <= CAUSE_LENGTH_MAX) return line;
   const parts = line.split(": ");
-  return clip(parts.length < 3 ? line : `${parts[0]}: ${parts.at(-1)}`);
+  return truncateLine(parts.length < 3 ? line : `${parts[0]}: ${parts.at(-1)}`);
 }
 
 /** Joins strict decoding errors, which come one per line. */
@@ -226,7 +231,7 @@ function joinStrictErrors(message: string): string {
 }
 
 /** One line of bounded length: some validations append a whole diff. */
-function clip(text: string): string {
+function truncateLine(text: string): string {
   const line = STRICT_ERRORS.test(text) ? joinStrictErrors(text) : firstLine(text);
   return line.length > MESSAGE_LENGTH_MAX ? `${line.slice(0, MESSAGE_LENGTH_MAX)}…` : line;
 }

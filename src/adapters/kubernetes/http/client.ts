@@ -45,7 +45,7 @@ interface DerivedOptions {
   readonly session: Session;
   readonly slots?: RequestSlots;
   readonly user?: string;
-  readonly delaysWrites?: boolean;
+  readonly retriesWritesLikeReads?: boolean;
 }
 
 /**
@@ -67,22 +67,22 @@ export class ApiClient {
   readonly #session: Session;
   readonly #slots: RequestSlots;
   readonly #user: string | undefined;
-  readonly #delaysWrites: boolean;
+  readonly #retriesWritesLikeReads: boolean;
   /** Responses whose Retry-After has not passed. Repeating such a request does not reach the server. */
-  readonly #throttled = new LRUCache<string, ApiResponse>({
+  readonly #throttledResponses = new LRUCache<string, ApiResponse>({
     maxSize: 10_000,
     sizeCalculation: () => 1,
   });
 
-  constructor(options: ApiClientOptions, derivation?: DerivedOptions) {
+  constructor(options: ApiClientOptions, derivedOptions?: DerivedOptions) {
     this.#options = options;
-    this.#session = derivation?.session ?? {
+    this.#session = derivedOptions?.session ?? {
       counts: { reads: 0, writes: 0, watches: 0 },
       closed: new AbortController(),
     };
-    this.#slots = derivation?.slots ?? new RequestSlots(options.concurrency);
-    this.#user = derivation?.user;
-    this.#delaysWrites = derivation?.delaysWrites ?? false;
+    this.#slots = derivedOptions?.slots ?? new RequestSlots(options.concurrency);
+    this.#user = derivedOptions?.user;
+    this.#retriesWritesLikeReads = derivedOptions?.retriesWritesLikeReads ?? false;
     setMaxListeners(0, this.#session.closed.signal);
   }
 
@@ -96,7 +96,7 @@ export class ApiClient {
    * they are retried as long as reads.
    */
   forLeases(): ApiClient {
-    return new ApiClient(this.#options, { session: this.#session, delaysWrites: true });
+    return new ApiClient(this.#options, { session: this.#session, retriesWritesLikeReads: true });
   }
 
   /**
@@ -106,11 +106,14 @@ export class ApiClient {
    * credentials).
    */
   async send(request: ApiRequest): Promise<ApiResponse> {
-    const limits = isRead(request) || this.#delaysWrites ? READ_RETRIES : WRITE_RETRIES;
+    const limits = isRead(request) || this.#retriesWritesLikeReads ? READ_RETRIES : WRITE_RETRIES;
     const key = `${request.method} ${request.path}`;
-    const known = this.#throttled.get(key);
-    if (known !== undefined) {
-      return { ...known, retryAfterMs: Math.ceil(this.#throttled.getRemainingTTL(key)) };
+    const throttledResponse = this.#throttledResponses.get(key);
+    if (throttledResponse !== undefined) {
+      return {
+        ...throttledResponse,
+        retryAfterMs: Math.ceil(this.#throttledResponses.getRemainingTTL(key)),
+      };
     }
     for (let tries = 1, totalMs = 0; ; tries += 1) {
       const response = await this.#slots.run(async () => this.#sendAuthorized(request));
@@ -119,7 +122,9 @@ export class ApiClient {
       totalMs += waitMs;
       if (tries === limits.triesMax || waitMs > limits.waitMsMax || totalMs > limits.totalMsMax) {
         if (waitMs > 0) {
-          this.#throttled.set(key, response, { ttl: Math.min(waitMs, RETRY_AFTER_MS_MAX) });
+          this.#throttledResponses.set(key, response, {
+            ttl: Math.min(waitMs, RETRY_AFTER_MS_MAX),
+          });
         }
         return response;
       }
@@ -164,13 +169,13 @@ export class ApiClient {
   async #sendAuthorized(request: ApiRequest): Promise<ApiResponse> {
     const cache = this.#options.credentials;
     const credentials = await cache.get();
-    const response = await this.#sendRetryingClosed(request, credentials);
+    const response = await this.#sendWithReconnect(request, credentials);
     if (response.status !== 401) return response;
     cache.drop(credentials);
-    return this.#sendRetryingClosed(request, await cache.get());
+    return this.#sendWithReconnect(request, await cache.get());
   }
 
-  async #sendRetryingClosed(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
+  async #sendWithReconnect(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
     try {
       return await this.#sendOnce(request, credentials);
     } catch (error) {
@@ -207,9 +212,9 @@ export class ApiClient {
     if (closed.signal.aborted) {
       throw new ClusterError("unreachable", "the cluster connection is closed");
     }
-    if (transport?.serves(credentials) === true) return transport;
+    if (transport?.isCompatibleWith(credentials) === true) return transport;
     this.#session.transport = new Transport(credentials);
-    void transport?.retire();
+    void transport?.closeGracefully();
     return this.#session.transport;
   }
 }
@@ -243,7 +248,7 @@ const SLOW_REQUESTS_MAX = 128;
 class RequestSlots {
   readonly #limit: LimitFunction;
   readonly #concurrency: number;
-  #slow = 0;
+  #slowCount = 0;
 
   constructor(concurrency: number) {
     this.#concurrency = concurrency;
@@ -267,7 +272,7 @@ class RequestSlots {
   }
 
   #countSlow(change: number): void {
-    this.#slow += change;
-    this.#limit.concurrency = this.#concurrency + Math.min(this.#slow, SLOW_REQUESTS_MAX);
+    this.#slowCount += change;
+    this.#limit.concurrency = this.#concurrency + Math.min(this.#slowCount, SLOW_REQUESTS_MAX);
   }
 }

@@ -78,7 +78,7 @@ export class Transport {
    * Whether this transport can be used with the credentials. Tokens are sent with each request, so
    * only the server, certificates and proxy must match.
    */
-  serves(credentials: Credentials): boolean {
+  isCompatibleWith(credentials: Credentials): boolean {
     if (credentials === this.#credentials) return true;
     if (connectionKey(credentials) !== connectionKey(this.#credentials)) return false;
     this.#credentials = credentials;
@@ -97,7 +97,7 @@ export class Transport {
       const chunks: Buffer[] = [];
       let [status, sizeBytes] = [0, 0];
       let retryAfterMs: number | undefined;
-      let active: Dispatcher.DispatchController | undefined;
+      let activeController: Dispatcher.DispatchController | undefined;
       let failure: Error | undefined;
       const timer = setTimeout(
         () => fail(new ClusterError("unreachable", `${server}: the request timed out`)),
@@ -114,12 +114,12 @@ export class Transport {
         failure = error;
         cleanUp();
         reject(translateConnectionError(error, server) ?? error);
-        active?.abort(error);
+        activeController?.abort(error);
       }
       signal?.addEventListener("abort", cancel);
       this.#requests.dispatch(this.#withOrigin(request), {
         onRequestStart(controller) {
-          active = controller;
+          activeController = controller;
           if (failure !== undefined) controller.abort(failure);
           else if (mayWrite?.() === false) {
             fail(
@@ -146,7 +146,7 @@ export class Transport {
           resolve({ status, body: parseBody(Buffer.concat(chunks).toString()), retryAfterMs });
         },
         onResponseError(_, error) {
-          active = undefined;
+          activeController = undefined;
           fail(error);
         },
       });
@@ -189,7 +189,7 @@ export class Transport {
    * Closes the transport once its requests have finished. Watches are aborted, and resume on the
    * next transport.
    */
-  async retire(): Promise<void> {
+  async closeGracefully(): Promise<void> {
     await Promise.all([this.#requests.close(), this.#watches.destroy()]);
   }
 
@@ -239,8 +239,8 @@ function translateConnectionError(error: unknown, server: string): ClusterError 
   if (!(error instanceof Error)) return undefined;
   const code = codeOf(error);
   if (code === undefined || !NETWORK_CODE.test(code)) return undefined;
-  const why = error.message === "" ? code : `${error.message} (${code})`;
-  return new ClusterError("unreachable", `${server}: the API server cannot be reached: ${why}`, {
+  const reason = error.message === "" ? code : `${error.message} (${code})`;
+  return new ClusterError("unreachable", `${server}: the API server cannot be reached: ${reason}`, {
     cause: error,
   });
 }

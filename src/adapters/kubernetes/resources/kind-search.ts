@@ -15,7 +15,7 @@ export const METADATA_ONLY =
 
 interface SearchScope {
   readonly client: ApiClient;
-  readonly known: AllKinds;
+  readonly discovered: AllKinds;
   /** Restricts the search to one API group. */
   readonly group?: string | undefined;
   /** The namespaces to search if a cluster-wide list of a kind is forbidden. */
@@ -29,35 +29,38 @@ interface SearchScope {
  * value. That rules out most kinds for all of them.
  */
 export class KindSearch {
-  #running: Promise<unknown> | undefined;
+  #runningSearch: Promise<unknown> | undefined;
   /** By label: the shared search that has not started yet. */
-  readonly #waiting = new Map<string, Promise<ReadonlySet<string>>>();
+  readonly #queuedSearches = new Map<string, Promise<ReadonlySet<string>>>();
 
   /** @param labelSelector `label=value` or `label in (values)`. */
   async find(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
     if (scope.group !== undefined) return findKindsOf(labelSelector, scope);
-    if (this.#running === undefined) return this.#run(labelSelector, scope);
+    if (this.#runningSearch === undefined) return this.#run(labelSelector, scope);
     const label = labelSelector.replace(/[= ].*/, "");
-    const shared = this.#waiting.get(label) ?? this.#findEmpty(label, scope);
-    this.#waiting.set(label, shared);
-    const empty = await shared;
-    const kinds = scope.known.kinds.filter((each) => !empty.has(kindKey(each)));
-    return findKindsOf(labelSelector, { ...scope, known: { ...scope.known, kinds } });
+    const sharedSearch = this.#queuedSearches.get(label) ?? this.#findEmptyKinds(label, scope);
+    this.#queuedSearches.set(label, sharedSearch);
+    const emptyKinds = await sharedSearch;
+    const kinds = scope.discovered.kinds.filter((each) => !emptyKinds.has(kindKey(each)));
+    return findKindsOf(labelSelector, { ...scope, discovered: { ...scope.discovered, kinds } });
   }
 
-  async #findEmpty(label: string, scope: SearchScope): Promise<ReadonlySet<string>> {
-    await Promise.allSettled([this.#running]);
-    this.#waiting.delete(label);
-    const { kinds, unknown, unanswered } = await this.#run(label, { ...scope, namespaces: [] });
-    const possible = new Set([...kinds, ...unknown, ...unanswered]);
-    return new Set(scope.known.kinds.map(kindKey).filter((kind) => !possible.has(kind)));
+  async #findEmptyKinds(label: string, scope: SearchScope): Promise<ReadonlySet<string>> {
+    await Promise.allSettled([this.#runningSearch]);
+    this.#queuedSearches.delete(label);
+    const { kinds, forbiddenKinds, unavailableKinds } = await this.#run(label, {
+      ...scope,
+      namespaces: [],
+    });
+    const possibleKinds = new Set([...kinds, ...forbiddenKinds, ...unavailableKinds]);
+    return new Set(scope.discovered.kinds.map(kindKey).filter((kind) => !possibleKinds.has(kind)));
   }
 
   async #run(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
     const search = findKindsOf(labelSelector, scope).finally(() => {
-      this.#running = undefined;
+      this.#runningSearch = undefined;
     });
-    this.#running = search;
+    this.#runningSearch = search;
     return search;
   }
 }
@@ -70,28 +73,32 @@ export class KindSearch {
  */
 async function findKindsOf(
   labelSelector: string,
-  { client, known, group, namespaces = [], concurrency }: SearchScope,
+  { client, discovered, group, namespaces = [], concurrency }: SearchScope,
 ): Promise<KindSearchResult> {
   function isInScope(each: string): boolean {
     return group === undefined || each === group;
   }
-  const kinds = known.kinds.filter((each) => each.mayHoldMembers && isInScope(each.group));
+  const kinds = discovered.kinds.filter((each) => each.isManageable && isInScope(each.group));
   const query = new URLSearchParams({ labelSelector, limit: "1" }).toString();
   const limit = pLimit(concurrency);
   const results = await Promise.all(
     kinds.map(async (kind) => limit(async () => searchKind(client, kind, query, namespaces))),
   );
-  function kindsWithResult(wanted: ProbeResult): readonly string[] {
+  function kindsWithResult(expectedResult: ProbeResult): readonly string[] {
     return kinds
-      .filter((_, index) => results[index] === wanted)
+      .filter((_, index) => results[index] === expectedResult)
       .map(kindKey)
       .toSorted();
   }
-  const unanswered = [
+  const unavailableKinds = [
     ...kindsWithResult("unanswered"),
-    ...known.silent.filter(isInScope).map(allKindsOf),
+    ...discovered.unavailableGroups.filter(isInScope).map(allKindsOf),
   ].toSorted();
-  return { kinds: kindsWithResult("some"), unknown: kindsWithResult("unknown"), unanswered };
+  return {
+    kinds: kindsWithResult("some"),
+    forbiddenKinds: kindsWithResult("unknown"),
+    unavailableKinds,
+  };
 }
 
 function allKindsOf(group: string): string {
@@ -109,12 +116,13 @@ async function searchKind(
 ): Promise<ProbeResult> {
   const clusterWide = await probeKind(client, kind, query, "");
   if (clusterWide !== "unknown" || !kind.isNamespaced) return clusterWide;
-  const parts = await Promise.all(
+  const namespaceResults = await Promise.all(
     namespaces.map(async (each) => probeKind(client, kind, query, each)),
   );
   return (
-    (["some", "unanswered", "none"] as const).find((response) => parts.includes(response)) ??
-    clusterWide
+    (["some", "unanswered", "none"] as const).find((response) =>
+      namespaceResults.includes(response),
+    ) ?? clusterWide
   );
 }
 

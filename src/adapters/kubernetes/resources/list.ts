@@ -14,7 +14,7 @@ export interface ListRequest {
   /** The time limit for each page. */
   readonly timeoutMs?: number;
   /** Reduces each item to what should be kept in memory. */
-  readonly keep: (item: JsonObject) => JsonObject;
+  readonly transform: (item: JsonObject) => JsonObject;
 }
 
 export interface ListResult {
@@ -42,8 +42,8 @@ const ATTEMPTS_MAX = 3;
  */
 export async function listPages(client: ApiClient, request: ListRequest): Promise<ListResult> {
   for (let attempt = 1; ; attempt += 1) {
-    const listed = await readAllPages(client, request);
-    if (listed !== "expired") return listed;
+    const result = await readAllPages(client, request);
+    if (result !== "expired") return result;
     if (attempt === ATTEMPTS_MAX) {
       throw new ClusterError(
         "unreachable",
@@ -63,7 +63,7 @@ async function readAllPages(
     const body = await getPage(client, request, continueToken);
     if (body === "expired") return "expired";
     for (const item of listAt(body, "items")) {
-      if (isJsonObject(item)) items.push(request.keep(item));
+      if (isJsonObject(item)) items.push(request.transform(item));
     }
     continueToken = textAt(body, "metadata", "continue") ?? "";
     if (continueToken === "") {

@@ -6,15 +6,17 @@ import type { DiscoveredKind } from "../discovery/documents.ts";
 /** The URL path of a kind's objects, of one of them, or of a subresource of one. */
 export function resourcePath(
   kind: Pick<DiscoveredKind, "group" | "version" | "plural" | "isNamespaced">,
-  at: { readonly namespace: string; readonly name?: string; readonly subresource?: string },
+  location: { readonly namespace: string; readonly name?: string; readonly subresource?: string },
 ): string {
   const base = kind.group === "" ? "/api" : `/apis/${kind.group}`;
   const parts = [
     `${base}/${kind.version}`,
-    ...(kind.isNamespaced && at.namespace !== "" ? ["namespaces", escape(at.namespace)] : []),
+    ...(kind.isNamespaced && location.namespace !== ""
+      ? ["namespaces", escapeSegment(location.namespace)]
+      : []),
     kind.plural,
-    ...(at.name === undefined || at.name === "" ? [] : [escape(at.name)]),
-    ...(at.subresource === undefined ? [] : [at.subresource]),
+    ...(location.name === undefined || location.name === "" ? [] : [escapeSegment(location.name)]),
+    ...(location.subresource === undefined ? [] : [location.subresource]),
   ];
   return parts.join("/");
 }
@@ -23,7 +25,7 @@ export function resourcePath(
  * Escapes a name as one path segment. Names come from Git and may look like `../../x`, and RBAC
  * names contain colons.
  */
-function escape(segment: string): string {
+function escapeSegment(segment: string): string {
   const escaped = encodeURIComponent(segment);
   return escaped === "." || escaped === ".." ? escaped.replaceAll(".", "%2E") : escaped;
 }

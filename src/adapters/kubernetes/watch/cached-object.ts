@@ -18,7 +18,12 @@ export function trimForCache(item: JsonObject, selection: Selection): JsonObject
   const isUnfiltered = labelSelector === "" && name === "";
   if (isUnfiltered && kind === "Pod" && apiVersion === "v1") return trimPod(item);
   if (isUnfiltered && apiVersion === "apps/v1") {
-    return { apiVersion, kind, ...item, metadata: pick(objectAt(item, "metadata"), METADATA) };
+    return {
+      apiVersion,
+      kind,
+      ...item,
+      metadata: pick(objectAt(item, "metadata"), KEPT_METADATA_FIELDS),
+    };
   }
   // List items of built-in kinds have no apiVersion or kind.
   return { apiVersion, kind, ...item };
@@ -57,7 +62,7 @@ function isContainer(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
 }
 
-const METADATA = [
+const KEPT_METADATA_FIELDS = [
   "name",
   "namespace",
   "uid",
@@ -69,7 +74,7 @@ const METADATA = [
   "annotations",
   "ownerReferences",
 ];
-const STATUS = [
+const KEPT_POD_STATUS_FIELDS = [
   "phase",
   "reason",
   "message",
@@ -88,13 +93,13 @@ export function trimPod(pod: JsonObject): JsonObject {
   return {
     apiVersion: "v1",
     kind: "Pod",
-    metadata: pick(objectAt(pod, "metadata"), METADATA),
+    metadata: pick(objectAt(pod, "metadata"), KEPT_METADATA_FIELDS),
     spec: {
       containers,
       ...(initContainers.length === 0 ? {} : { initContainers }),
       ...pick(objectAt(pod, "spec"), ["restartPolicy"]),
     },
-    status: pick(objectAt(pod, "status"), STATUS),
+    status: pick(objectAt(pod, "status"), KEPT_POD_STATUS_FIELDS),
   };
 }
 

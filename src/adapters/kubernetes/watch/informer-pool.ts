@@ -29,12 +29,12 @@ interface Group {
 }
 
 interface SharedSelection {
-  readonly wide: Selection;
+  readonly wideSelection: Selection;
   /**
    * Up to this many selections use separate watches. A wide watch also carries unneeded events, so
    * it pays off only for more.
    */
-  readonly separateMax: number;
+  readonly separateWatchesMax: number;
   readonly matches: (object: JsonObject) => boolean;
 }
 
@@ -69,8 +69,8 @@ export class InformerPool {
   }
 
   /** Retries the kinds that were not served. */
-  wake(): void {
-    for (const { informer } of this.#entries.values()) informer.wake();
+  retryUnservedKinds(): void {
+    for (const { informer } of this.#entries.values()) informer.retryIfUnserved();
   }
 
   stop(): void {
@@ -79,13 +79,13 @@ export class InformerPool {
 
   #start(selection: Selection): Entry {
     const { client, findKind, log } = this.#options;
-    const { wide, separateMax, matches } = widen(selection);
-    const group = this.#groups.get(keyOf(wide)) ?? {
+    const { wideSelection, separateWatchesMax, matches } = widen(selection);
+    const group = this.#groups.get(keyOf(wideSelection)) ?? {
       size: 0,
       // Secrets that no stack uses should not reach this process.
-      isShareable: wide.kind !== "Secret" || wide.labelSelector !== "",
+      isShareable: wideSelection.kind !== "Secret" || wideSelection.labelSelector !== "",
     };
-    this.#groups.set(keyOf(wide), group);
+    this.#groups.set(keyOf(wideSelection), group);
     group.size += 1;
     const handlers: Entry["handlers"] = new Set();
     const informer = new Informer({
@@ -94,7 +94,7 @@ export class InformerPool {
       log,
       findKind: async () => findKind(selection),
       findSharedWatch: async (kind) =>
-        group.size > separateMax ? this.#share(group, kind, wide) : undefined,
+        group.size > separateWatchesMax ? this.#share(group, kind, wideSelection) : undefined,
       matches,
       onChange(key) {
         for (const { onChange } of handlers) notify(onChange, key, log);
@@ -107,7 +107,7 @@ export class InformerPool {
       group.size -= 1;
       if (group.size > 0) return;
       group.watch?.stop();
-      this.#groups.delete(keyOf(wide));
+      this.#groups.delete(keyOf(wideSelection));
     };
     const entry = { informer, handlers, stop };
     this.#entries.set(keyOf(selection), entry);
@@ -140,21 +140,21 @@ function widen(selection: Selection): SharedSelection {
   const [, label, applySet] = /^([^=]+)=([\w.-]+)$/.exec(labelSelector) ?? [];
   if (label === CONTROL_KEYS.partOf) {
     return {
-      wide: { ...selection, labelSelector: label },
-      separateMax: 4,
+      wideSelection: { ...selection, labelSelector: label },
+      separateWatchesMax: 4,
       matches: (object) => labelOf(object, label) === applySet,
     };
   }
   if (name !== "") {
     return {
-      wide: { ...selection, name: "" },
-      separateMax: 8,
+      wideSelection: { ...selection, name: "" },
+      separateWatchesMax: 8,
       matches: (object) => textAt(object, "metadata", "name") === name,
     };
   }
   return {
-    wide: { ...selection, namespace: "" },
-    separateMax: 16,
+    wideSelection: { ...selection, namespace: "" },
+    separateWatchesMax: 16,
     matches: (object) =>
       namespace === "" || (textAt(object, "metadata", "namespace") ?? namespace) === namespace,
   };

@@ -62,11 +62,11 @@ export class Informer implements ResourceWatch {
   #stream: WatchStream | undefined;
   /** Aborts the current list, watch or backoff. */
   #attempt = new AbortController();
-  #reconnecting: NodeJS.Timeout | undefined;
+  #reconnectTimer: NodeJS.Timeout | undefined;
   #lastStored: JsonObject | undefined;
   #isStopped = false;
-  #failures = 0;
-  #outages = 0;
+  #backoffCount = 0;
+  #consecutiveErrors = 0;
 
   constructor(options: InformerOptions) {
     this.#options = options;
@@ -76,7 +76,7 @@ export class Informer implements ResourceWatch {
       kind: "syncing",
       reason: "the initial list has not completed",
       objects: this.#objects,
-      gone: this.#deletedJobs,
+      deletedJobs: this.#deletedJobs,
       edits: this.#edits.all(),
       resourceVersion: "",
       version: 0,
@@ -102,7 +102,7 @@ export class Informer implements ResourceWatch {
   }
 
   /** Ends the back-off of a kind that was not served. */
-  wake(): void {
+  retryIfUnserved(): void {
     if (this.#state.kind === "not-served") this.#attempt.abort();
   }
 
@@ -116,7 +116,7 @@ export class Informer implements ResourceWatch {
       this.#startReconnectTimer();
       if (waitMs > 0) await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
-    clearTimeout(this.#reconnecting);
+    clearTimeout(this.#reconnectTimer);
   }
 
   /** Lists if needed, then watches until the watch ends. Returns how long to wait before the next attempt. */
@@ -148,7 +148,7 @@ export class Informer implements ResourceWatch {
         await shared.feed({ list: async () => this.#list(kind, signal), onOpen, onEvent }, signal);
       }
     } finally {
-      if (Date.now() >= healthyAtMs) this.#failures = 0;
+      if (Date.now() >= healthyAtMs) this.#backoffCount = 0;
     }
     return Date.now() >= healthyAtMs ? 0 : this.#backOff();
   }
@@ -159,7 +159,7 @@ export class Informer implements ResourceWatch {
       query: selectionQuery(this.selection),
       what: describeSelection(this.selection),
       signal,
-      keep: (item) => this.#compact(item),
+      transform: (item) => this.#compact(item),
     });
     signal.throwIfAborted();
     this.#objects.clear();
@@ -174,8 +174,8 @@ export class Informer implements ResourceWatch {
   }
 
   #startReconnectTimer(): void {
-    this.#reconnecting ??= setTimeout(() => {
-      this.#reconnecting = undefined;
+    this.#reconnectTimer ??= setTimeout(() => {
+      this.#reconnectTimer = undefined;
       this.#markSyncing("the watch is reconnecting");
     }, RECONNECT_MS).unref();
   }
@@ -185,9 +185,9 @@ export class Informer implements ResourceWatch {
   }
 
   #onWatchOpened(): void {
-    clearTimeout(this.#reconnecting);
-    this.#reconnecting = undefined;
-    this.#outages = 0;
+    clearTimeout(this.#reconnectTimer);
+    this.#reconnectTimer = undefined;
+    this.#consecutiveErrors = 0;
     if (this.#state.kind !== "synced") this.#updateState(SYNCED);
   }
 
@@ -197,7 +197,7 @@ export class Informer implements ResourceWatch {
     const current = this.#objects.get(key);
     if (isSelected && type !== "DELETED") {
       const stored = this.#compact(object, key);
-      this.#edits.note(key, type === "MODIFIED" ? current : undefined, stored);
+      this.#edits.record(key, type === "MODIFIED" ? current : undefined, stored);
       this.#objects.set(key, stored);
     } else {
       if (isSelected) this.#rememberDeletedJob(key, object);
@@ -210,9 +210,9 @@ export class Informer implements ResourceWatch {
   }
 
   #compact(item: JsonObject, key?: ObjectKey): JsonObject {
-    const kept = trimForCache(item, this.selection);
-    const similar = this.#objects.get(key ?? objectKey(idOf(kept))) ?? this.#lastStored;
-    this.#lastStored = shareEqualParts(kept, similar);
+    const trimmedObject = trimForCache(item, this.selection);
+    const similar = this.#objects.get(key ?? objectKey(idOf(trimmedObject))) ?? this.#lastStored;
+    this.#lastStored = shareEqualParts(trimmedObject, similar);
     return this.#lastStored;
   }
 
@@ -245,10 +245,12 @@ export class Informer implements ResourceWatch {
       });
     }
     if (code === "unknown-kind") return this.#onNotServed();
-    this.#outages += 1;
+    this.#consecutiveErrors += 1;
     const reason = error instanceof Error ? error.message : String(error);
     const isStale =
-      this.#state.kind !== "synced" || code === "forbidden" || this.#outages > TOLERATED_FAILURES;
+      this.#state.kind !== "synced" ||
+      code === "forbidden" ||
+      this.#consecutiveErrors > TOLERATED_FAILURES;
     const isChanged = this.#state.kind !== "unreadable" || this.#state.reason !== reason;
     if (isStale && isChanged) this.#updateState({ kind: "unreadable", reason, code });
     return this.#backOff() + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
@@ -257,14 +259,17 @@ export class Informer implements ResourceWatch {
   /** Exponential backoff with jitter, so that informers do not all retry at once. */
   #backOff(): number {
     const { backOffMs, backOffMsMax } = this.#times;
-    const fullMs = Math.min(backOffMs * 2 ** this.#failures, backOffMsMax);
-    this.#failures = Math.min(this.#failures + 1, 30);
+    const fullMs = Math.min(backOffMs * 2 ** this.#backoffCount, backOffMsMax);
+    this.#backoffCount = Math.min(this.#backoffCount + 1, 30);
     return fullMs * (0.5 + Math.random() / 2);
   }
 
-  #updateState(to: Partial<Pick<WatchState, "kind" | "reason" | "code">>, key?: ObjectKey): void {
+  #updateState(
+    changes: Partial<Pick<WatchState, "kind" | "reason" | "code">>,
+    key?: ObjectKey,
+  ): void {
     const version = this.#state.version + 1;
-    this.#state = { ...this.#state, ...to, version, changedAtMs: Date.now() };
+    this.#state = { ...this.#state, ...changes, version, changedAtMs: Date.now() };
     if (!this.#isStopped) notify(this.#options.onChange, key, this.#options.log);
   }
 }
@@ -294,15 +299,15 @@ class EditHistory {
   }
 
   /** Records the edit between two consecutive versions of an object. */
-  note(key: ObjectKey, before: JsonObject | undefined, after: JsonObject): void {
+  record(key: ObjectKey, before: JsonObject | undefined, after: JsonObject): void {
     if (before === undefined || uidOf(before) !== uidOf(after)) {
       this.forget(key);
       return;
     }
     if (hasSameContent(before, after)) return;
-    const known = this.#editsByKey.get(key) ?? [];
-    const next = recordEdits(known, before, after);
-    if (next === known) return;
+    const previousEdits = this.#editsByKey.get(key) ?? [];
+    const next = recordEdits(previousEdits, before, after);
+    if (next === previousEdits) return;
     this.#editsByKey.delete(key);
     if (next.length > 0) this.#editsByKey.set(key, next);
     const [oldest] = this.#editsByKey.keys();

@@ -66,24 +66,24 @@ export class SharedWatch {
 
   /** Feeds the subscriber until the watch ends or the signal aborts. @throws {ClusterError} */
   async feed(subscriber: Subscriber, signal: AbortSignal): Promise<void> {
-    const joinedAt = BigInt(this.#stream?.resourceVersion ?? 0);
+    const watchVersion = BigInt(this.#stream?.resourceVersion ?? 0);
     const backlog: [WatchEvent, bigint][] = [];
-    let listedAt: bigint | undefined;
+    let listVersion: bigint | undefined;
     let end: (() => void) | undefined;
     const subscription: Subscription = {
       onEvent(event, version) {
-        if (listedAt === undefined) {
+        if (listVersion === undefined) {
           if (backlog.length < BACKLOG_MAX) backlog.push([event, version]);
-        } else if (version > listedAt && !signal.aborted) subscriber.onEvent(event);
+        } else if (version > listVersion && !signal.aborted) subscriber.onEvent(event);
       },
       onEnd: () => end?.(),
     };
     this.#subscriptions.add(subscription);
     signal.addEventListener("abort", subscription.onEnd);
     try {
-      listedAt = BigInt(await subscriber.list());
+      listVersion = BigInt(await subscriber.list());
       // A fresh list that is older than the watch means that the cluster was rebuilt or restored.
-      if (listedAt < joinedAt) this.stop();
+      if (listVersion < watchVersion) this.stop();
       if (!this.isStopped && !signal.aborted && backlog.length < BACKLOG_MAX) {
         await new Promise<void>((resolve) => {
           end = resolve;
@@ -105,10 +105,10 @@ export class SharedWatch {
     if (!/^\d+$/.test(start)) return onOpened(false);
     const stream = new WatchStream(target, start);
     this.#stream = stream;
-    let reconnecting: NodeJS.Timeout | undefined;
+    let reconnectTimer: NodeJS.Timeout | undefined;
     const listener: WatchListener = {
       onOpen() {
-        clearTimeout(reconnecting);
+        clearTimeout(reconnectTimer);
         onOpened(true);
       },
       onEvent: (event) => {
@@ -123,7 +123,7 @@ export class SharedWatch {
         if (!isDisconnected || !stream.canResume || Date.now() < healthyAtMs) throw error;
       });
       if (Date.now() < healthyAtMs) return;
-      reconnecting = setTimeout(() => this.stop(), RECONNECT_MS).unref();
+      reconnectTimer = setTimeout(() => this.stop(), RECONNECT_MS).unref();
     }
   }
 }

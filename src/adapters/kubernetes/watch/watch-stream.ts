@@ -157,8 +157,8 @@ const NEWLINE = 0x0a;
 
 /** Splits a byte stream into JSON lines. A chunk may end anywhere, even inside a character. */
 export class JsonLines {
-  #rest: Buffer[] = [];
-  #restBytes = 0;
+  #partialLine: Buffer[] = [];
+  #partialLineBytes = 0;
 
   /**
    * @returns the values of the lines that this chunk completes.
@@ -169,24 +169,24 @@ export class JsonLines {
     const values: unknown[] = [];
     let start = 0;
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
-      this.#keep(chunk.subarray(start, end));
-      const line = Buffer.concat(this.#rest).toString("utf8").trim();
-      this.#rest = [];
-      this.#restBytes = 0;
+      this.#append(chunk.subarray(start, end));
+      const line = Buffer.concat(this.#partialLine).toString("utf8").trim();
+      this.#partialLine = [];
+      this.#partialLineBytes = 0;
       if (line !== "") values.push(parseLine(line));
       start = end + 1;
     }
-    this.#keep(chunk.subarray(start));
+    this.#append(chunk.subarray(start));
     return values;
   }
 
-  #keep(part: Buffer): void {
+  #append(part: Buffer): void {
     if (part.length === 0) return;
-    this.#restBytes += part.length;
-    if (this.#restBytes > LINE_BYTES_MAX) {
+    this.#partialLineBytes += part.length;
+    if (this.#partialLineBytes > LINE_BYTES_MAX) {
       throw new ClusterError("too-large", "a watch event is larger than 16 MiB");
     }
-    this.#rest.push(part);
+    this.#partialLine.push(part);
   }
 }
 

@@ -11,11 +11,11 @@ export function unpackChart(archive: Buffer, where: string): ReadonlyMap<string,
   const parser = new Parser({
     strict: true,
     onReadEntry(entry) {
-      const steps = entry.path.split("/").slice(1);
-      if (steps.includes("..")) throw new Error("a path leaves the chart");
+      const segments = entry.path.split("/").slice(1);
+      if (segments.includes("..")) throw new Error("a path leaves the chart");
       const chunks: Buffer[] = [];
       entry.on("end", () => {
-        if (entry.type === "File") files.set(steps.join("/"), Buffer.concat(chunks));
+        if (entry.type === "File") files.set(segments.join("/"), Buffer.concat(chunks));
       });
       entry.on("data", (chunk) => chunks.push(chunk));
     },

@@ -4,20 +4,26 @@ import { setTimeout } from "node:timers/promises";
 import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
-import { type Exit, findProgram, type Host, type Program, runProgram } from "../process/program.ts";
-import { withScratch } from "../process/scratch.ts";
+import {
+  type ProgramResult,
+  findProgram,
+  type Host,
+  type Program,
+  runProgram,
+} from "../process/program.ts";
+import { withScratchFolder } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
 import { unpackChart } from "./archive.ts";
-import { type BuildInputs, type Files, REPOSITORY } from "./inputs.ts";
+import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
 
-const BUILDS_AT_ONCE = 2;
+const CONCURRENT_BUILDS_MAX = 2;
 const MESSAGE_LENGTH_MAX = 2_000;
 /**
  * A proxy that blocks a program's HTTP requests: port 0 accepts no connection. Remote inputs are
  * downloaded beforehand.
  */
-const DEAD_PROXY = "http://127.0.0.1:0";
+const UNREACHABLE_PROXY = "http://127.0.0.1:0";
 
 interface Build {
   /** The file that the output and errors point to. */
@@ -36,7 +42,7 @@ interface Build {
 export class Builder {
   readonly #host: Host;
   readonly #sops: Pick<Sops, "decrypt">;
-  readonly #queue = pLimit(BUILDS_AT_ONCE);
+  readonly #queue = pLimit(CONCURRENT_BUILDS_MAX);
 
   constructor(host: Host, sops: Pick<Sops, "decrypt">) {
     this.#host = host;
@@ -54,7 +60,8 @@ export class Builder {
       const exits = await this.#runAll(build, files, decrypted);
       const texts: string[] = [];
       for (const exit of exits) {
-        if (!exit.ok) throw await this.#failure(build, exit.errors, isSecret ? files : undefined);
+        if (!exit.ok)
+          throw await this.#buildError(build, exit.stderr, isSecret ? files : undefined);
         texts.push(exit.output.toString());
       }
       const [text = "", secondText = text] = texts;
@@ -75,68 +82,76 @@ export class Builder {
    * encrypted inputs produce the same one, because it may quote a secret in a form that masking
    * misses: truncated, escaped or encoded.
    */
-  async #failure(
+  async #buildError(
     build: Build,
     message: string,
     encrypted: Files | undefined,
   ): Promise<RenderError> {
     const name = basename(build.program);
-    let shown = message.slice(-MESSAGE_LENGTH_MAX);
+    let shownMessage = message.slice(-MESSAGE_LENGTH_MAX);
     if (encrypted !== undefined) {
       const [exit] = await this.#runAll({ ...build, hasTemplates: false }, encrypted, new Map());
-      if (exit?.ok !== false || exit.errors !== message) {
-        shown = "the message is hidden because it may contain decrypted values";
+      if (exit?.ok !== false || exit.stderr !== message) {
+        shownMessage = "the message is hidden because it may contain decrypted values";
       }
     }
     return new RenderError({
       where: build.locate?.(message) ?? build.where,
-      what: `${name} failed: ${shown}`,
+      what: `${name} failed: ${shownMessage}`,
       expected: `files that "${name} ${build.args[0]}" accepts`,
     });
   }
 
-  async #runAll(build: Build, stored: Files, decrypted: Files): Promise<readonly Exit[]> {
+  async #runAll(build: Build, stored: Files, decrypted: Files): Promise<readonly ProgramResult[]> {
     const { privateParents, scratchParents } = this.#host;
     const files = new Map([...stored, ...decrypted]);
-    return withScratch(decrypted.size > 0 ? privateParents : scratchParents, async (folder) => {
-      await build.inputs.write(folder, files);
-      await mkdir(join(folder, "home"));
-      const first = this.#run(build, folder, "UTC");
-      const runs = build.hasTemplates
-        ? [first, this.#runAgain(build, folder, files, first)]
-        : [first];
-      // Both runs must end before their folder is removed.
-      await Promise.allSettled(runs);
-      return Promise.all(runs);
-    });
+    return withScratchFolder(
+      decrypted.size > 0 ? privateParents : scratchParents,
+      async (folder) => {
+        await build.inputs.write(folder, files);
+        await mkdir(join(folder, "home"));
+        const first = this.#run(build, folder, "UTC");
+        const runs = build.hasTemplates
+          ? [first, this.#runAgain(build, folder, files, first)]
+          : [first];
+        // Both runs must end before their folder is removed.
+        await Promise.allSettled(runs);
+        return Promise.all(runs);
+      },
+    );
   }
 
   /**
    * Runs the build a second time. If a template reads the clock, it gets a different time, so that
    * timestamps are detected as generated values.
    */
-  async #runAgain(build: Build, folder: string, files: Files, first: Promise<Exit>): Promise<Exit> {
-    const use = findClockUse(files);
-    if (use === "none") return this.#run(build, folder, "UTC");
-    if (use === "absolute") {
+  async #runAgain(
+    build: Build,
+    folder: string,
+    files: Files,
+    first: Promise<ProgramResult>,
+  ): Promise<ProgramResult> {
+    const clockUse = findClockUse(files);
+    if (clockUse === "none") return this.#run(build, folder, "UTC");
+    if (clockUse === "absolute") {
       await first;
       await setTimeout(1_001 - (Date.now() % 1_000));
     }
     await writeFile(join(folder, "zone"), farTimeZone());
-    const shifted = await this.#run(build, folder, join(folder, "zone"));
+    const shiftedExit = await this.#run(build, folder, join(folder, "zone"));
     // Go cannot parse or marshal such an offset, which a template may try.
-    return shifted.ok ? shifted : this.#run(build, folder, "UTC");
+    return shiftedExit.ok ? shiftedExit : this.#run(build, folder, "UTC");
   }
 
-  async #run({ program, args, where }: Build, cwd: string, zone: string): Promise<Exit> {
+  async #run({ program, args, where }: Build, cwd: string, zone: string): Promise<ProgramResult> {
     const home = join(cwd, "home");
     const env = {
       PATH: home,
       HOME: home,
       TMPDIR: home,
       TZ: zone,
-      HTTP_PROXY: DEAD_PROXY,
-      HTTPS_PROXY: DEAD_PROXY,
+      HTTP_PROXY: UNREACHABLE_PROXY,
+      HTTPS_PROXY: UNREACHABLE_PROXY,
     };
     const exit = await runProgram({
       path: program,
@@ -146,7 +161,7 @@ export class Builder {
       where,
       timeoutMs: this.#host.timeoutMs,
     });
-    return exit.ok ? exit : { ok: false, errors: cleanErrors(exit.errors, cwd) };
+    return exit.ok ? exit : { ok: false, stderr: normalizeStderr(exit.stderr, cwd) };
   }
 }
 
@@ -154,11 +169,11 @@ export class Builder {
  * Reduces stderr to one line that is stable across runs: no warnings, temporary paths, times or
  * process ids.
  */
-function cleanErrors(errors: string, folder: string): string {
-  return errors
-    .slice(Math.max(0, errors.search(/^error: /im)))
-    .replaceAll(`${folder}/${REPOSITORY}/`, "")
-    .replaceAll(`${folder}/${REPOSITORY}`, ".")
+function normalizeStderr(stderr: string, folder: string): string {
+  return stderr
+    .slice(Math.max(0, stderr.search(/^error: /im)))
+    .replaceAll(`${folder}/${REPOSITORY_FOLDER}/`, "")
+    .replaceAll(`${folder}/${REPOSITORY_FOLDER}`, ".")
     .replaceAll(`${folder}/`, "")
     .replace(/: unable to run: '.*|Use --debug flag.*/s, "")
     .replace(/^[EFIW]\d{4} \S+ +\d+ \S+\] (?:"command failed" err=)?|^(?:error: )+/gim, "")

@@ -12,14 +12,14 @@ export function readMappings(path: string, text: string): readonly JsonObject[] 
     logLevel: "silent",
   });
   return documents.flatMap((document) => {
-    const [syntax] = document.errors;
+    const [syntaxError] = document.errors;
     try {
-      if (syntax !== undefined) throw syntax;
+      if (syntaxError !== undefined) throw syntaxError;
       const value: unknown = document.toJS();
       return isJsonObject(value) ? [value] : [];
     } catch (error) {
       const reason = error instanceof Error ? error.message.replace(/ at line \d.*/s, "") : "";
-      const where = `${path}:${syntax?.linePos?.[0].line ?? 1}`;
+      const where = `${path}:${syntaxError?.linePos?.[0].line ?? 1}`;
       throw new RenderError({ where, what: `invalid YAML: ${reason}`, expected: "valid YAML" });
     }
   });
@@ -28,8 +28,8 @@ export function readMappings(path: string, text: string): readonly JsonObject[] 
 /** `path:line` of the first line outside a comment that contains `value`. */
 export function locateText(path: string, text: string, value: string): string {
   if (value === "") return path;
-  for (let at = text.indexOf(value); at >= 0; at = text.indexOf(value, at + 1)) {
-    const lines = text.slice(0, at).split("\n");
+  for (let offset = text.indexOf(value); offset >= 0; offset = text.indexOf(value, offset + 1)) {
+    const lines = text.slice(0, offset).split("\n");
     if (lines.at(-1)?.includes("#") === false) return `${path}:${lines.length}`;
   }
   return path;

@@ -2,8 +2,8 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
-import { foldersAbove } from "../../../core/manifests/files/source-tree.ts";
-import { isInert } from "../../../core/manifests/files/unread-input.ts";
+import { ancestorsOf } from "../../../core/manifests/files/source-tree.ts";
+import { isNonManifestFile } from "../../../core/manifests/files/unread-input.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
@@ -13,7 +13,7 @@ import type { TreeFile } from "./tree.ts";
 
 const FILES_MAX = 50_000;
 const MIB_MAX = 256;
-const READS_AT_ONCE = 16;
+const CONCURRENT_READS_MAX = 16;
 /**
  * The files to write before yielding to the event loop. Writes are synchronous, which is several
  * times faster for small files.
@@ -21,7 +21,7 @@ const READS_AT_ONCE = 16;
 const WRITES_PER_TURN = 200;
 
 /** The folder of a build that holds the files of the stack's repository. */
-export const REPOSITORY = "repository";
+export const REPOSITORY_FOLDER = "repository";
 
 /**
  * How a file is prepared for a build. Decryption applies only to SOPS files. `unpack` turns a chart
@@ -45,7 +45,7 @@ export class BuildInputs {
   readonly #where: string;
   readonly #files = new Map<
     string,
-    { readonly file: TreeFile; readonly treatment: InputHandling }
+    { readonly file: TreeFile; readonly handling: InputHandling }
   >();
   readonly #encryptedOrigins = new Set<string>();
   readonly #links = new Map<string, string>();
@@ -56,15 +56,15 @@ export class BuildInputs {
 
   add(path: string, file: TreeFile, handling: InputHandling = "copy"): void {
     // A chart that is used twice copies its folder again, including a values file that must be decrypted.
-    if (this.#files.get(path)?.treatment === "decrypt") return;
-    this.#files.set(path, { file, treatment: handling });
-    if (this.#files.size > FILES_MAX) throw this.#tooLarge(`${FILES_MAX} files`);
+    if (this.#files.get(path)?.handling === "decrypt") return;
+    this.#files.set(path, { file, handling });
+    if (this.#files.size > FILES_MAX) throw this.#tooLargeError(`${FILES_MAX} files`);
   }
 
   addText(path: string, text: string): void {
     this.#files.set(path, {
       file: { path, id: text, read: async () => Buffer.from(text) },
-      treatment: "copy",
+      handling: "copy",
     });
   }
 
@@ -96,30 +96,31 @@ export class BuildInputs {
     const files = new Map<string, Buffer>();
     const decrypted = new Map<string, Buffer>();
     const pointers = new Map<string, Buffer>();
-    const limit = pLimit(READS_AT_ONCE);
+    const limit = pLimit(CONCURRENT_READS_MAX);
     let totalBytes = 0;
-    const reads = Array.from(this.#files, async ([path, { file, treatment: handling }]) =>
+    const reads = Array.from(this.#files, async ([path, { file, handling }]) =>
       limit(async () => {
         const bytes = await file.read();
-        if (handling !== "copy" || !isInert(file.path)) rejectLfsPointer(file.path, bytes);
+        if (handling !== "copy" || !isNonManifestFile(file.path))
+          rejectLfsPointer(file.path, bytes);
         else if (isLfsPointer(bytes)) pointers.set(file.path, bytes);
         const parts =
           handling === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
         for (const [name, part] of parts) {
           totalBytes += part.length;
-          if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLarge(`${MIB_MAX} MiB`);
+          if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLargeError(`${MIB_MAX} MiB`);
           files.set(posix.join(path, name), part);
         }
-        const plain = handling.startsWith("decrypt")
+        const plaintext = handling.startsWith("decrypt")
           ? await sops.decrypt(file.path, bytes)
           : undefined;
-        if (plain === undefined) return [];
+        if (plaintext === undefined) return [];
         this.#encryptedOrigins.add(file.path);
         decrypted.set(
           path,
-          handling === "decrypt" ? plain.bytes : escapeTemplate(bytes, plain.bytes),
+          handling === "decrypt" ? plaintext.bytes : escapeTemplate(bytes, plaintext.bytes),
         );
-        return plain.secrets;
+        return plaintext.secrets;
       }),
     );
     // After all have settled, the first failure in input order wins, so a retry reports the same error.
@@ -130,11 +131,11 @@ export class BuildInputs {
 
   async write(folder: string, files: Files): Promise<void> {
     const paths = new Set([...files.keys(), ...this.#links.keys()]);
-    const clash = [...paths].find((path) =>
-      foldersAbove(path).some((each) => each === ".." || paths.has(each)),
+    const conflictingPath = [...paths].find((path) =>
+      ancestorsOf(path).some((each) => each === ".." || paths.has(each)),
     );
-    if (clash !== undefined) {
-      const what = `cannot create ${clash}: part of its path is not a folder`;
+    if (conflictingPath !== undefined) {
+      const what = `cannot create ${conflictingPath}: part of its path is not a folder`;
       throw new RenderError({ where: this.#where, what, expected: "a folder in that place" });
     }
     for (const parent of new Set(Array.from(paths, dirname))) {
@@ -150,7 +151,7 @@ export class BuildInputs {
     }
   }
 
-  #tooLarge(limit: string): RenderError {
+  #tooLargeError(limit: string): RenderError {
     const what = `the build reads more than ${limit}`;
     return new RenderError({ where: this.#where, what, expected: "several smaller builds" });
   }
@@ -160,13 +161,13 @@ export class BuildInputs {
  * Escapes `{{` in decrypted lines, so that Go templates print them unchanged. Lines that were never
  * encrypted keep their actions.
  */
-function escapeTemplate(encrypted: Buffer, plain: Buffer): Buffer {
+function escapeTemplate(encrypted: Buffer, plaintext: Buffer): Buffer {
   const clearLines = new Set(
     String(encrypted)
       .split("\n")
       .map((line) => line.trim()),
   );
-  const lines = String(plain)
+  const lines = String(plaintext)
     .split("\n")
     .map((line) => (clearLines.has(line.trim()) ? line : line.replaceAll("{{", '{{"{{"}}')));
   return Buffer.from(lines.join("\n"));

@@ -14,7 +14,7 @@ export interface TreeFile {
   readonly read: () => Promise<Buffer>;
 }
 
-export interface Resolved {
+export interface ResolvedPath {
   /** The path with all symlinks resolved. */
   readonly path: string;
   /** The file, or `undefined` for a folder. */
@@ -25,9 +25,9 @@ export interface Resolved {
 
 interface Lookup {
   readonly where: string;
-  readonly written: string;
+  readonly requestedPath: string;
   readonly links: Map<string, string>;
-  hops: number;
+  symlinkCount: number;
 }
 
 type Blobs = Pick<SourcePort, "readBytes">;
@@ -67,13 +67,17 @@ export class Tree {
    *
    * @throws {RenderError} at `where` if the path leaves the repository or enters a submodule.
    */
-  async find(folder: string, written: string, where: string): Promise<Resolved | undefined> {
+  async find(
+    folder: string,
+    requestedPath: string,
+    where: string,
+  ): Promise<ResolvedPath | undefined> {
     const links = new Map<string, string>();
-    const path = await this.#walk(folder, posix.normalize(written), {
+    const path = await this.#walk(folder, posix.normalize(requestedPath), {
       where,
-      written,
+      requestedPath,
       links,
-      hops: 0,
+      symlinkCount: 0,
     });
     if (path === undefined) return undefined;
     const id = this.#entries.get(path)?.oid;
@@ -82,15 +86,16 @@ export class Tree {
   }
 
   /** As `find`, for a path that must exist. */
-  async get(folder: string, written: string, where: string): Promise<Resolved> {
-    const found = await this.find(folder, written, where);
-    if (found === undefined) throw invalidPath({ where, written }, "does not exist");
+  async get(folder: string, requestedPath: string, where: string): Promise<ResolvedPath> {
+    const found = await this.find(folder, requestedPath, where);
+    if (found === undefined) throw invalidPathError({ where, requestedPath }, "does not exist");
     return found;
   }
 
-  async getFile(folder: string, written: string, where: string): Promise<TreeFile> {
-    const { file } = await this.get(folder, written, where);
-    if (file === undefined) throw invalidPath({ where, written }, "is a folder, not a file");
+  async getFile(folder: string, requestedPath: string, where: string): Promise<TreeFile> {
+    const { file } = await this.get(folder, requestedPath, where);
+    if (file === undefined)
+      throw invalidPathError({ where, requestedPath }, "is a folder, not a file");
     return file;
   }
 
@@ -100,19 +105,19 @@ export class Tree {
   }
 
   async #walk(folder: string, relative: string, lookup: Lookup): Promise<string | undefined> {
-    if (relative.startsWith("/")) throw invalidPath(lookup, "leaves the repository");
+    if (relative.startsWith("/")) throw invalidPathError(lookup, "leaves the repository");
     let path = folder;
     for (const name of relative.split("/")) {
       path = posix.join(path, name);
-      if (path === "..") throw invalidPath(lookup, "leaves the repository");
+      if (path === "..") throw invalidPathError(lookup, "leaves the repository");
       const entry = this.#entries.get(path);
       if (entry === undefined && !this.#folders.has(path)) return undefined;
       if (entry?.kind === "submodule") {
-        throw invalidPath(lookup, "is in a Git submodule, which is not fetched");
+        throw invalidPathError(lookup, "is in a Git submodule, which is not fetched");
       }
       if (entry?.kind !== "symlink") continue;
-      lookup.hops += 1;
-      if (lookup.hops > LINKS_MAX) throw invalidPath(lookup, "is a symlink loop");
+      lookup.symlinkCount += 1;
+      if (lookup.symlinkCount > LINKS_MAX) throw invalidPathError(lookup, "is a symlink loop");
       const target = await this.#walk(folderOf(path), String(await this.#read(entry.oid)), lookup);
       if (target === undefined) return undefined;
       lookup.links.set(path, target);
@@ -122,10 +127,10 @@ export class Tree {
   }
 }
 
-function invalidPath(
-  { where, written }: Pick<Lookup, "where" | "written">,
+function invalidPathError(
+  { where, requestedPath }: Pick<Lookup, "where" | "requestedPath">,
   reason: string,
 ): RenderError {
-  const what = `${JSON.stringify(written.slice(0, 200))} ${reason}`;
+  const what = `${JSON.stringify(requestedPath.slice(0, 200))} ${reason}`;
   return new RenderError({ where, what, expected: "a path to something in the repository" });
 }

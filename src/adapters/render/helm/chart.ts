@@ -22,9 +22,9 @@ interface ChartLocation {
   readonly folder: string;
   /** The chart's folder in the build. */
   readonly target: string;
-  readonly isTemplates?: boolean;
+  readonly isInTemplates?: boolean;
   /** The folders that led here, to detect cycles. */
-  readonly trail?: readonly string[];
+  readonly ancestors?: readonly string[];
 }
 
 interface ChartFile {
@@ -38,33 +38,34 @@ export async function addChart(collector: Collector, location: ChartLocation): P
   const { tree } = collector;
   const { folder } = location;
   const ancestors = extendAncestors(location);
-  await addFolder(collector, { ...location, trail: [] }, await readHelmIgnore(tree, location));
+  await addFolder(collector, { ...location, ancestors: [] }, await readHelmIgnore(tree, location));
   const chart = await readChartFile(tree, folder, "Chart.yaml");
-  const legacy = await readChartFile(tree, folder, "requirements.yaml");
-  const list = legacy.value === null ? chart : legacy;
+  const requirementsFile = await readChartFile(tree, folder, "requirements.yaml");
+  const dependencyFile = requirementsFile.value === null ? chart : requirementsFile;
   const lock = await readChartFile(
     tree,
     folder,
-    list === chart ? "Chart.lock" : "requirements.lock",
+    dependencyFile === chart ? "Chart.lock" : "requirements.lock",
   );
-  const vendored = await listVendored(tree, folder);
-  for (const dependency of listAt(list.value, "dependencies")) {
+  const vendoredCharts = await listVendored(tree, folder);
+  for (const dependency of listAt(dependencyFile.value, "dependencies")) {
     const name = textAt(dependency, "name") ?? "";
     const repository = textAt(dependency, "repository") ?? "";
     const range = textAt(dependency, "version") ?? "";
     const version = lockedVersion(lock.value, { name, repository, range }) ?? range;
     // Helm itself reports a dependency that is invalid or missing.
     if (repository === "" || !CHART_NAME.test(name)) continue;
-    if (vendored.some((each) => each.name === name && satisfies(each.version, range))) continue;
-    const where = locateText(list.path, list.text, `name: ${name}`);
+    if (vendoredCharts.some((each) => each.name === name && satisfies(each.version, range)))
+      continue;
+    const where = locateText(dependencyFile.path, dependencyFile.text, `name: ${name}`);
     const target = posix.join(location.target, "charts", name);
-    if (vendored.some((each) => each.name === name)) {
+    if (vendoredCharts.some((each) => each.name === name)) {
       const what = `the copy of ${name} in charts/ does not have version ${range}`;
       throw new RenderError({ where, what, expected: "an up-to-date copy, or none" });
     }
     if (repository.startsWith("file://")) {
       const found = await tree.get(folder, repository.slice("file://".length), where);
-      await addChart(collector, { folder: found.path, target, trail: ancestors });
+      await addChart(collector, { folder: found.path, target, ancestors });
     } else {
       const archive = collector.downloads.chart({ repository, name, version }, where);
       collector.inputs.add(`${target}-${version}.tgz`, archive);
@@ -78,23 +79,25 @@ export async function addChart(collector: Collector, location: ChartLocation): P
  * conditions.
  */
 export function satisfies(version: string, range: string): boolean {
-  const known = semver.validRange(range.replaceAll(",", " "), { loose: true });
+  const validRange = semver.validRange(range.replaceAll(",", " "), { loose: true });
   return (
-    known === null || semver.satisfies(version, known, { loose: true, includePrerelease: true })
+    validRange === null ||
+    semver.satisfies(version, validRange, { loose: true, includePrerelease: true })
   );
 }
 
 function lockedVersion(
   lock: Json,
-  wanted: { readonly name: string; readonly repository: string; readonly range: string },
+  dependency: { readonly name: string; readonly repository: string; readonly range: string },
 ): string | undefined {
   return listAt(lock, "dependencies")
     .filter(
       (each) =>
-        textAt(each, "name") === wanted.name && textAt(each, "repository") === wanted.repository,
+        textAt(each, "name") === dependency.name &&
+        textAt(each, "repository") === dependency.repository,
     )
     .map((each) => textAt(each, "version") ?? "")
-    .find((version) => satisfies(version, wanted.range));
+    .find((version) => satisfies(version, dependency.range));
 }
 
 async function listVendored(
@@ -125,12 +128,8 @@ async function addFolder(
     if (isIgnored(target)) continue;
     const { path, file } = await tree.get(location.folder, name, posix.join(location.folder, name));
     if (file === undefined) {
-      const isTemplates = location.isTemplates === true || name === "templates";
-      await addFolder(
-        collector,
-        { folder: path, target, trail: ancestors, isTemplates },
-        isIgnored,
-      );
+      const isInTemplates = location.isInTemplates === true || name === "templates";
+      await addFolder(collector, { folder: path, target, ancestors, isInTemplates }, isIgnored);
     } else {
       inputs.add(target, file, handlingOf(name, location, tree));
     }
@@ -143,10 +142,10 @@ async function addFolder(
  */
 function handlingOf(
   name: string,
-  { folder, isTemplates }: ChartLocation,
+  { folder, isInTemplates }: ChartLocation,
   tree: Tree,
 ): InputHandling {
-  if (isTemplates === true) return "decrypt-template";
+  if (isInTemplates === true) return "decrypt-template";
   return name === "values.yaml" && tree.namesIn(folder).includes("Chart.yaml") ? "decrypt" : "copy";
 }
 
@@ -171,7 +170,7 @@ async function readChartFile(tree: Tree, folder: string, name: string): Promise<
   return { path, text, value: readMappings(path, text)[0] ?? null };
 }
 
-function extendAncestors({ folder, trail: ancestors = [] }: ChartLocation): readonly string[] {
+function extendAncestors({ folder, ancestors = [] }: ChartLocation): readonly string[] {
   if (!ancestors.includes(folder)) return [...ancestors, folder];
   const what = "the chart includes itself through a symlink or a file:// dependency";
   throw new RenderError({ where: folder, what, expected: "no cycle" });

@@ -6,7 +6,7 @@ import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { textAt } from "../../../core/model/object/json.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
-import { BuildInputs, REPOSITORY } from "../build/inputs.ts";
+import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
 import { Tree } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import { addChart } from "./chart.ts";
@@ -41,7 +41,7 @@ async function prepare(
   const tree = Tree.of(await context.entries(), context.source);
   const inputs = new BuildInputs(where);
   const folder = folderOf(where);
-  const target = posix.join(REPOSITORY, folder);
+  const target = posix.join(REPOSITORY_FOLDER, folder);
   const chart = await addChart({ tree, inputs, downloads }, { folder, target });
   const values = await addValues(tree, inputs, folder, context.helm);
   const { kubeVersion, apiVersions } =
@@ -73,11 +73,11 @@ async function prepare(
         : pathOf(template);
     return path !== undefined && inputs.origins().has(path) ? path + line : undefined;
   }
-  const ownFile = inputs.originOf(`${target}/Chart.yaml`);
+  const chartFile = inputs.originOf(`${target}/Chart.yaml`);
   return {
     key: inputs.digest(args),
     // Two releases may share one Chart.yaml through a symlink; neither is part of the other.
-    reads: new Set([...inputs.origins()].filter((path) => path !== ownFile)),
+    reads: new Set([...inputs.origins()].filter((path) => path !== chartFile)),
     async run() {
       const program = await builder.find(HELM, where);
       const output = await builder.build({
@@ -131,15 +131,20 @@ const SOURCE_HEADER = /^---\n# Source: (.*)\n/m;
  * @param pathOf Turns Helm's name of a template into a path of the repository.
  */
 function splitByTemplate(
-  { secondText, ...whole }: RenderedFile,
+  { secondText, ...combinedOutput }: RenderedFile,
   pathOf: (template: string) => string,
 ): readonly RenderedFile[] {
-  const first = groupDocuments(whole.text);
+  const first = groupDocuments(combinedOutput.text);
   const second = secondText === undefined ? first : groupDocuments(secondText);
   return Array.from(first, ([template, text]) => {
     const secondRender = second.get(template) ?? "";
-    const path = template === "" ? whole.path : pathOf(template);
-    return { ...whole, path, text, ...(secondRender === text ? {} : { secondText: secondRender }) };
+    const path = template === "" ? combinedOutput.path : pathOf(template);
+    return {
+      ...combinedOutput,
+      path,
+      text,
+      ...(secondRender === text ? {} : { secondText: secondRender }),
+    };
   });
 }
 
@@ -148,8 +153,8 @@ function groupDocuments(output: string): ReadonlyMap<string, string> {
   const texts = new Map(preamble.trim() === "" ? [] : [["", preamble]]);
   for (let index = 0; index < parts.length; index += 2) {
     const [template = "", text = ""] = parts.slice(index, index + 2);
-    const earlier = texts.get(template);
-    texts.set(template, earlier === undefined ? text : `${earlier}---\n${text}`);
+    const previousText = texts.get(template);
+    texts.set(template, previousText === undefined ? text : `${previousText}---\n${text}`);
   }
   return texts;
 }

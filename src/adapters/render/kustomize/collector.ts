@@ -6,7 +6,7 @@ import { sha256Hex } from "../../digest/digests.ts";
 import { locateText, readMappings } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import { rejectLfsPointer } from "../build/lfs.ts";
-import type { Resolved, Tree, TreeFile } from "../build/tree.ts";
+import type { ResolvedPath, Tree, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
@@ -78,7 +78,7 @@ export class Collector {
 
   /** @param pluginOwner Set if the folder's resources configure plugins for that other folder. */
   async #addFolder(folder: Folder, where: string, pluginOwner: Folder | undefined): Promise<void> {
-    const key = `${targetOf(folder)}\0${pluginOwner === undefined ? "" : targetOf(pluginOwner)}`;
+    const key = `${buildPathOf(folder)}\0${pluginOwner === undefined ? "" : buildPathOf(pluginOwner)}`;
     if (this.#visited.has(key)) return;
     this.#visited.add(key);
     if (this.#visited.size > FOLDERS_MAX) {
@@ -95,7 +95,7 @@ export class Collector {
     }
     const file = await folder.tree.getFile(folder.path, name, where);
     const text = await this.#addKustomization(folder, file, pluginOwner);
-    this.#inputs.addText(targetOf(folder, name), text);
+    this.#inputs.addText(buildPathOf(folder, name), text);
   }
 
   /**
@@ -111,35 +111,39 @@ export class Collector {
     rejectLfsPointer(file.path, bytes);
     const { text } = decodeText(bytes);
     const [value = {}] = readMappings(file.path, text);
-    const from = { folder, locate: (entry: string) => locateText(file.path, text, entry) };
+    const referrer = { folder, locate: (entry: string) => locateText(file.path, text, entry) };
     const isListOnly = Object.keys(value).every((key) =>
       ["apiVersion", "kind", "resources"].includes(key),
     );
     if (pluginOwner !== undefined && !isListOnly) this.#pluginOverlay = file.path;
-    const copies = new Map<string, string>();
+    const localCopies = new Map<string, string>();
     for (const field of [...RESOURCE_FIELDS, ...PLUGIN_FIELDS]) {
       const owner = PLUGIN_FIELDS.includes(field) ? folder : pluginOwner;
       for (const entry of stringsAt(value, field)) {
-        if (isRemote(entry)) copies.set(entry, await this.#addRemote(from, entry, owner));
-        else await this.#addLocal(from, entry, owner);
+        if (isRemote(entry)) localCopies.set(entry, await this.#addRemote(referrer, entry, owner));
+        else await this.#addLocal(referrer, entry, owner);
       }
     }
-    await this.#addFiles(from, kustomizationFiles(value));
-    rejectField(from, value, "helmChartInflationGenerator");
+    await this.#addFiles(referrer, kustomizationFiles(value));
+    rejectField(referrer, value, "helmChartInflationGenerator");
     for (const chart of valuesAt(value, "helmCharts")) {
-      await this.#addChart(from, chart, single(from, value, "helmGlobals") ?? null);
+      await this.#addChart(referrer, chart, singleValue(referrer, value, "helmGlobals") ?? null);
     }
-    if (copies.size === 0) return text;
-    const local = replaceEntries(text, copies);
+    if (localCopies.size === 0) return text;
+    const local = replaceEntries(text, localCopies);
     const [rewritten = null] = readMappings(file.path, local);
     if (!stringsAt(rewritten, ...RESOURCE_FIELDS, ...PLUGIN_FIELDS).some(isRemote)) return local;
     const what = "a remote entry is not written as an item of a list";
     throw new RenderError({ where: file.path, what, expected: "the URL itself, without an alias" });
   }
 
-  async #addLocal(from: Referrer, entry: string, pluginOwner: Folder | undefined): Promise<void> {
-    const { folder } = from;
-    const where = from.locate(entry);
+  async #addLocal(
+    referrer: Referrer,
+    entry: string,
+    pluginOwner: Folder | undefined,
+  ): Promise<void> {
+    const { folder } = referrer;
+    const where = referrer.locate(entry);
     if (pluginOwner !== undefined && isInline(entry)) {
       return this.#addPlugins(pluginOwner, where, entry);
     }
@@ -157,17 +161,17 @@ export class Collector {
    * kustomization.
    */
   async #addRemote(
-    from: Referrer,
+    referrer: Referrer,
     entry: string,
     pluginOwner: Folder | undefined,
   ): Promise<string> {
     this.#hasRemotes = true;
-    const where = from.locate(entry);
+    const where = referrer.locate(entry);
     const base = parseRemoteBase(entry);
     if (base === undefined) {
       const file = this.#remotes.downloads.file(entry, where);
       const name = `remote-${sha256Hex(entry).slice(0, 16)}.yaml`;
-      this.#inputs.add(targetOf(from.folder, name), file);
+      this.#inputs.add(buildPathOf(referrer.folder, name), file);
       if (pluginOwner !== undefined) {
         await this.#addPlugins(pluginOwner, file.path, decodeText(await file.read()).text);
       }
@@ -177,26 +181,26 @@ export class Collector {
     const { path } = await tree.get(".", base.folder, where);
     const folder = { tree, mount: `remote/${commit}`, path };
     await this.#addFolder(folder, where, pluginOwner);
-    return posix.relative(targetOf(from.folder), targetOf(folder));
+    return posix.relative(buildPathOf(referrer.folder), buildPathOf(folder));
   }
 
   async #addPlugins(folder: Folder, path: string, text: string): Promise<void> {
-    const from = { folder, locate: (entry: string) => locateText(path, text, entry) };
+    const referrer = { folder, locate: (entry: string) => locateText(path, text, entry) };
     for (const plugin of readMappings(path, text).flatMap(withItems)) {
-      await this.#addFiles(from, pluginFiles(plugin));
+      await this.#addFiles(referrer, pluginFiles(plugin));
       if (stringsAt(plugin, "kind").includes("HelmChartInflationGenerator")) {
-        await this.#addChart(from, plugin, plugin);
+        await this.#addChart(referrer, plugin, plugin);
       }
     }
   }
 
-  async #addChart(from: Referrer, chart: Json, globals: Json): Promise<void> {
+  async #addChart(referrer: Referrer, chart: Json, globals: Json): Promise<void> {
     this.#hasCharts = true;
-    const { folder } = from;
-    const name = singleString(from, chart, "name");
-    const version = singleString(from, chart, "version");
-    const repository = singleString(from, chart, "repo");
-    const where = from.locate(`name: ${name}`);
+    const { folder } = referrer;
+    const name = singleString(referrer, chart, "name");
+    const version = singleString(referrer, chart, "version");
+    const repository = singleString(referrer, chart, "repo");
+    const where = referrer.locate(`name: ${name}`);
     // kustomize passes these to helm as arguments, where a leading dash would start an option.
     const invalid = [...name.split("/"), ...stringsAt(chart, "releaseName")].find(
       (each) => !CHART_NAME.test(each),
@@ -206,8 +210,8 @@ export class Collector {
       throw new RenderError({ where, what, expected: "a name that starts with a letter or digit" });
     }
     // Helm would load plugins from `configHome`.
-    rejectField(from, globals, "configHome");
-    const home = singleString(from, globals, "chartHome") || "charts";
+    rejectField(referrer, globals, "configHome");
+    const home = singleString(referrer, globals, "chartHome") || "charts";
     const path = posix.join(
       home,
       repository === "" || version === "" ? "" : `${name}-${version}`,
@@ -216,7 +220,7 @@ export class Collector {
     const { downloads } = this.#remotes;
     if ((await folder.tree.find(folder.path, path, where)) === undefined && repository !== "") {
       this.#inputs.add(
-        targetOf(folder, path),
+        buildPathOf(folder, path),
         downloads.chart({ repository, name, version }, where),
         "unpack",
       );
@@ -226,7 +230,7 @@ export class Collector {
       const location = { folder: local, target: posix.join(folder.mount, local) };
       await addChart({ tree: folder.tree, inputs: this.#inputs, downloads }, location);
     }
-    await this.#addFiles(from, stringsAt(chart, "valuesFile", "additionalValuesFiles"));
+    await this.#addFiles(referrer, stringsAt(chart, "valuesFile", "additionalValuesFiles"));
   }
 
   /**
@@ -245,13 +249,13 @@ export class Collector {
     }
   }
 
-  async #addPath(folder: Folder, entry: string, where: string): Promise<Resolved> {
+  async #addPath(folder: Folder, entry: string, where: string): Promise<ResolvedPath> {
     const found = await folder.tree.get(folder.path, entry, where);
     this.#add(folder, found);
     return found;
   }
 
-  #add({ mount }: Folder, { path, file, links }: Resolved): void {
+  #add({ mount }: Folder, { path, file, links }: ResolvedPath): void {
     for (const [link, target] of links) {
       this.#inputs.addLink(posix.join(mount, link), posix.join(mount, target));
     }
@@ -259,7 +263,7 @@ export class Collector {
   }
 }
 
-function targetOf({ mount, path }: Folder, name = "."): string {
+function buildPathOf({ mount, path }: Folder, name = "."): string {
   return posix.join(mount, path, name);
 }
 
@@ -267,23 +271,27 @@ function withItems(object: Json): readonly Json[] {
   return [object, ...valuesAt(object, "items").flatMap(withItems)];
 }
 
-function single(from: Referrer, object: Json, field: string): Json | undefined {
+function singleValue(referrer: Referrer, object: Json, field: string): Json | undefined {
   const [value, ...others] = valuesAt(object, field);
   if (others.length === 0) return value;
   throw new RenderError({
-    where: from.locate(field),
+    where: referrer.locate(field),
     what: `${field} has several values`,
     expected: "one",
   });
 }
 
-function singleString(from: Referrer, object: Json, field: string): string {
-  const value = single(from, object, field);
+function singleString(referrer: Referrer, object: Json, field: string): string {
+  const value = singleValue(referrer, object, field);
   return typeof value === "string" ? value : "";
 }
 
-function rejectField(from: Referrer, object: Json, field: string): void {
+function rejectField(referrer: Referrer, object: Json, field: string): void {
   if (valuesAt(object, field).length === 0) return;
   const expected = `helmCharts, without ${field}`;
-  throw new RenderError({ where: from.locate(field), what: `${field} is not supported`, expected });
+  throw new RenderError({
+    where: referrer.locate(field),
+    what: `${field} is not supported`,
+    expected,
+  });
 }

@@ -72,7 +72,7 @@ const REMOTE = /^\s*(?:git::)?(?:https?:|[a-z+]+:\/\/|github\.com[/:]|\w[\w.-]*@
  * Patterns that split a URL's path into repository and folder, in the order that kustomize tries
  * them.
  */
-const SPLITS = [
+const REPOSITORY_SPLIT_PATTERNS = [
   /^(.*?_git\/[^/]+)(.*)$/,
   /^(.*?)\/\/(.*)$/,
   /^(.*?\.git)(\/.*|)$/,
@@ -94,25 +94,25 @@ export function parseRemoteBase(entry: string): RemoteBase | undefined {
   const [, server = "", path = ""] = /^([a-z+]+:\/\/[^/]*\/|[^/:]+:)(.*)$/i.exec(address) ?? [];
   if (/^https?:/i.test(server) && /\.(?:ya?ml|json)$/.test(path)) return undefined;
   const [, repository = path, folder = ""] =
-    SPLITS.find((split) => split.test(path))?.exec(path) ?? [];
+    REPOSITORY_SPLIT_PATTERNS.find((split) => split.test(path))?.exec(path) ?? [];
   return { url: server + repository, folder: folder.replace(/^\/+/, "") || ".", ref };
 }
 
 /** Replaces list items in a kustomization and leaves every other byte as it is. */
 export function replaceEntries(text: string, replacements: ReadonlyMap<string, string>): string {
   let result = "";
-  let copied = 0;
+  let copiedLength = 0;
   visit(parseDocument(text, { schema: "failsafe" }), {
     Pair(_, { value }) {
       for (const item of isSeq(value) ? value.items.filter(isScalar) : []) {
         const replacement = replacements.get(String(item.value));
         if (replacement === undefined || !item.range) continue;
         const [start, end] = item.range;
-        result += text.slice(copied, start) + JSON.stringify(replacement);
-        copied = start + text.slice(start, end).trimEnd().length;
+        result += text.slice(copiedLength, start) + JSON.stringify(replacement);
+        copiedLength = start + text.slice(start, end).trimEnd().length;
       }
       return visit.SKIP;
     },
   });
-  return result + text.slice(copied);
+  return result + text.slice(copiedLength);
 }

@@ -2,7 +2,7 @@ import { basename, posix } from "node:path";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
-import { BuildInputs, REPOSITORY } from "../build/inputs.ts";
+import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
 import { Tree } from "../build/tree.ts";
 import { assumeCapabilities, HELM } from "../helm/program.ts";
 import type { Program } from "../process/program.ts";
@@ -29,10 +29,10 @@ async function prepare(where: string, context: RenderContext, tools: Tools): Pro
   const { builder } = tools;
   const tree = Tree.of(await context.entries(), context.source);
   const inputs = new BuildInputs(where);
-  const root = { tree, mount: REPOSITORY, path: folderOf(where) };
+  const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
   const { hasCharts, hasRemotes } = await new Collector(inputs, tools).collect(root, where);
   const options = [
-    posix.join(REPOSITORY, root.path),
+    posix.join(REPOSITORY_FOLDER, root.path),
     "--load-restrictor=LoadRestrictionsRootOnly",
     ...(hasCharts ? await helmOptions(context) : []),
   ];

@@ -16,12 +16,12 @@ export function plainRenderer({ sops }: { readonly sops: Pick<Sops, "decrypt"> }
   async function read(path: string, bytes: Uint8Array): Promise<RenderedFile> {
     const text = decode(path, bytes);
     const isCandidate = text.includes("ENC[") && MAY_BE_MANIFEST.test(text);
-    const plain = isCandidate ? await sops.decrypt(path, Buffer.from(text)) : undefined;
-    if (plain === undefined) return { path, text };
-    const { secrets } = plain;
+    const decrypted = isCandidate ? await sops.decrypt(path, Buffer.from(text)) : undefined;
+    if (decrypted === undefined) return { path, text };
+    const { secrets } = decrypted;
     return {
       path,
-      text: decode(path, plain.bytes),
+      text: decode(path, decrypted.bytes),
       isBuilt: true,
       isEncrypted: true,
       hasExternalInputs: true,

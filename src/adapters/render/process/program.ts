@@ -7,7 +7,7 @@ import { findExecutable } from "../../files/executable.ts";
 import { atExit } from "./exit.ts";
 
 const OUTPUT_MIB_MAX = 64;
-const ERRORS_LENGTH_MAX = 64 * 1024;
+const STDERR_LENGTH_MAX = 64 * 1024;
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -27,9 +27,9 @@ interface Invocation {
   readonly where: string;
 }
 
-export type Exit =
+export type ProgramResult =
   | { readonly ok: true; readonly output: Buffer }
-  | { readonly ok: false; readonly errors: string };
+  | { readonly ok: false; readonly stderr: string };
 
 /**
  * Finds a program on the PATH. Relative folders are skipped, because they could point into a
@@ -51,13 +51,13 @@ export async function findProgram(
 }
 
 /** Runs a program without a shell. If it exceeds the time or output limit, it is killed with its children. */
-export async function runProgram(invocation: Invocation): Promise<Exit> {
+export async function runProgram(invocation: Invocation): Promise<ProgramResult> {
   const { path, args, cwd, env, timeoutMs, where } = invocation;
   const name = basename(path);
   const child = spawn(path, args, { cwd, env, stdio: ["ignore", "pipe", "pipe"], detached: true });
   const output: Buffer[] = [];
   let outputBytes = 0;
-  let errors = "";
+  let stderr = "";
   let failure: Error | undefined;
   function kill(): void {
     try {
@@ -68,7 +68,7 @@ export async function runProgram(invocation: Invocation): Promise<Exit> {
     child.stdout.destroy();
     child.stderr.destroy();
   }
-  function crash(reason: string): void {
+  function recordCrash(reason: string): void {
     const expected = `a working ${name} with enough memory`;
     failure ??= new RenderError(
       { where, what: `${name} ${reason}`, expected },
@@ -92,16 +92,16 @@ export async function runProgram(invocation: Invocation): Promise<Exit> {
   });
   child.stderr.setEncoding("utf8").on("data", (chunk: string) => {
     // Warnings come first and the error last.
-    errors = (errors + chunk).slice(-ERRORS_LENGTH_MAX);
+    stderr = (stderr + chunk).slice(-STDERR_LENGTH_MAX);
   });
-  child.on("error", (error) => crash(`could not be started: ${error.message}`));
-  const forget = atExit(kill);
+  child.on("error", (error) => recordCrash(`could not be started: ${error.message}`));
+  const unregister = atExit(kill);
   await new Promise((resolve) => child.on("close", resolve));
-  forget();
+  unregister();
   clearTimeout(timer);
-  if (child.signalCode !== null) crash(`was killed by ${child.signalCode}`);
+  if (child.signalCode !== null) recordCrash(`was killed by ${child.signalCode}`);
   if (failure !== undefined) throw failure;
-  return child.exitCode === 0 ? { ok: true, output: Buffer.concat(output) } : { ok: false, errors };
+  return child.exitCode === 0 ? { ok: true, output: Buffer.concat(output) } : { ok: false, stderr };
 }
 
 /** What programs need from the machine that runs them. */

@@ -11,23 +11,23 @@ const ABANDONED_AFTER_MS = 600_000;
 const RECURSIVELY = { recursive: true, force: true };
 
 /** Runs `use` with a folder that only this user can read, in the first writable parent, and removes it afterwards. */
-export async function withScratch<Result>(
+export async function withScratchFolder<Result>(
   parents: readonly string[],
   use: (folder: string) => Promise<Result>,
 ): Promise<Result> {
-  const folder = await makeScratch(parents);
-  const forget = atExit(() => rmSync(folder, RECURSIVELY));
+  const folder = await createScratchFolder(parents);
+  const unregister = atExit(() => rmSync(folder, RECURSIVELY));
   try {
     return await use(folder);
   } catch (error) {
     throw translateFileError(error, join(folder, ".."));
   } finally {
     await rm(folder, RECURSIVELY);
-    forget();
+    unregister();
   }
 }
 
-async function makeScratch(parents: readonly string[]): Promise<string> {
+async function createScratchFolder(parents: readonly string[]): Promise<string> {
   for (const parent of parents) {
     try {
       await mkdir(parent, { recursive: true });

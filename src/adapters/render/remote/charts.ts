@@ -57,14 +57,14 @@ export async function pullFromRegistry(http: Downloader, chart: Chart): Promise<
   // A tag cannot contain "+", so Helm stores it as "_".
   const url = new URL(`manifests/${version.replace("+", "_")}`, base);
   const manifest = { url, where, accept: MANIFEST_TYPE };
-  const first = await http.get(manifest);
-  const challenge = String(first.headers["www-authenticate"]);
-  const needsToken = first.status === 401 && /^bearer /i.test(challenge);
+  const firstResponse = await http.get(manifest);
+  const challenge = String(firstResponse.headers["www-authenticate"]);
+  const needsToken = firstResponse.status === 401 && /^bearer /i.test(challenge);
   const bearer = needsToken ? await requestToken(http, challenge, manifest) : undefined;
   // The registry may have redirected to another one, and the token is valid only there.
   const body = needsToken
-    ? await http.read({ ...manifest, url: first.url, bearer })
-    : bodyOf(first, where);
+    ? await http.read({ ...manifest, url: firstResponse.url, bearer })
+    : bodyOf(firstResponse, where);
   const layer = listAt(parseResponse(String(body), manifest), "layers").find((each) =>
     CHART_LAYER_TYPES.has(textAt(each, "mediaType") ?? ""),
   );
@@ -72,24 +72,24 @@ export async function pullFromRegistry(http: Downloader, chart: Chart): Promise<
   if (!/^sha256:[0-9a-f]{64}$/.test(digest)) {
     throw downloadError(manifest, "it is not a Helm chart");
   }
-  const blob = new URL(`../blobs/${digest}`, needsToken ? first.url : url);
+  const blob = new URL(`../blobs/${digest}`, needsToken ? firstResponse.url : url);
   return readVerified(http, { url: blob, where, bearer }, digest);
 }
 
 async function requestToken(
   http: Downloader,
   challenge: string,
-  from: Download,
+  manifestDownload: Download,
 ): Promise<string | undefined> {
   const fields = new Map(
     Array.from(challenge.matchAll(/(\w+)="([^"]*)"/g), ([, key, value]) => [key, value]),
   );
-  const url = resolveLink(fields.get("realm") ?? "", from.url, from.where);
+  const url = resolveLink(fields.get("realm") ?? "", manifestDownload.url, manifestDownload.where);
   for (const key of ["service", "scope"]) {
     const value = fields.get(key);
     if (value !== undefined) url.searchParams.set(key, value);
   }
-  const download = { url, where: from.where };
+  const download = { url, where: manifestDownload.where };
   const response = parseResponse(String(await http.read(download)), download);
   return textAt(response, "token") ?? textAt(response, "access_token");
 }

@@ -2,7 +2,7 @@ import semver from "semver";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { TreeFile } from "../build/tree.ts";
-import { invalidUrl, type RemoteAccess } from "./access.ts";
+import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 import { pullFromIndex, pullFromRegistry } from "./charts.ts";
 import type { Downloader } from "./downloader.ts";
@@ -60,7 +60,7 @@ export class Downloads {
     const url =
       /^https?:\/\//i.test(address) && URL.canParse(address) ? new URL(address) : undefined;
     if (url === undefined || url.username + url.password !== "") {
-      throw invalidUrl(where, "a full https:// or oci://");
+      throw invalidUrlError(where, "a full https:// or oci://");
     }
     this.#access.check(url, where);
     return url;

@@ -7,11 +7,11 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { openSource, type SourceOptions } from "../../git/source.ts";
 import { Tree } from "../build/tree.ts";
-import { invalidUrl, type RemoteAccess } from "./access.ts";
+import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 
 const OPEN_MAX = 100;
-const PINNED = "?ref= with an existing tag or a full commit hash; a branch is not pinned";
+const PIN_ADVICE = "?ref= with an existing tag or a full commit hash; a branch is not pinned";
 
 interface Revision {
   readonly url: string;
@@ -23,7 +23,7 @@ interface RepositoriesOptions {
    * The stack's own source. Its SSH key is used for all hosts, and its token only for its own host.
    */
   readonly source: SourceConfig;
-  readonly surroundings: SourceOptions;
+  readonly sourceOptions: SourceOptions;
   readonly access: RemoteAccess;
   readonly cache: DownloadCache;
 }
@@ -31,10 +31,10 @@ interface RepositoriesOptions {
 /** Other Git repositories, each at a tag or a commit. A tag is resolved once and then remembered. */
 export class Repositories {
   readonly #options: RepositoriesOptions;
-  readonly #open = new LRUCache<string, SourcePort>({ max: OPEN_MAX });
+  readonly #openSources = new LRUCache<string, SourcePort>({ max: OPEN_MAX });
 
-  constructor(parts: RepositoriesOptions) {
-    this.#options = parts;
+  constructor(options: RepositoriesOptions) {
+    this.#options = options;
   }
 
   async open(
@@ -43,16 +43,19 @@ export class Repositories {
   ): Promise<{ readonly tree: Tree; readonly commit: string }> {
     const { access, cache } = this.#options;
     const server = serverOf(revision.url);
-    if (server === undefined) throw invalidUrl(where, "an HTTPS or SSH");
+    if (server === undefined) throw invalidUrlError(where, "an HTTPS or SSH");
     access.check(server, where);
     if (!checkTag(tagOf(revision.ref)).ok) {
-      throw new RenderError({ where, what: `${revision.url} is not pinned`, expected: PINNED });
+      throw new RenderError({ where, what: `${revision.url} is not pinned`, expected: PIN_ADVICE });
     }
     const key = `${revision.url}?ref=${revision.ref}`;
     try {
-      const local = { workDir: await cache.folderFor(key), token: await access.tokenFor(server) };
-      const source = this.#open.get(key) ?? this.#connect(revision, server, local);
-      this.#open.set(key, source);
+      const cloneOptions = {
+        workDir: await cache.folderFor(key),
+        token: await access.tokenFor(server),
+      };
+      const source = this.#openSources.get(key) ?? this.#connect(revision, server, cloneOptions);
+      this.#openSources.set(key, source);
       const commit = String(await cache.get(key, async () => Buffer.from(await source.findTip())));
       return { tree: Tree.of(await source.readRepositoryTree(commit), source), commit };
     } catch (error) {
@@ -62,7 +65,7 @@ export class Repositories {
       }
       const problem =
         error.code === "no-such-tag"
-          ? { what: `${revision.url} has no tag ${revision.ref}`, expected: PINNED }
+          ? { what: `${revision.url} has no tag ${revision.ref}`, expected: PIN_ADVICE }
           : {
               what: error.message,
               expected: "a repository that source.credentials gives access to",
@@ -74,11 +77,11 @@ export class Repositories {
   #connect(
     { url, ref }: Revision,
     server: URL,
-    local: Pick<SourceOptions, "workDir" | "token">,
+    cloneOptions: Pick<SourceOptions, "workDir" | "token">,
   ): SourcePort {
-    const { source, surroundings: options, access } = this.#options;
-    const own = serverOf(source.url)?.href === server.href ? source : undefined;
-    const credentials = access.credentialsFor(server) ?? own;
+    const { source, sourceOptions: options, access } = this.#options;
+    const ownSource = serverOf(source.url)?.href === server.href ? source : undefined;
+    const credentials = access.credentialsFor(server) ?? ownSource;
     const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
     const { sshKeyFile, knownHostsFile, branch } = source;
     const pin = /^[0-9a-f]{40}$/.test(ref) ? { commit: ref } : { tag: tagOf(ref) };
@@ -98,8 +101,8 @@ export class Repositories {
       },
       {
         ...options,
-        workDir: local.workDir,
-        token: credentials === source ? options.token : local.token,
+        workDir: cloneOptions.workDir,
+        token: credentials === source ? options.token : cloneOptions.token,
         checkRedirect(target) {
           if (access.allows(target)) return;
           throw new SourceError(

@@ -27,10 +27,10 @@ export function detectFormat(path: string, bytes: Buffer): SopsFormat | undefine
 export function findSecrets(
   format: SopsFormat,
   encrypted: Buffer,
-  plain: Buffer,
+  plaintext: Buffer,
 ): readonly string[] {
-  const [before, after] = [encrypted.toString(), plain.toString()];
-  if (format === "binary") return wholeFileSecrets(plain);
+  const [before, after] = [encrypted.toString(), plaintext.toString()];
+  if (format === "binary") return wholeFileSecrets(plaintext);
   if (format === "yaml" || format === "json") {
     return decryptedLeaves(documentsOf(before), documentsOf(after));
   }
@@ -43,9 +43,9 @@ export function findSecrets(
  * The secrets in a binary file: its whole content, and each line's value, because a program may
  * split it into manifests or variables.
  */
-function wholeFileSecrets(plain: Buffer): readonly string[] {
-  const text = plain.toString();
-  if (!Buffer.from(text).equals(plain)) return [plain.toString("base64")];
+function wholeFileSecrets(plaintext: Buffer): readonly string[] {
+  const text = plaintext.toString();
+  if (!Buffer.from(text).equals(plaintext)) return [plaintext.toString("base64")];
   return [text, ...text.split("\n").flatMap(assignedValues)];
 }
 

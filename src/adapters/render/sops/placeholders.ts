@@ -45,8 +45,8 @@ function replaceInDocuments(
   const documents = parseAllDocuments(text, { logLevel: "silent" }).map((document, index) => {
     if (document.errors.length > 0) return text;
     if (document.has("sops")) document.delete("sops");
-    const identity = [["apiVersion"], ["kind"], ["metadata", "name"]].map((steps) =>
-      document.getIn(steps),
+    const identity = [["apiVersion"], ["kind"], ["metadata", "name"]].map((fieldPath) =>
+      document.getIn(fieldPath),
     );
     if (!identity.includes(undefined) && identity.some(isEncrypted)) {
       // The object's identity is encrypted, so a Secret named after the file represents it.

@@ -7,12 +7,12 @@ import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { DecryptionSettings } from "../../../core/manifests/render/settings.ts";
 import { findProgram, type Host, type Program, runProgram } from "../process/program.ts";
-import { withScratch } from "../process/scratch.ts";
+import { withScratchFolder } from "../process/scratch.ts";
 import { detectFormat, findSecrets, type SopsFormat } from "./format.ts";
 
 const SOPS: Program = { names: ["sops"], installUrl: "https://github.com/getsops/sops/releases" };
 const CACHED_BYTES_MAX = 16 * 2 ** 20;
-const RUNS_AT_ONCE = 4;
+const CONCURRENT_RUNS_MAX = 4;
 
 /** The variables through which sops finds keys and reaches key services. */
 const PASSED_VARIABLE =
@@ -27,7 +27,7 @@ interface Decrypted {
 export class Sops {
   readonly #settings: DecryptionSettings | undefined;
   readonly #host: Host;
-  readonly #queue = pLimit(RUNS_AT_ONCE);
+  readonly #queue = pLimit(CONCURRENT_RUNS_MAX);
   readonly #cache = new LRUCache<string, Decrypted>({
     maxSize: CACHED_BYTES_MAX,
     sizeCalculation: ({ bytes }) => bytes.length + 1,
@@ -44,8 +44,8 @@ export class Sops {
     const format = detectFormat(path, encrypted);
     if (format === undefined) return undefined;
     const key = createHash("sha256").update(format).update(encrypted).digest("hex");
-    const known = this.#cache.get(key);
-    if (known !== undefined) return known;
+    const cached = this.#cache.get(key);
+    if (cached !== undefined) return cached;
     if (this.#settings === undefined) {
       const lines = encrypted.subarray(0, encrypted.indexOf("ENC[")).toString().split("\n");
       throw new RenderError({
@@ -69,18 +69,18 @@ export class Sops {
     const keyFile = this.#settings?.ageKeyFile;
     if (keyFile !== undefined) {
       await access(keyFile, constants.R_OK).catch(() => {
-        throw failure(where, `cannot read the key file ${keyFile}`);
+        throw decryptionError(where, `cannot read the key file ${keyFile}`);
       });
       env["SOPS_AGE_KEY_FILE"] = keyFile;
     }
-    const exit = await withScratch(scratchParents, async (cwd) => {
+    const exit = await withScratchFolder(scratchParents, async (cwd) => {
       await writeFile(join(cwd, "input"), encrypted);
       const types = [`--input-type=${format}`, `--output-type=${format}`];
       const args = [`--config=${devNull}`, "--decrypt", ...types, "input"];
       return runProgram({ path, args, cwd, env, timeoutMs, where });
     });
     if (exit.ok) return exit.output;
-    throw failure(where, explain(exit.errors));
+    throw decryptionError(where, explainFailure(exit.stderr));
   }
 }
 
@@ -88,17 +88,17 @@ export class Sops {
  * Explains a sops failure without quoting its output, which can hold a malformed key, a decrypted
  * value or a hash of the plaintext.
  */
-function explain(errors: string): string {
-  if (!errors.includes("Failed to get the data key")) {
-    return errors.includes("MAC mismatch")
+function explainFailure(stderr: string): string {
+  if (!stderr.includes("Failed to get the data key")) {
+    return stderr.includes("MAC mismatch")
       ? "it was edited without sops (MAC mismatch)"
       : "it is damaged; run sops --decrypt on it for details";
   }
-  const recipients = Array.from(errors.matchAll(/^ {2}(\S+): FAILED$/gm), ([, name]) => name);
+  const recipients = Array.from(stderr.matchAll(/^ {2}(\S+): FAILED$/gm), ([, name]) => name);
   return `none of its keys is available (${recipients.slice(0, 5).join(", ")})`;
 }
 
-function failure(where: string, reason: string): RenderError {
+function decryptionError(where: string, reason: string): RenderError {
   const what = `the file is encrypted with SOPS and cannot be decrypted: ${reason}`;
   const expected =
     "a file that sops decrypts with decryption.ageKeyFile or the agent's KMS credentials";

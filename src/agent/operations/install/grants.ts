@@ -8,32 +8,32 @@ import type { ClusterInspector } from "../../../ports/inspector.ts";
  * Whether a user already has every permission in a role, and so can write or bind it without
  * `escalate` or `bind`.
  *
- * @param denied The missing `escalate` or `bind`, which names the role.
+ * @param deniedPermission The missing `escalate` or `bind`, which names the role.
  * @throws {ClusterError}
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
 export async function hasAllPermissionsOfRole(
-  denied: Permission,
+  deniedPermission: Permission,
   user: string | undefined,
   manifests: readonly Manifest[],
   inspector: Pick<ClusterInspector, "cluster" | "isAllowed">,
 ): Promise<boolean> {
-  const { namespace, name, resource, verb } = denied;
+  const { namespace, name, resource, verb } = deniedPermission;
   const id =
     resource === "roles"
       ? { group: RBAC_GROUP, kind: "Role", namespace, name }
       : { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name };
   let role = manifests.find((each) => objectKey(each.id) === objectKey(id))?.body;
   if (role === undefined) {
-    const observed = await inspector.cluster.read({ id, apiVersion: `${RBAC_GROUP}/v1` });
-    if (observed.kind !== "present") return false;
-    role = observed.object;
+    const observation = await inspector.cluster.read({ id, apiVersion: `${RBAC_GROUP}/v1` });
+    if (observation.kind !== "present") return false;
+    role = observation.object;
   }
   if (verb === "escalate" && objectAt(role, "aggregationRule") !== undefined) return false;
-  const granted = permissionsIn(role, namespace);
-  if (granted === undefined) return false;
-  for (const each of granted) if (!(await inspector.isAllowed(each, user))) return false;
+  const rolePermissions = permissionsIn(role, namespace);
+  if (rolePermissions === undefined) return false;
+  for (const each of rolePermissions) if (!(await inspector.isAllowed(each, user))) return false;
   return true;
 }
 

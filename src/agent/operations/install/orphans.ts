@@ -20,7 +20,7 @@ import { readStatus } from "../../../core/plan/inventory/status-text.ts";
 import { modeIn } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
-import { memberLabel } from "../../runtime/selections.ts";
+import { memberLabelSelector } from "../../runtime/selections.ts";
 
 /** An object of a stack that is no longer in Git. */
 interface Orphan extends ObjectId {
@@ -30,14 +30,14 @@ interface Orphan extends ObjectId {
 
 /** A stack's orphans in the cluster, and the kinds in its inventory. */
 export interface StackOrphans {
-  readonly leaving: readonly Orphan[];
+  readonly orphans: readonly Orphan[];
   readonly recordedKinds?: readonly string[];
 }
 
 interface Options {
   readonly agent: AgentConfig["agent"];
   readonly cluster: ClusterPort;
-  readonly sha256: (text: string) => string;
+  readonly sha256: (kindName: string) => string;
 }
 
 /**
@@ -52,16 +52,16 @@ export async function findOrphans(
   const ids = [stack.name, ...stack.renamedFrom].map((name) =>
     stateConfigMapId(name, agent.namespace),
   );
-  const observed = await cluster.readMany(ids.map((id) => ({ id, apiVersion: "v1" })));
-  const states = [...observed.values()].flatMap((each) =>
+  const observations = await cluster.readMany(ids.map((id) => ({ id, apiVersion: "v1" })));
+  const states = [...observations.values()].flatMap((each) =>
     each.kind === "present" ? [readStoredState(each.object)] : [],
   );
-  const inStatus = states
+  const statusObjects = states
     .flatMap(({ status }) => readStatus(status) ?? [])
     .flatMap(({ objects, orphans }) => [...objects, ...orphans])
     .flatMap(({ id }) => parseObjectId(id) ?? []);
-  const [own = "", ...earlier] = ids.map((id) => applySetId(id, sha256));
-  const label = memberLabel(own, ...earlier);
+  const [currentSetId = "", ...earlierSetIds] = ids.map((id) => applySetId(id, sha256));
+  const label = memberLabelSelector(currentSetId, ...earlierSetIds);
   const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
   const kinds = states.length > 0 ? recordedKinds : (await cluster.findKindsOf(label)).kinds;
   const lists = await Promise.all(kinds.map(async (kind) => listKind(kind, label, cluster)));
@@ -75,14 +75,21 @@ export async function findOrphans(
     ...states.flatMap(({ scope }) => scope.namespaces),
   ]);
   const { name: manager, renamedFrom } = agent;
-  const owner = { applySetId: own, earlierSets: new Set(earlier), manager, renamedFrom };
-  const listed = lists
+  const owner = {
+    applySetId: currentSetId,
+    earlierApplySetIds: new Set(earlierSetIds),
+    manager,
+    renamedFrom,
+  };
+  const listedMembers = lists
     .flat()
     .filter((live) => namespaces.has(idOf(live).namespace) && isMember(live, owner))
     .map((live) => ({ ...idOf(live), ownMode: modeIn(live) }));
-  const members = new Map([...inStatus, ...listed].map((each) => [objectKey(each), each]));
+  const members = new Map(
+    [...statusObjects, ...listedMembers].map((each) => [objectKey(each), each]),
+  );
   for (const { id } of manifests) members.delete(objectKey(id));
-  return { leaving: [...members.values()], recordedKinds };
+  return { orphans: [...members.values()], recordedKinds };
 }
 
 /**
@@ -90,15 +97,15 @@ export async function findOrphans(
  * the agent's pod.
  */
 async function listKind(
-  text: string,
+  kindName: string,
   labelSelector: string,
   cluster: ClusterPort,
 ): Promise<readonly JsonObject[]> {
-  const { group, kind } = parseKind(text);
+  const { group, kind } = parseKind(kindName);
   try {
-    const served = kind === ANY_KIND ? undefined : await cluster.findKind({ group, kind });
-    if (served === undefined) return [];
-    const apiVersion = apiVersionOf(served);
+    const servedKind = kind === ANY_KIND ? undefined : await cluster.findKind({ group, kind });
+    if (servedKind === undefined) return [];
+    const apiVersion = apiVersionOf(servedKind);
     return await cluster.list({ apiVersion, kind, namespace: "", name: "", labelSelector });
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

@@ -1,4 +1,4 @@
-import { maySee } from "../../../core/config/access/policy.ts";
+import { mayReadStack } from "../../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
@@ -30,12 +30,12 @@ import { findVersionGated } from "../../../core/rollout/graph/unversioned.ts";
 import { compileHealth } from "../../../core/rollout/health/configured-rules.ts";
 import { findWorkloadNamespaces, namespacesOf } from "../../../core/rollout/owned/scope.ts";
 import { OWNED_KINDS } from "../../../core/rollout/pods/owner-index.ts";
-import { findRelated } from "../../../core/rollout/pods/related.ts";
+import { findRelatedReads } from "../../../core/rollout/pods/related.ts";
 import { podSelectionOf } from "../../../core/rollout/pods/selector.ts";
 import {
   compileTemplates,
-  restartChoice,
-  templateOf,
+  restartAnnotationOf,
+  podTemplatePathOf,
 } from "../../../core/rollout/restart/rules.ts";
 import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
 import { kindKeyOf } from "../../runtime/selections.ts";
@@ -86,59 +86,64 @@ export function permissionsOf(
   content: StackContent,
   agent: AgentConfig["agent"],
   resources: Resources,
-  others: readonly StackContent[] = [],
+  otherStacks: readonly StackContent[] = [],
 ): StackPermissions {
   const { stack, desired } = content;
-  const references = desired.manifests.flatMap((each) => restartNeeds(each, stack));
+  const references = desired.manifests.flatMap((each) => restartSourceAccess(each, stack));
   const own = [
-    ...stateNeeds(content, agent.namespace, references.length > 0),
-    ...definitionNeeds(content, resources),
+    ...stateAccess(content, agent.namespace, references.length > 0),
+    ...crdAccess(content, resources),
   ];
   const objects = [
     ...desired.manifests.flatMap((each) => [
-      ...objectNeeds(each, stack),
-      ...workloadNeeds(each, stack),
-      ...grantNeeds(each),
+      ...objectAccess(each, stack),
+      ...workloadAccess(each, stack),
+      ...roleGrantAccess(each),
     ]),
     ...references,
-    ...relatedNeeds(content),
-    ...ownedNeeds(content, resources),
-    ...orphanNeeds(content),
-    ...dependencyNeeds(content),
-    ...unreadyNeeds(content),
-    ...podUserNeeds(content),
-    ...downgradeNeeds(content),
-    ...tenantDependentNeeds(content, others),
-    ...parameterNeeds(content),
+    ...relatedObjectAccess(content),
+    ...ownedWorkloadAccess(content, resources),
+    ...orphanAccess(content),
+    ...dependencyAccess(content),
+    ...unreadyResourceAccess(content),
+    ...pruneCheckAccess(content),
+    ...downgradeAccess(content),
+    ...tenantDependentAccess(content, otherStacks),
+    ...policyParameterAccess(content),
   ];
   if (stack.serviceAccount === undefined) {
-    return { agent: expand([...own, ...objects], resources), tenant: [] };
+    return { agent: toPermissions([...own, ...objects], resources), tenant: [] };
   }
   own.push({ ...parseKind("ServiceAccount"), ...stack.serviceAccount, verbs: ["impersonate"] });
-  return { agent: expand(own, resources), tenant: expand(objects, resources) };
+  return { agent: toPermissions(own, resources), tenant: toPermissions(objects, resources) };
 }
 
 /**
  * Expands rules into one permission per verb. A group or resource with `*` is dropped, because
  * names from Git must not become wildcards.
  */
-function expand(needs: readonly AccessRule[], resources: Resources): readonly Permission[] {
-  return needs.flatMap(({ verbs, group, kind, namespace = "", name = "", isOptional = false }) => {
-    const resource = resources.get(kindKey({ group, kind }));
-    if (resource === undefined || `${group}${resource.plural}`.includes("*")) return [];
-    return verbs.map((verb) => ({
-      // A RoleBinding to a ClusterRole is authorized in the binding's namespace.
-      namespace: resource.isNamespaced || verb === "bind" ? namespace : "",
-      group,
-      resource: resource.plural,
-      name,
-      verb,
-      isOptional,
-    }));
-  });
+function toPermissions(
+  accessRules: readonly AccessRule[],
+  resources: Resources,
+): readonly Permission[] {
+  return accessRules.flatMap(
+    ({ verbs, group, kind, namespace = "", name = "", isOptional = false }) => {
+      const resource = resources.get(kindKey({ group, kind }));
+      if (resource === undefined || `${group}${resource.plural}`.includes("*")) return [];
+      return verbs.map((verb) => ({
+        // A RoleBinding to a ClusterRole is authorized in the binding's namespace.
+        namespace: resource.isNamespaced || verb === "bind" ? namespace : "",
+        group,
+        resource: resource.plural,
+        name,
+        verb,
+        isOptional,
+      }));
+    },
+  );
 }
 
-function stateNeeds(
+function stateAccess(
   { stack, desired }: StackContent,
   namespace: string,
   hasRestarts: boolean,
@@ -147,40 +152,41 @@ function stateNeeds(
   const hasInputs =
     stack.substitute !== undefined ||
     desired.manifests.some(({ rendering }) => rendering !== undefined);
-  const needs: AccessRule[] = [
+  const accessRules: AccessRule[] = [
     { ...state, verbs: [...READ, ...APPLY] },
     { ...LEASE, namespace, verbs: ["get", ...APPLY] },
   ];
-  if (hasRestarts) needs.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
-  if (hasInputs) needs.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
+  if (hasRestarts)
+    accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
+  if (hasInputs) accessRules.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
   // RBAC cannot limit a POST by name.
-  if (hasRestarts || hasInputs) needs.push({ ...SECRET, namespace, verbs: ["create"] });
-  for (const earlier of stack.renamedFrom.map((name) => stateConfigMapId(name, namespace))) {
-    const ids = [earlier, inputsSecretId(earlier), { ...earlier, ...LEASE }];
-    needs.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
+  if (hasRestarts || hasInputs) accessRules.push({ ...SECRET, namespace, verbs: ["create"] });
+  for (const earlierStateId of stack.renamedFrom.map((name) => stateConfigMapId(name, namespace))) {
+    const ids = [earlierStateId, inputsSecretId(earlierStateId), { ...earlierStateId, ...LEASE }];
+    accessRules.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));
   }
-  return needs;
+  return accessRules;
 }
 
 /**
  * Access to CRDs and APIServices. A CRD shows whether its kind reports `observedGeneration`, and
  * the lists distinguish a removed API from an unavailable one.
  */
-function definitionNeeds(
-  { desired, leaving: orphans, recordedKinds = [] }: StackContent,
+function crdAccess(
+  { desired, orphans, recordedKinds = [] }: StackContent,
   resources: Resources,
 ): readonly AccessRule[] {
   const members = [...desired.manifests.map(({ id }) => id), ...orphans];
   const targets = desired.graph.edges.map(({ target }) => target);
-  const custom = [...members, ...targets].filter(isCustomKind);
+  const customResources = [...members, ...targets].filter(isCustomKind);
   // The lists are required if a member has a custom kind: without them, a removed kind would block
   // every prune.
   const isOptional = ![...members, ...recordedKinds.map(parseKind)].some(isCustomKind);
-  if (isOptional && custom.length === 0) return [];
+  if (isOptional && customResources.length === 0) return [];
   return [
     { ...CRD, verbs: ["list"], isOptional },
     { ...parseKind("APIService.apiregistration.k8s.io"), verbs: ["list"], isOptional },
-    ...custom.flatMap((id) => {
+    ...customResources.flatMap((id) => {
       const plural = resources.get(kindKey(id))?.plural;
       const name = `${plural}.${id.group}`;
       return plural === undefined ? [] : { ...CRD, name, verbs: ["get"], isOptional: true };
@@ -196,13 +202,13 @@ function isCustomKind(kind: Kind): boolean {
  * Access to an object in Git. Mode `observe` needs `create` and `patch` too, because RBAC treats a
  * dry run as a write.
  */
-function objectNeeds(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
+function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
   const { id } = manifest;
   const mode = modeInStack(id, modeIn(manifest.body), stack);
   const writes = [...(mode === "off" ? [] : APPLY), ...deleteVerbs(id, { ...stack, mode })];
   const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
   return [
-    ...readNeeds(id),
+    ...readAccess(id),
     { ...id, name: isNamed ? id.name : "", verbs: writes },
     { ...parseKind("Event"), namespace: id.namespace || "default", verbs: APPLY, isOptional: true },
   ];
@@ -222,17 +228,17 @@ function deleteVerbs(kind: Kind, { mode, prune }: StackConfig): readonly string[
   return isProtected || mode === "off" || mode === "observe" ? [] : ["delete"];
 }
 
-function workloadNeeds({ id, body }: Manifest, { ownership }: StackConfig): readonly AccessRule[] {
+function workloadAccess({ id, body }: Manifest, { ownership }: StackConfig): readonly AccessRule[] {
   return [
-    ...podNeeds(id, body),
-    ...watchNeeds(id, autoscalerKindsOf(id, body, ownership.autoscalers)),
+    ...podAccess(id, body),
+    ...watchAccess(id, autoscalerKindsOf(id, body, ownership.autoscalers)),
   ];
 }
 
-function podNeeds(id: ObjectId, body: JsonObject): readonly AccessRule[] {
+function podAccess(id: ObjectId, body: JsonObject): readonly AccessRule[] {
   const pods = podSelectionOf(body);
   if (pods === undefined) return [];
-  return watchNeeds(
+  return watchAccess(
     id,
     (pods.hasReplicaSets ? ["Pod", "ReplicaSet.apps"] : ["Pod"]).map(parseKind),
   );
@@ -242,15 +248,16 @@ function podNeeds(id: ObjectId, body: JsonObject): readonly AccessRule[] {
  * Access to the objects that a rollout is assessed by. A claim's StorageClass shows whether it
  * binds late, and a custom resource's pods may show its running version.
  */
-function relatedNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
+function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessRule[] {
   const { versionPaths } = compileHealth(stack.health);
-  const gated = findVersionGated(desired.graph.edges);
+  const versionGatedKeys = findVersionGated(desired.graph.edges);
   return desired.manifests.flatMap(({ id, body }): readonly AccessRule[] => {
     if (kindKey(id) === "PersistentVolumeClaim") {
       return [{ ...parseKind("StorageClass.storage.k8s.io"), verbs: WATCH }];
     }
     const hasPods = podSelectionOf(body, versionPaths) !== undefined;
-    const { sources = [] } = findRelated(body, versionPaths, gated.has(objectKey(id))) ?? {};
+    const { sources = [] } =
+      findRelatedReads(body, versionPaths, versionGatedKeys.has(objectKey(id))) ?? {};
     const related = sources.map(({ apiVersion, kind, namespace }) => ({
       group: groupOf(apiVersion),
       kind,
@@ -259,7 +266,7 @@ function relatedNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
       // A gate stays closed while a custom resource's running version is unknown.
       isOptional: !isCustomKind(id),
     }));
-    return hasPods ? [...watchNeeds(id, [parseKind("Pod")]), ...related] : related;
+    return hasPods ? [...watchAccess(id, [parseKind("Pod")]), ...related] : related;
   });
 }
 
@@ -267,7 +274,10 @@ function relatedNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
  * Access to the workloads that custom resources own, which determine their health. Intermediate
  * owners are usually in the resource's API group.
  */
-function ownedNeeds({ stack, desired }: StackContent, resources: Resources): readonly AccessRule[] {
+function ownedWorkloadAccess(
+  { stack, desired }: StackContent,
+  resources: Resources,
+): readonly AccessRule[] {
   const { health } = compileHealth(stack.health);
   const ids = desired.manifests.map(({ id }) => id);
   const targets = desired.graph.edges
@@ -281,16 +291,22 @@ function ownedNeeds({ stack, desired }: StackContent, resources: Resources): rea
   const byGroup = groupBy([...resources.keys()].map(parseKind), ({ group }) => group);
   return uniqueBy([...ids, ...targets], (id) => `${kindKey(id)} ${id.namespace}`).flatMap((id) =>
     findWorkloadNamespaces(stubOf(id), namespaces, health).flatMap((namespace) => {
-      const links = (byGroup.get(id.group) ?? []).filter(({ kind }) => kind !== id.kind);
+      const intermediateOwners = (byGroup.get(id.group) ?? []).filter(
+        ({ kind }) => kind !== id.kind,
+      );
       return [
-        ...[...workloads, ...links].map((kind) => ({ ...kind, namespace, verbs: WATCH })),
+        ...[...workloads, ...intermediateOwners].map((kind) => ({
+          ...kind,
+          namespace,
+          verbs: WATCH,
+        })),
         { ...parseKind("Event"), namespace: id.namespace || "default", verbs: ["list"] },
-      ].map((need) => ({ ...need, isOptional: true }));
+      ].map((rule) => ({ ...rule, isOptional: true }));
     }),
   );
 }
 
-function watchNeeds({ namespace }: ObjectId, kinds: readonly Kind[]): readonly AccessRule[] {
+function watchAccess({ namespace }: ObjectId, kinds: readonly Kind[]): readonly AccessRule[] {
   return namespace === ""
     ? []
     : kinds.map(({ group, kind }) => ({ group, kind, namespace, verbs: WATCH }));
@@ -304,16 +320,16 @@ function stubOf({ group, kind, namespace, name }: ObjectId): JsonObject {
   };
 }
 
-function restartNeeds(
+function restartSourceAccess(
   manifest: Manifest,
   { secrets, associations }: StackConfig,
 ): readonly AccessRule[] {
   const { id, body } = manifest;
-  if (secrets.watch === "off" || restartChoice(body) === "off") return [];
-  const template = templateOf(id, { templates: compileTemplates(secrets) });
-  const ofPods = template === undefined ? [] : findConfigSources(body, template, secrets);
-  const ofOperator = findOperatorSources(manifest, indexAssociations(associations));
-  return [...ofPods, ...ofOperator].map(({ kind }) => ({
+  if (secrets.watch === "off" || restartAnnotationOf(body) === "off") return [];
+  const template = podTemplatePathOf(id, { templates: compileTemplates(secrets) });
+  const podSources = template === undefined ? [] : findConfigSources(body, template, secrets);
+  const operatorSources = findOperatorSources(manifest, indexAssociations(associations));
+  return [...podSources, ...operatorSources].map(({ kind }) => ({
     group: "",
     kind,
     namespace: id.namespace,
@@ -327,7 +343,7 @@ function restartNeeds(
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
-function grantNeeds({ id, body }: Manifest): readonly AccessRule[] {
+function roleGrantAccess({ id, body }: Manifest): readonly AccessRule[] {
   if (id.group !== RBAC_GROUP) return [];
   if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"] }];
   const [kind, name] = [textAt(body, "roleRef", "kind"), textAt(body, "roleRef", "name")];
@@ -338,11 +354,11 @@ function grantNeeds({ id, body }: Manifest): readonly AccessRule[] {
  * Access to the orphans, so that reinstalling right after a commit keeps the permission to prune
  * them.
  */
-function orphanNeeds({ stack, leaving: orphans }: StackContent): readonly AccessRule[] {
+function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
-    return [...readNeeds(id), ...podNeeds(id, stubOf(id)), { ...id, verbs }];
+    return [...readAccess(id), ...podAccess(id, stubOf(id)), { ...id, verbs }];
   });
 }
 
@@ -350,7 +366,7 @@ function orphanNeeds({ stack, leaving: orphans }: StackContent): readonly Access
  * Read access to an object's kind. For a cluster-scoped object, access by name is enough to sync
  * it, but a restarted agent then cannot find it as an orphan.
  */
-function readNeeds(id: ObjectId): readonly AccessRule[] {
+function readAccess(id: ObjectId): readonly AccessRule[] {
   const wholeKind = { ...id, name: "", verbs: READ };
   return id.namespace === ""
     ? [
@@ -360,13 +376,13 @@ function readNeeds(id: ObjectId): readonly AccessRule[] {
     : [wholeKind];
 }
 
-function dependencyNeeds({ stack, desired }: StackContent): readonly AccessRule[] {
+function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule[] {
   const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   const targets = desired.graph.edges.filter(
     ({ informational, target }) => !informational && !inGit.has(objectKey(target)),
   );
   return [
-    ...targets.flatMap(({ target }) => readinessNeeds(target, stack)),
+    ...targets.flatMap(({ target }) => readinessAccess(target, stack)),
     ...(stack.substitute?.from ?? []).map(({ kind, name, namespace = stack.namespace }) => ({
       group: "",
       kind,
@@ -381,7 +397,7 @@ function dependencyNeeds({ stack, desired }: StackContent): readonly AccessRule[
  * Access to pods, if the stack has custom resources. An unready one holds a prune until the pods
  * show that they do not use the orphan.
  */
-function unreadyNeeds({ desired, leaving: orphans }: StackContent): readonly AccessRule[] {
+function unreadyResourceAccess({ desired, orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
   if (!ids.some(isCustomKind)) return [];
   const namespaces = new Set([...ids, ...orphans].map(({ namespace }) => namespace));
@@ -393,7 +409,7 @@ function unreadyNeeds({ desired, leaving: orphans }: StackContent): readonly Acc
  * Access to pods and their controllers, to check before a prune that none uses the object. Without
  * it, the agent checks only the stack's own rollouts.
  */
-function podUserNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
+function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   if (!stack.prune.isEnabled) return [];
   const used = [...desired.manifests.map(({ id }) => id), ...orphans].filter((id) =>
     USED_BY_PODS.has(kindKey(id)),
@@ -408,17 +424,17 @@ function podUserNeeds({ stack, desired, leaving: orphans }: StackContent): reado
  * Access to the kinds that can refer to an object in Git. A downgrade waits until they have been
  * read in each namespace of the stack.
  */
-function downgradeNeeds({ stack, desired, leaving: orphans }: StackContent): readonly AccessRule[] {
+function downgradeAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
   const used = new Set([...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace));
-  const allowed = stack.allow?.namespaces ?? [];
+  const allowedNamespaces = stack.allow?.namespaces ?? [];
   return [...new Set(ids.map(kindKey))]
     .flatMap((kind) => findDependentKinds(kind, stack.associations))
     .map((kind) => ({ ...parseKind(kind), verbs: READ }))
-    .flatMap((need) => [
-      ...[...used].map((namespace) => ({ ...need, namespace })),
-      ...(allowed.length > 0 ? allowed : [""]).map((namespace) => ({
-        ...need,
+    .flatMap((rule) => [
+      ...[...used].map((namespace) => ({ ...rule, namespace })),
+      ...(allowedNamespaces.length > 0 ? allowedNamespaces : [""]).map((namespace) => ({
+        ...rule,
         namespace,
         isOptional: true,
       })),
@@ -426,29 +442,29 @@ function downgradeNeeds({ stack, desired, leaving: orphans }: StackContent): rea
 }
 
 /** Access to the stack's dependents in tenant stacks, which it reads with its own identity. */
-function tenantDependentNeeds(
+function tenantDependentAccess(
   { stack, desired }: StackContent,
-  others: readonly StackContent[],
+  otherStacks: readonly StackContent[],
 ): readonly AccessRule[] {
-  const tenants = others.filter(
+  const tenants = otherStacks.filter(
     ({ stack: other }) =>
-      other.serviceAccount !== undefined && other.name !== stack.name && maySee(stack, other),
+      other.serviceAccount !== undefined && other.name !== stack.name && mayReadStack(stack, other),
   );
   if (tenants.length === 0) return [];
   const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   return tenants
     .flatMap((each) => each.desired.graph.edges)
     .filter(({ informational, target }) => !informational && inGit.has(objectKey(target)))
-    .flatMap(({ dependent }) => readinessNeeds(dependent, stack));
+    .flatMap(({ dependent }) => readinessAccess(dependent, stack));
 }
 
 /** The permissions to assess the readiness of an object outside the stack. */
-function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly AccessRule[] {
+function readinessAccess(id: ObjectId, { health }: StackConfig): readonly AccessRule[] {
   const hasPods = podSelectionOf(stubOf(id), compileHealth(health).versionPaths) !== undefined;
   return [
     { ...id, verbs: READ },
-    ...podNeeds(id, stubOf(id)),
-    ...(hasPods ? watchNeeds(id, [parseKind("Pod")]) : []),
+    ...podAccess(id, stubOf(id)),
+    ...(hasPods ? watchAccess(id, [parseKind("Pod")]) : []),
   ];
 }
 
@@ -457,13 +473,15 @@ function readinessNeeds(id: ObjectId, { health }: StackConfig): readonly AccessR
  * binding. For a policy, the API server checks the literal name `*`, which matches no real object.
  * @see https://github.com/kubernetes/kubernetes/tree/master/pkg/registry/admissionregistration
  */
-function parameterNeeds({ desired }: StackContent): readonly AccessRule[] {
-  const all = desired.manifests.filter(({ id }) => id.group === "admissionregistration.k8s.io");
-  return all.flatMap(({ id, body }): readonly AccessRule[] => {
+function policyParameterAccess({ desired }: StackContent): readonly AccessRule[] {
+  const admissionManifests = desired.manifests.filter(
+    ({ id }) => id.group === "admissionregistration.k8s.io",
+  );
+  return admissionManifests.flatMap(({ id, body }): readonly AccessRule[] => {
     const kind = textAt(body, "spec", "paramKind", "kind");
     if (kind === undefined) return [];
     const group = groupOf(textAt(body, "spec", "paramKind", "apiVersion") ?? "");
-    const refs = all
+    const refs = admissionManifests
       .filter((each) => each.id.kind === `${id.kind}Binding`)
       .filter((each) => textAt(each.body, "spec", "policyName") === id.name)
       .flatMap((each) => objectAt(each.body, "spec", "paramRef") ?? []);

@@ -16,7 +16,7 @@ interface ReleaseOptions {
   readonly managers: readonly string[];
   readonly isDryRun: boolean;
   /** Whether the object, as just read, belongs to the stack that is being released. */
-  readonly isOurs: (live: JsonObject) => boolean;
+  readonly belongsToStack: (live: JsonObject) => boolean;
 }
 
 /**
@@ -29,11 +29,11 @@ export async function releaseObject(
   options: ReleaseOptions,
 ): Promise<ReleasedObject> {
   const id = objectKey(ref.id);
-  for (let tries = 1; ; tries += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     try {
       return { id, ...(await releaseOnce(ref, options)) };
     } catch (error) {
-      if (!isRetryable(error) || tries === CONFLICTS_MAX) return failedRelease(id, error);
+      if (!isRetryable(error) || attempt === CONFLICTS_MAX) return failedRelease(id, error);
     }
   }
 }
@@ -45,13 +45,13 @@ async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Out
   const live = liveOrThrow(await cluster.read(ref));
   if (live === undefined) return { outcome: "gone", message: "not found in the cluster" };
   const time = `${new Date(clock.now()).toISOString().slice(0, 19)}Z`;
-  if (!options.isOurs(live)) return { outcome: "not-ours", message: describeOwner(live) };
+  if (!options.belongsToStack(live)) return { outcome: "not-ours", message: describeOwner(live) };
   const patch = planObjectRelease({ live, managers, time });
   if (patch.length === 0) return { outcome: "not-ours", message: "not managed by Lockstep" };
   if (isDryRun) return RELEASED;
-  const after = await cluster.patchOwnership({ ref, patch });
+  const patchedObject = await cluster.patchOwnership({ ref, patch });
   // A mutating webhook may have changed the object in the same request, so check what was stored.
-  const isReleased = planObjectRelease({ live: after, managers, time }).length === 0;
+  const isReleased = planObjectRelease({ live: patchedObject, managers, time }).length === 0;
   return isReleased ? RELEASED : LABELS_RESTORED;
 }
 
@@ -85,11 +85,11 @@ export function failedRelease(id: string, error: unknown): ReleasedObject {
 
 /** The error's message, followed by advice for the user. */
 function explainFailedRelease({ code, message, retry }: ClusterError): string {
-  const help = HELP.get(code) ?? (retry === "after-wait" ? "try again later" : undefined);
-  return help === undefined ? message : `${message}; ${help}`;
+  const advice = ADVICE.get(code) ?? (retry === "after-wait" ? "try again later" : undefined);
+  return advice === undefined ? message : `${message}; ${advice}`;
 }
 
-const HELP: ReadonlyMap<ClusterErrorCode, string> = new Map([
+const ADVICE: ReadonlyMap<ClusterErrorCode, string> = new Map([
   ["forbidden", "grant the permission, or retry as a user who has it"],
   ["unauthorized", "retry with valid credentials"],
   ["conflict", "another client keeps updating the object; stop it, then retry"],

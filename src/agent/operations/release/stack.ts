@@ -16,7 +16,7 @@ export interface ReleaseResult {
    * Whether there may be more members, because a kind could not be listed or a state ConfigMap
    * could not be read.
    */
-  readonly isUnknown: boolean;
+  readonly mayHaveMoreMembers: boolean;
 }
 
 /**
@@ -31,47 +31,52 @@ export async function releaseStack(
     beforeEach,
   }: { readonly isDryRun: boolean; readonly beforeEach: () => Promise<void> },
 ): Promise<ReleaseResult> {
-  const found = await findMembers(stack);
-  const results: ReleasedObject[] = [...found.listFailed];
-  for (const ref of found.refs) {
+  const members = await findMembers(stack);
+  const results: ReleasedObject[] = [...members.listFailures];
+  for (const ref of members.refs) {
     await beforeEach();
-    results.push(await releaseObject(ref, { ...stack.ports, ...ownershipOf(stack), isDryRun }));
+    results.push(
+      await releaseObject(ref, { ...stack.ports, ...ownershipOptions(stack), isDryRun }),
+    );
   }
   const isComplete = results.every(({ outcome }) => outcome !== "refused");
-  const isUnknown = found.listFailed.length > 0;
-  if (!isComplete || isDryRun) return { objects: results, isUnknown };
+  const mayHaveMoreMembers = members.listFailures.length > 0;
+  if (!isComplete || isDryRun) return { objects: results, mayHaveMoreMembers };
   await beforeEach();
-  return { objects: [...results, ...(await deleteStackState(stack))], isUnknown };
+  return { objects: [...results, ...(await deleteStackState(stack))], mayHaveMoreMembers };
 }
 
 /**
  * The options that limit a release to this stack's objects, including those whose labels were
  * removed.
  */
-export function ownershipOf(
+export function ownershipOptions(
   stack: StackToRelease,
-): Pick<Parameters<typeof releaseObject>[1], "managers" | "isOurs"> {
+): Pick<Parameters<typeof releaseObject>[1], "managers" | "belongsToStack"> {
   return {
     managers: [stack.manager, ...stack.renamedFrom],
-    isOurs: (live) => belongsToStack(live, stack),
+    belongsToStack: (live) => belongsToStack(live, stack),
   };
 }
 
-function belongsToStack(live: JsonObject, { applySetId, earlierSets }: StackToRelease): boolean {
-  const set = labelOf(live, CONTROL_KEYS.partOf);
-  return set === undefined || set === applySetId || earlierSets.has(set);
+function belongsToStack(
+  live: JsonObject,
+  { applySetId, earlierApplySetIds }: StackToRelease,
+): boolean {
+  const partOf = labelOf(live, CONTROL_KEYS.partOf);
+  return partOf === undefined || partOf === applySetId || earlierApplySetIds.has(partOf);
 }
 
 interface Members {
   readonly refs: readonly ObjectRef[];
-  readonly listFailed: readonly ReleasedObject[];
+  readonly listFailures: readonly ReleasedObject[];
 }
 
 async function findMembers(stack: StackToRelease): Promise<Members> {
   const refs: ObjectRef[] = [];
-  const { parents: stateConfigMaps, listFailed: readFailures } = await readStateConfigMaps(stack);
+  const { configMaps: stateConfigMaps, readFailures } = await readStateConfigMaps(stack);
   const listFailures: ReleasedObject[] = [...readFailures];
-  stack.ports.cluster.setRecorded(
+  stack.ports.cluster.setRecordedNamespaces(
     stateConfigMaps.flatMap((live) => readStoredState(live).scope.namespaces),
   );
   for (const kind of await findKinds(stack, stateConfigMaps)) {
@@ -81,7 +86,7 @@ async function findMembers(stack: StackToRelease): Promise<Members> {
       listFailures.push(failedRelease(kind, error));
     }
   }
-  return { refs, listFailed: listFailures };
+  return { refs, listFailures };
 }
 
 /**
@@ -93,12 +98,12 @@ async function findKinds(
   stateConfigMaps: readonly JsonObject[],
 ): Promise<readonly string[]> {
   const { cluster } = stack.ports;
-  const named = stateConfigMaps.flatMap((live) => readStoredState(live).scope.kinds);
+  const recordedKinds = stateConfigMaps.flatMap((live) => readStoredState(live).scope.kinds);
   const isComplete =
-    stateConfigMaps.length > 0 && !named.some((kind) => parseKind(kind).kind === ANY_KIND);
-  if (isComplete) return [...new Set(named)].toSorted();
-  const sets = [stack.applySetId, ...stack.earlierSets];
-  const label = `${CONTROL_KEYS.partOf} in (${sets.join(",")})`;
-  const { kinds, unanswered } = await cluster.findKindsOf(label);
-  return [...kinds, ...unanswered];
+    stateConfigMaps.length > 0 && !recordedKinds.some((kind) => parseKind(kind).kind === ANY_KIND);
+  if (isComplete) return [...new Set(recordedKinds)].toSorted();
+  const applySetIds = [stack.applySetId, ...stack.earlierApplySetIds];
+  const label = `${CONTROL_KEYS.partOf} in (${applySetIds.join(",")})`;
+  const { kinds, unavailableKinds } = await cluster.findKindsOf(label);
+  return [...kinds, ...unavailableKinds];
 }

@@ -20,22 +20,22 @@ import { failedRelease } from "./object.ts";
 export interface StackToRelease {
   readonly name: string;
   readonly applySetId: string;
-  readonly earlierSets: ReadonlySet<string>;
+  readonly earlierApplySetIds: ReadonlySet<string>;
   readonly stateId: ObjectId;
   /** The stack's earlier names, whose state may still exist. */
   readonly earlierNames: readonly string[];
   readonly manager: string;
   readonly renamedFrom: readonly string[];
-  readonly ports: Pick<StackPorts, "cluster" | "ownCluster" | "clock"> & {
+  readonly ports: Pick<StackPorts, "cluster" | "agentCluster" | "clock"> & {
     readonly lease: LeasePort;
   };
 }
 
 interface StateConfigMaps {
   /** The ConfigMaps that exist, starting with that of the current name. */
-  readonly parents: readonly JsonObject[];
+  readonly configMaps: readonly JsonObject[];
   /** Failed reads of the state ConfigMaps of earlier names. */
-  readonly listFailed: readonly ReleasedObject[];
+  readonly readFailures: readonly ReleasedObject[];
 }
 
 /**
@@ -43,8 +43,8 @@ interface StateConfigMaps {
  * `readCurrentState`.
  */
 export async function readStateConfigMaps(stack: StackToRelease): Promise<StateConfigMaps> {
-  const own = await readOwnState(stack);
-  const configMaps: JsonObject[] = own === undefined ? [] : [own];
+  const currentState = await readCurrentState(stack);
+  const configMaps: JsonObject[] = currentState === undefined ? [] : [currentState];
   const readFailures: ReleasedObject[] = [];
   for (const id of earlierStateIds(stack)) {
     try {
@@ -54,7 +54,7 @@ export async function readStateConfigMaps(stack: StackToRelease): Promise<StateC
       readFailures.push(failedRelease(objectKey(id), error));
     }
   }
-  return { parents: configMaps, listFailed: readFailures };
+  return { configMaps, readFailures };
 }
 
 function earlierStateIds({ earlierNames, stateId }: StackToRelease): readonly ObjectId[] {
@@ -62,7 +62,7 @@ function earlierStateIds({ earlierNames, stateId }: StackToRelease): readonly Ob
 }
 
 /** @throws {ClusterError} if the state ConfigMap cannot be read, or belongs to another tool. */
-export async function readOwnState(stack: StackToRelease): Promise<JsonObject | undefined> {
+export async function readCurrentState(stack: StackToRelease): Promise<JsonObject | undefined> {
   const live = await readConfigMap(stack, stack.stateId);
   if (live !== undefined && isForeignApplySet(live, stack.applySetId)) {
     const message = `${objectKey(stack.stateId)}: this ConfigMap is the ApplySet parent of another tool`;
@@ -80,19 +80,21 @@ async function readEarlierState(
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
   const live = await readConfigMap(stack, id);
-  return live !== undefined && isStateConfigMapOf(live, stack.earlierSets) ? live : undefined;
+  return live !== undefined && isStateConfigMapOf(live, stack.earlierApplySetIds)
+    ? live
+    : undefined;
 }
 
 async function readConfigMap(
   { ports }: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  return liveOrThrow(await ports.ownCluster.read({ id, apiVersion: "v1" }), `${objectKey(id)}: `);
+  return liveOrThrow(await ports.agentCluster.read({ id, apiVersion: "v1" }), `${objectKey(id)}: `);
 }
 
 /** The stored status as JSON, or an empty string if there is none. @throws {ClusterError} */
 export async function readStatusJson(stack: StackToRelease): Promise<string> {
-  const live = await readOwnState(stack);
+  const live = await readCurrentState(stack);
   return live === undefined ? "" : readStoredState(live).status;
 }
 
@@ -104,7 +106,7 @@ export async function readStatusJson(stack: StackToRelease): Promise<string> {
  */
 export async function deleteStackState(stack: StackToRelease): Promise<readonly ReleasedObject[]> {
   const failures: ReleasedObject[] = [];
-  for (const { id, remove } of removals(stack)) {
+  for (const { id, remove } of listRemovals(stack)) {
     try {
       await remove();
     } catch (error) {
@@ -123,17 +125,17 @@ interface Removal {
  * The deletes in order. The current state ConfigMap follows the other state, so that an interrupted
  * release can be repeated.
  */
-function removals(stack: StackToRelease): readonly Removal[] {
+function listRemovals(stack: StackToRelease): readonly Removal[] {
   const { stateId, ports } = stack;
-  const earlier = earlierStateIds(stack);
-  function guarded(id: ObjectId, read: Reader): Removal {
+  const earlierIds = earlierStateIds(stack);
+  function guardedRemoval(id: ObjectId, read: Reader): Removal {
     return { id, remove: async () => deleteIfUnchanged(stack, id, read) };
   }
   return [
-    ...[...earlier, stateId].map((id) => guarded(inputsSecretId(id), readInputsSecret)),
-    ...earlier.map((id) => guarded(id, readEarlierState)),
-    guarded(stateId, readOwnState),
-    ...[...earlier, stateId]
+    ...[...earlierIds, stateId].map((id) => guardedRemoval(inputsSecretId(id), readInputsSecret)),
+    ...earlierIds.map((id) => guardedRemoval(id, readEarlierState)),
+    guardedRemoval(stateId, readCurrentState),
+    ...[...earlierIds, stateId]
       .map(leaseRef)
       .map(({ id }) => ({ id, remove: async () => ports.lease.remove(id.name) })),
   ];
@@ -149,7 +151,7 @@ async function readInputsSecret(
   { ports }: StackToRelease,
   id: ObjectId,
 ): Promise<JsonObject | undefined> {
-  const observation = await ports.ownCluster.read({ id, apiVersion: "v1" });
+  const observation = await ports.agentCluster.read({ id, apiVersion: "v1" });
   return observation.kind === "present" && isInputsSecret(observation.object)
     ? observation.object
     : undefined;
@@ -160,7 +162,7 @@ async function deleteIfUnchanged(stack: StackToRelease, id: ObjectId, read: Read
   await retryConflicts(async () => {
     const live = await read(stack, id);
     if (live === undefined) return;
-    const guard = { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
-    await stack.ports.ownCluster.delete({ ref: { id, apiVersion: "v1" }, ...guard });
+    const preconditions = { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
+    await stack.ports.agentCluster.delete({ ref: { id, apiVersion: "v1" }, ...preconditions });
   });
 }

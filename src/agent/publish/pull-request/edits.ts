@@ -3,7 +3,7 @@ import type { Adoption } from "../../../core/drift/adopt/adoption.ts";
 import { classifyDrifts, type LocatedDrift } from "../../../core/drift/adopt/eligibility.ts";
 import { joinAdoptions } from "../../../core/drift/adopt/plan.ts";
 import {
-  identityOf,
+  driftIdentity,
   type ProposalList,
   type ProposedChange,
   type ProposedDrift,
@@ -12,7 +12,7 @@ import {
 import { type NewestAdoption, planNewest } from "../../../core/drift/proposals/pull-request.ts";
 import {
   findProposalBudget,
-  largestStoredText,
+  serializeAtMaxSize,
   spendProposalBudget,
 } from "../../../core/drift/proposals/storage.ts";
 import { dropProposals } from "../../../core/drift/proposals/tracking.ts";
@@ -34,10 +34,10 @@ import type { ReportPublisher } from "../reports.ts";
  * it at a time.
  */
 export interface PullRequestState {
-  book: StoredProposals["book"];
+  proposals: StoredProposals["proposals"];
   notes: StoredProposals["notes"];
   /** The inputs of the last update. `undefined` if the forge has to be read again. */
-  published: PullRequestInputs | undefined;
+  publishedInputs: PullRequestInputs | undefined;
   /** The open pull request. */
   pullRequest: PullRequestStatus | undefined;
   /** The pull request is not changed before this time. */
@@ -46,9 +46,9 @@ export interface PullRequestState {
    * The newest pull request as `<number> <state>`. If the forge shows something else, a user has
    * changed it.
    */
-  newest: string;
+  lastSeenKey: string;
   /** The cached edits of overlays and values files, so that polling the forge needs no render. */
-  built?: {
+  renderedEditsCache?: {
     readonly desired: DesiredState;
     readonly drifts: readonly LocatedDrift<ProposedDrift>[];
     readonly adoption: Adoption<ProposedDrift>;
@@ -58,14 +58,14 @@ export interface PullRequestState {
 export interface PullRequestContext
   extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
   readonly reports: Pick<ReportPublisher, "files">;
-  readonly proposal: PullRequestState;
+  readonly pullRequestState: PullRequestState;
 }
 
 /** The edits to propose for a commit. */
 export interface PlannedEdits extends NewestAdoption {
   /** The commit that the edits are based on. The stack's revision may change meanwhile. */
   readonly revision: string;
-  readonly published: Pick<PullRequestInputs, "wanted" | "answered">;
+  readonly publishedInputs: Pick<PullRequestInputs, "proposalsKey" | "resolvedIds">;
 }
 
 /**
@@ -85,23 +85,26 @@ const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "
  * @throws {SourceError}
  */
 export async function planEdits(context: PullRequestContext): Promise<PlannedEdits | undefined> {
-  const { proposal } = context;
+  const { pullRequestState } = context;
   const { desired, tip } = context.source;
   if (desired === undefined || desired.revision !== tip) return undefined;
-  const wanted = withoutDeclined(proposal.book);
-  const { adoption, later: deferred } = await planFiles(
+  const activeProposals = withoutDeclined(pullRequestState.proposals);
+  const { adoption, deferredCount } = await planFiles(
     context,
     desired,
-    wanted.map(({ drift }) => drift),
+    activeProposals.map(({ drift }) => drift),
   );
   const resolved = adoption.refused.filter(({ reason }) => RESOLVED_REASONS.has(reason));
-  const resolvedIds = new Set(resolved.map(({ drift }) => identityOf(drift)));
-  proposal.book = dropProposals(proposal.book, resolvedIds);
+  const resolvedIds = new Set(resolved.map(({ drift }) => driftIdentity(drift)));
+  pullRequestState.proposals = dropProposals(pullRequestState.proposals, resolvedIds);
   return {
     revision: desired.revision,
     adoption: { ...adoption, refused: adoption.refused.filter((each) => !resolved.includes(each)) },
-    later: deferred,
-    published: { wanted: proposalsKey(dropProposals(wanted, resolvedIds)), answered: resolvedIds },
+    deferredCount,
+    publishedInputs: {
+      proposalsKey: proposalsKey(dropProposals(activeProposals, resolvedIds)),
+      resolvedIds,
+    },
   };
 }
 
@@ -117,34 +120,34 @@ async function planFiles(
   drifts: readonly ProposedDrift[],
 ): Promise<NewestAdoption> {
   const { manifests, revision } = desired;
-  const read = openManifestFiles(context, revision);
-  const drifted = new Set(drifts.map(({ id }) => objectKey(id)));
-  const driftedManifests = manifests.filter(({ id }) => drifted.has(objectKey(id)));
-  const inFile = groupBy(driftedManifests, ({ location: place }) => place.file);
+  const readFile = openManifestFiles(context, revision);
+  const driftedKeys = new Set(drifts.map(({ id }) => objectKey(id)));
+  const driftedManifests = manifests.filter(({ id }) => driftedKeys.has(objectKey(id)));
+  const manifestsByFile = groupBy(driftedManifests, ({ location }) => location.file);
   const privateValues = context.source.privateValues;
   const includesRights = context.setup.rules.proposesPermissions;
   const { plain, built, refused } = classifyDrifts(drifts, driftedManifests, {
     includesRights,
-    findPrivate: (drift) => drift.withheld ?? privateValues.find(drift),
+    findPrivateReason: (drift) => drift.withheld ?? privateValues.find(drift),
   });
-  const byFile = groupBy(plain.toReversed(), ({ file }) => file);
+  const driftsByFile = groupBy(plain.toReversed(), ({ file }) => file);
   const parts: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
   const budget = { remaining: READ_CHARACTERS_MAX };
-  let capacity = findProposalBudget(context.proposal.book);
-  let deferred = 0;
-  for (const [file, newest] of byFile) {
-    if (capacity.offers === 0 || budget.remaining < 0) {
-      deferred += newest.length;
+  let capacity = findProposalBudget(context.pullRequestState.proposals);
+  let deferredCount = 0;
+  for (const [file, fileDrifts] of driftsByFile) {
+    if (capacity.count === 0 || budget.remaining < 0) {
+      deferredCount += fileDrifts.length;
       continue;
     }
-    const text = await read(file);
+    const text = await readFile(file);
     const files = new Map(text === undefined ? [] : [[file, text]]);
     budget.remaining -= text?.length ?? 0;
     const part = planNewest(
       {
-        manifests: inFile.get(file) ?? [],
+        manifests: manifestsByFile.get(file) ?? [],
         files,
-        drifts: newest.map(({ drift }) => drift).toReversed(),
+        drifts: fileDrifts.map(({ drift }) => drift).toReversed(),
         includesRights,
         budget,
       },
@@ -154,36 +157,46 @@ async function planFiles(
       capacity,
       part.adoption.edited.map(({ drift }) => drift),
     );
-    deferred += part.later;
+    deferredCount += part.deferredCount;
     parts.push(part.adoption);
   }
-  const fitting = takeFitting(
-    built.toReversed().slice(0, capacity.offers),
+  const fittingDrifts = takeFitting(
+    built.toReversed().slice(0, capacity.count),
     capacity.bytes,
-    ({ drift }) => largestStoredText(drift),
+    ({ drift }) => serializeAtMaxSize(drift),
   );
-  parts.push(await planRenderedEdits(context, desired, fitting));
+  parts.push(await planRenderedEdits(context, desired, fittingDrifts));
   return {
     adoption: joinAdoptions(parts, drifts),
-    later: deferred + built.length - fitting.length,
+    deferredCount: deferredCount + built.length - fittingDrifts.length,
   };
 }
 
 async function planRenderedEdits(
-  { proposal, setup, source, elector }: PullRequestContext,
+  { pullRequestState, setup, source, elector }: PullRequestContext,
   desired: DesiredState,
-  unsorted: readonly LocatedDrift<ProposedDrift>[],
+  unsortedDrifts: readonly LocatedDrift<ProposedDrift>[],
 ): Promise<Adoption<ProposedDrift>> {
-  const drifts = unsorted.toSorted((a, b) => compareText(identityOf(a.drift), identityOf(b.drift)));
-  const known = proposal.built;
-  if (known?.desired === desired && isDeepStrictEqual(known.drifts, drifts)) {
+  const drifts = unsortedDrifts.toSorted((a, b) =>
+    compareText(driftIdentity(a.drift), driftIdentity(b.drift)),
+  );
+  const cache = pullRequestState.renderedEditsCache;
+  if (cache?.desired === desired && isDeepStrictEqual(cache.drifts, drifts)) {
     // Callers look drifts up by identity, and a pass may have replaced them with equal objects.
-    const current = new Map(known.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]));
-    const { files, edited, refused } = known.adoption;
+    const currentDrifts = new Map(
+      cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]),
+    );
+    const { files, edited, refused } = cache.adoption;
     return {
       files,
-      edited: edited.map((each) => ({ ...each, drift: current.get(each.drift) ?? each.drift })),
-      refused: refused.map((each) => ({ ...each, drift: current.get(each.drift) ?? each.drift })),
+      edited: edited.map((each) => ({
+        ...each,
+        drift: currentDrifts.get(each.drift) ?? each.drift,
+      })),
+      refused: refused.map((each) => ({
+        ...each,
+        drift: currentDrifts.get(each.drift) ?? each.drift,
+      })),
     };
   }
   const adoption = await adoptRenderedDrift({
@@ -195,7 +208,8 @@ async function planRenderedEdits(
     isCancelled: () => !elector.isLeader,
   });
   if (drifts.length > 0) assertLeader(elector);
-  if (!adoption.hadTransientError) proposal.built = { desired, drifts, adoption };
+  if (!adoption.hadTransientError)
+    pullRequestState.renderedEditsCache = { desired, drifts, adoption };
   return adoption;
 }
 
@@ -213,8 +227,8 @@ function openManifestFiles(
   let entries: Promise<readonly TreeEntry[]> | undefined;
   return async (path) => {
     entries ??= source.readTree(revision);
-    const found = (await entries).find((entry) => entry.path === path);
-    return found?.kind === "file" ? await readEditable(source, found.oid) : undefined;
+    const fileEntry = (await entries).find((entry) => entry.path === path);
+    return fileEntry?.kind === "file" ? await readEditable(source, fileEntry.oid) : undefined;
   };
 }
 
@@ -223,13 +237,13 @@ export interface PullRequestInputs {
   /** The active revision. Empty if it is not the tip, in which case nothing can be proposed. */
   readonly revision: string;
   /** The files on the report branch. */
-  readonly report: ReadonlyMap<string, string>;
-  readonly wanted: string;
+  readonly reportFiles: ReadonlyMap<string, string>;
+  readonly proposalsKey: string;
   /**
    * The ids of drifts that this revision resolves. A pass may still report them, for example on a
    * held object.
    */
-  readonly answered: ReadonlySet<string>;
+  readonly resolvedIds: ReadonlySet<string>;
 }
 
 /**
@@ -237,25 +251,27 @@ export interface PullRequestInputs {
  * nothing.
  */
 export function isUpToDate(context: PullRequestContext): boolean {
-  const { published } = context.proposal;
-  if (published === undefined) return false;
-  const now = currentInputs(context, published.answered);
+  const { publishedInputs } = context.pullRequestState;
+  if (publishedInputs === undefined) return false;
+  const latestInputs = currentInputs(context, publishedInputs.resolvedIds);
   return (
-    published.revision === now.revision &&
-    published.report === now.report &&
-    published.wanted === now.wanted
+    publishedInputs.revision === latestInputs.revision &&
+    publishedInputs.reportFiles === latestInputs.reportFiles &&
+    publishedInputs.proposalsKey === latestInputs.proposalsKey
   );
 }
 
 export function currentInputs(
-  { source: { desired, tip }, reports, proposal }: PullRequestContext,
+  { source: { desired, tip }, reports, pullRequestState }: PullRequestContext,
   resolved: ReadonlySet<string> = new Set(),
 ): PullRequestInputs {
   return {
     revision: desired?.revision === tip ? tip : "",
-    report: reports.files,
-    wanted: proposalsKey(dropProposals(withoutDeclined(proposal.book), resolved)),
-    answered: resolved,
+    reportFiles: reports.files,
+    proposalsKey: proposalsKey(
+      dropProposals(withoutDeclined(pullRequestState.proposals), resolved),
+    ),
+    resolvedIds: resolved,
   };
 }
 
@@ -264,7 +280,7 @@ function withoutDeclined(proposals: ProposalList): readonly ProposedChange[] {
 }
 
 function proposalsKey(proposals: readonly ProposedChange[]): string {
-  return proposals.map(({ drift, state }) => `${state} ${identityOf(drift)}`).join("\n");
+  return proposals.map(({ drift, state }) => `${state} ${driftIdentity(drift)}`).join("\n");
 }
 
 /** @throws {SourceError} */

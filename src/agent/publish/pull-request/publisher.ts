@@ -1,6 +1,6 @@
 import type { UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
 import {
-  NO_NOTES,
+  EMPTY_PULL_REQUEST_RECORD,
   type ProposedDrift,
   withholdValues,
   withoutValues,
@@ -32,13 +32,13 @@ type Context = Omit<PublisherContext, "currentStatus">;
 export class PullRequestPublisher {
   readonly #context: Context;
   readonly #timer: Timer;
-  readonly #proposal: PullRequestState = {
-    book: [],
-    notes: NO_NOTES,
-    published: undefined,
+  readonly #pullRequestState: PullRequestState = {
+    proposals: [],
+    notes: EMPTY_PULL_REQUEST_RECORD,
+    publishedInputs: undefined,
     pullRequest: undefined,
     dueAtMs: 0,
-    newest: "",
+    lastSeenKey: "",
   };
   readonly #updateContext: PullRequestContext;
   #delivery: Promise<void> | undefined;
@@ -54,42 +54,51 @@ export class PullRequestPublisher {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
-    this.#updateContext = { elector, setup, source, state, reports, proposal: this.#proposal };
+    this.#updateContext = {
+      elector,
+      setup,
+      source,
+      state,
+      reports,
+      pullRequestState: this.#pullRequestState,
+    };
   }
 
-  get proposal(): Readonly<PullRequestState> {
-    return this.#proposal;
+  get pullRequestState(): Readonly<PullRequestState> {
+    return this.#pullRequestState;
   }
 
   /** The proposals as stored in the state ConfigMap. */
   get storedText(): string {
-    return serializeProposals(this.#proposal);
+    return serializeProposals(this.#pullRequestState);
   }
 
   /** Continues from the stored proposals, if there is a state ConfigMap. */
   restore(text: string | undefined): void {
-    this.#proposal.published = undefined;
+    this.#pullRequestState.publishedInputs = undefined;
     if (text === undefined) return;
-    const { book, notes } = parseProposals(text);
-    this.#proposal.book = book;
-    this.#proposal.notes = notes;
-    this.#isRestored = book.length > 0;
+    const { proposals, notes } = parseProposals(text);
+    this.#pullRequestState.proposals = proposals;
+    this.#pullRequestState.notes = notes;
+    this.#isRestored = proposals.length > 0;
     if (notes.ownCloses === 0) return;
-    this.#proposal.newest = `${notes.closed} closed`;
+    this.#pullRequestState.lastSeenKey = `${notes.closed} closed`;
     // A wrong clock may have stored a future time.
     scheduleNextUpdate(this.#updateContext, Math.min(notes.closedAtMs, this.#now()));
     this.#needsRead = true;
   }
 
-  publish({ found, judged }: Omit<DriftScan, "nowMs">): void {
-    const { proposalRules: offerRules, ports } = this.#context.setup;
+  publish({ proposalCandidates, checkedKeys }: Omit<DriftScan, "nowMs">): void {
+    const { proposalRules, ports } = this.#context.setup;
     if (ports.proposals === undefined) return;
     if (this.#isRestored) this.#withholdRestored();
-    const redacted = found.map((each) => withholdValues(each, this.#findPrivate(each.drift)));
-    this.#proposal.book = updateProposals(
-      this.#proposal.book,
-      { found: redacted, judged, nowMs: this.#now() },
-      offerRules,
+    const redactedDrifts = proposalCandidates.map((each) =>
+      withholdValues(each, this.#findWithholdReason(each.drift)),
+    );
+    this.#pullRequestState.proposals = updateProposals(
+      this.#pullRequestState.proposals,
+      { proposalCandidates: redactedDrifts, checkedKeys, nowMs: this.#now() },
+      proposalRules,
     );
     if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;
@@ -102,7 +111,7 @@ export class PullRequestPublisher {
    */
   refresh(): void {
     if (this.#context.setup.ports.proposals === undefined) return;
-    this.#proposal.published = undefined;
+    this.#pullRequestState.publishedInputs = undefined;
     this.#needsRead = true;
     this.#context.queue.requestPass();
   }
@@ -117,7 +126,7 @@ export class PullRequestPublisher {
     this.#timer.stop();
   }
 
-  #findPrivate(drift: ProposedDrift): UnadoptedReason | undefined {
+  #findWithholdReason(drift: ProposedDrift): UnadoptedReason | undefined {
     const { setup, source } = this.#context;
     const reason = source.privateValues.find(drift);
     return reason ?? (setup.config.reports.values ? undefined : "values-off");
@@ -129,8 +138,8 @@ export class PullRequestPublisher {
    */
   #withholdRestored(): void {
     this.#isRestored = false;
-    this.#proposal.book = this.#proposal.book.map((entry) => {
-      const reason = entry.drift.withheld ?? this.#findPrivate(entry.drift);
+    this.#pullRequestState.proposals = this.#pullRequestState.proposals.map((entry) => {
+      const reason = entry.drift.withheld ?? this.#findWithholdReason(entry.drift);
       return reason === undefined ? entry : { ...entry, drift: withoutValues(entry.drift, reason) };
     });
   }
@@ -139,13 +148,13 @@ export class PullRequestPublisher {
     if (this.#delivery !== undefined) return;
     if (!this.#context.elector.isLeader) return this.#retry(BACKOFF.firstMs);
     const dueInMs =
-      Math.max(this.#needsRead ? 0 : this.#proposal.dueAtMs, this.#retryAtMs) - this.#now();
+      Math.max(this.#needsRead ? 0 : this.#pullRequestState.dueAtMs, this.#retryAtMs) - this.#now();
     if (dueInMs > 0) return this.#schedule(dueInMs);
     this.stop();
     this.#needsDelivery = false;
     this.#needsRead = false;
     this.#delivery = this.#deliver()
-      .catch((error: unknown) => this.#fail(error))
+      .catch((error: unknown) => this.#handleError(error))
       .finally(() => {
         this.#delivery = undefined;
         if (this.#needsDelivery) this.#start();
@@ -154,7 +163,7 @@ export class PullRequestPublisher {
 
   async #deliver(): Promise<void> {
     const { errors, queue, setup } = this.#context;
-    const before = { ...this.#proposal };
+    const previous = { ...this.#pullRequestState };
     const outcome = await updatePullRequest(this.#updateContext);
     this.#lostRaces = outcome === "lost" ? this.#lostRaces + 1 : 0;
     if (this.#lostRaces > LOST_RACES_MAX) {
@@ -166,28 +175,28 @@ export class PullRequestPublisher {
     if (outcome === "lost") return this.#retry(RACE_RETRY_MS);
     if (outcome === "changed") scheduleNextUpdate(this.#updateContext, this.#now());
     await labelPullRequest(this.#updateContext);
-    const { book, notes, pullRequest, dueAtMs } = this.#proposal;
+    const { proposals, notes, pullRequest, dueAtMs } = this.#pullRequestState;
     // The next pass updates the status and the state ConfigMap.
     if (
       errors.clear("forge") ||
-      book !== before.book ||
-      notes !== before.notes ||
-      pullRequest !== before.pullRequest
+      proposals !== previous.proposals ||
+      notes !== previous.notes ||
+      pullRequest !== previous.pullRequest
     ) {
       queue.requestPass();
     }
     const { everyMs } = setup.config.reports;
     if (outcome === "early") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
     // Keep polling, because a user may close, merge or reopen the pull request without a webhook.
-    else if (pullRequest !== undefined || book.some((each) => each.isDeclined)) {
+    else if (pullRequest !== undefined || proposals.some((each) => each.isDeclined)) {
       this.#schedule(everyMs);
     }
   }
 
-  #fail(error: unknown): void {
+  #handleError(error: unknown): void {
     if (!(error instanceof AgentError)) throw error;
     const { errors, queue } = this.#context;
-    const { pullRequest } = this.#proposal;
+    const { pullRequest } = this.#pullRequestState;
     const subject =
       pullRequest === undefined ? "the pull request" : `pull request ${pullRequest.number}`;
     if (
@@ -203,7 +212,7 @@ export class PullRequestPublisher {
   }
 
   #retry(delayMs: number): void {
-    this.#proposal.published = undefined;
+    this.#pullRequestState.publishedInputs = undefined;
     this.#schedule(delayMs);
   }
 
@@ -218,7 +227,7 @@ export class PullRequestPublisher {
     this.#timer.set(delayMs, () => {
       this.#timerAtMs = Infinity;
       // A timer can fire slightly before the clock reaches its time.
-      if (this.#proposal.dueAtMs <= atMs) this.#proposal.dueAtMs = 0;
+      if (this.#pullRequestState.dueAtMs <= atMs) this.#pullRequestState.dueAtMs = 0;
       if (this.#retryAtMs <= atMs) this.#retryAtMs = 0;
       this.#needsRead = true;
       this.#start();

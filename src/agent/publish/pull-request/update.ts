@@ -1,5 +1,5 @@
 import {
-  identityOf,
+  driftIdentity,
   OPENING,
   type ProposedChange,
   type ProposedDrift,
@@ -52,41 +52,47 @@ const CONSECUTIVE_CLOSE_MS = 86_400_000;
  * @throws {ForgeError}
  */
 export async function updatePullRequest(context: PullRequestContext): Promise<UpdateOutcome> {
-  const { proposal, setup } = context;
+  const { pullRequestState, setup } = context;
   const ports = setup.ports.proposals;
   const { pullRequest } = setup.config.reports;
   if (ports === undefined || pullRequest === undefined) return "same";
   const branches = { head: pullRequest.branch, base: setup.config.source.branch };
-  const known = Math.max(0, ...proposal.book.map((each) => each.pullRequest));
-  const latest = await ports.forge.findPullRequest({ ...branches, known });
+  const knownNumber = Math.max(0, ...pullRequestState.proposals.map((each) => each.pullRequest));
+  const latest = await ports.forge.findPullRequest({ ...branches, knownNumber });
   const isSame = !recordLatest(context, latest);
-  if (isSame && setup.ports.clock.now() < proposal.dueAtMs) return "early";
-  return await rebuildPullRequest({ context, ports, seen: latest, branches });
+  if (isSame && setup.ports.clock.now() < pullRequestState.dueAtMs) return "early";
+  return await rebuildPullRequest({ context, ports, latest, branches });
 }
 
 async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
-  const { context, seen: latest, branches } = update;
-  const { proposal } = context;
-  const isOpened = latest !== undefined && latest.number > proposal.notes.newest;
-  const byIdentity = isOpened ? setOpenedNumber(proposal.book, latest.number) : proposal.book;
-  proposal.book = applyPullRequestState(byIdentity, latest, branches.base);
+  const { context, latest, branches } = update;
+  const { pullRequestState } = context;
+  const isOpened = latest !== undefined && latest.number > pullRequestState.notes.newest;
+  const currentProposals = isOpened
+    ? setOpenedNumber(pullRequestState.proposals, latest.number)
+    : pullRequestState.proposals;
+  pullRequestState.proposals = applyPullRequestState(currentProposals, latest, branches.base);
   if (latest?.state === "open" && latest.base !== branches.base) {
-    return leaveRetargeted(context, latest);
+    return handleRetargeted(context, latest);
   }
   const base = currentInputs(context);
-  const planned = await planEdits(context);
-  const outcome = planned === undefined ? "same" : await publishOrClose(update, planned);
-  if (outcome !== "lost") proposal.published = { ...base, ...planned?.published };
+  const plannedEdits = await planEdits(context);
+  const outcome = plannedEdits === undefined ? "same" : await publishOrClose(update, plannedEdits);
+  if (outcome !== "lost")
+    pullRequestState.publishedInputs = { ...base, ...plannedEdits?.publishedInputs };
   return outcome;
 }
 
 /** Records the newest pull request. @returns whether its number or state changed. */
-function recordLatest({ proposal }: PullRequestContext, latest: PullRequest | undefined): boolean {
+function recordLatest(
+  { pullRequestState }: PullRequestContext,
+  latest: PullRequest | undefined,
+): boolean {
   const newest = latest === undefined ? "" : `${latest.number} ${latest.state}`;
-  const hasChanged = newest !== proposal.newest;
-  proposal.newest = newest;
+  const hasChanged = newest !== pullRequestState.lastSeenKey;
+  pullRequestState.lastSeenKey = newest;
   // Cleared at once, so that the status names no closed pull request even if a later step fails.
-  if (latest?.state !== "open") proposal.pullRequest = undefined;
+  if (latest?.state !== "open") pullRequestState.pullRequest = undefined;
   return hasChanged;
 }
 
@@ -94,14 +100,14 @@ function recordLatest({ proposal }: PullRequestContext, latest: PullRequest | un
  * Handles a pull request whose base branch a user changed: it is not updated, and no second one is
  * opened.
  */
-function leaveRetargeted(
+function handleRetargeted(
   context: PullRequestContext,
   { number, url, base }: PullRequest,
 ): UpdateOutcome {
-  const { proposal } = context;
-  const proposed = proposal.book.filter((each) => each.pullRequest === number).length;
-  setPullRequestStatus(proposal, { number, url, offered: proposed, base });
-  proposal.published = currentInputs(context);
+  const { pullRequestState } = context;
+  const proposed = pullRequestState.proposals.filter((each) => each.pullRequest === number).length;
+  setPullRequestStatus(pullRequestState, { number, url, offered: proposed, base });
+  pullRequestState.publishedInputs = currentInputs(context);
   return "same";
 }
 
@@ -115,15 +121,17 @@ function setPullRequestStatus(proposal: PullRequestState, status: PullRequestSta
   }
 }
 
-async function publishOrClose(update: Update, planned: PlannedEdits): Promise<UpdateOutcome> {
-  const { context, ports, seen: latest } = update;
-  const reported = findUneditedDrifts(planned);
-  const open = latest?.state === "open" ? latest.number : undefined;
-  const hasReport = context.proposal.book.some(
+async function publishOrClose(update: Update, plannedEdits: PlannedEdits): Promise<UpdateOutcome> {
+  const { context, ports, latest } = update;
+  const reportedIds = findUneditedDrifts(plannedEdits);
+  const openNumber = latest?.state === "open" ? latest.number : undefined;
+  const hasReport = context.pullRequestState.proposals.some(
     ({ drift, reportedIn }) =>
-      (reportedIn === undefined || reportedIn === open) && reported.has(identityOf(drift)),
+      (reportedIn === undefined || reportedIn === openNumber) &&
+      reportedIds.has(driftIdentity(drift)),
   );
-  if (planned.adoption.edited.length > 0 || hasReport) return await publishEdits(update, planned);
+  if (plannedEdits.adoption.edited.length > 0 || hasReport)
+    return await publishEdits(update, plannedEdits);
   return await closePullRequest(context, ports.forge, latest);
 }
 
@@ -135,7 +143,7 @@ function findUneditedDrifts({ adoption }: PlannedEdits): ReadonlySet<string> {
   return new Set(
     adoption.refused
       .filter(({ reason }) => reason !== "not-in-file")
-      .map(({ drift }) => identityOf(drift)),
+      .map(({ drift }) => driftIdentity(drift)),
   );
 }
 
@@ -144,63 +152,79 @@ async function closePullRequest(
   forge: ForgePort,
   latest: PullRequest | undefined,
 ): Promise<UpdateOutcome> {
-  const { proposal } = context;
-  proposal.pullRequest = undefined;
+  const { pullRequestState } = context;
+  pullRequestState.pullRequest = undefined;
   if (latest?.state !== "open") return "same";
-  proposal.book = assignPullRequest(proposal.book, latest.number, new Set());
+  pullRequestState.proposals = assignPullRequest(
+    pullRequestState.proposals,
+    latest.number,
+    new Set(),
+  );
   recordClose(context, latest.number);
   await storeProposals(context);
   await forge.closePullRequest(latest.number);
-  proposal.newest = `${latest.number} closed`;
+  pullRequestState.lastSeenKey = `${latest.number} closed`;
   // Scheduled before the comment, which may fail.
-  scheduleNextUpdate(context, proposal.notes.closedAtMs);
+  scheduleNextUpdate(context, pullRequestState.notes.closedAtMs);
   await forge.comment(latest.number, CLOSING_COMMENT);
   return "changed";
 }
 
-function recordClose({ proposal, setup }: PullRequestContext, number: number): void {
-  const { notes } = proposal;
+function recordClose({ pullRequestState, setup }: PullRequestContext, number: number): void {
+  const { notes } = pullRequestState;
   const nowMs = setup.ports.clock.now();
   const isConsecutive = Math.abs(nowMs - notes.closedAtMs) < CONSECUTIVE_CLOSE_MS;
   // Retrying a failed close does not count as another close.
-  const more = notes.closed === number ? 0 : 1;
-  const ownCloses = isConsecutive ? notes.ownCloses + more : 1;
-  proposal.notes = { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
+  const increment = notes.closed === number ? 0 : 1;
+  const ownCloses = isConsecutive ? notes.ownCloses + increment : 1;
+  pullRequestState.notes = { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
 }
 
 /** The inputs of one update. */
 interface Update {
   readonly context: PullRequestContext;
   readonly ports: ProposalPorts;
-  readonly seen: PullRequest | undefined;
+  readonly latest: PullRequest | undefined;
   readonly branches: { readonly head: string; readonly base: string };
 }
 
-async function publishEdits(update: Update, planned: PlannedEdits): Promise<UpdateOutcome> {
-  const { context, ports, seen: latest } = update;
-  const { proposal } = context;
-  const { adoption, revision } = planned;
-  const rendered = await render(context, ports.forge, planned);
-  const pushed = await pushEdit(update, {
+async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise<UpdateOutcome> {
+  const { context, ports, latest } = update;
+  const { pullRequestState } = context;
+  const { adoption, revision } = plannedEdits;
+  const content = await render(context, ports.forge, plannedEdits);
+  const pushResult = await pushEdit(update, {
     base: revision,
     files: new Map([...context.reports.files, ...adoption.files]),
-    message: rendered.message,
+    message: content.message,
   });
-  if (pushed === "lost") return "lost";
-  if (pushed === "empty") return await closePullRequest(context, ports.forge, latest);
-  const proposed = new Set(adoption.edited.map(({ drift }) => identityOf(drift)));
+  if (pushResult === "lost") return "lost";
+  if (pushResult === "empty") return await closePullRequest(context, ports.forge, latest);
+  const proposed = new Set(adoption.edited.map(({ drift }) => driftIdentity(drift)));
   if (latest?.state !== "open") {
-    proposal.notes = { ...proposal.notes, newest: latest?.number ?? 0, isUnlabelled: true };
-    proposal.book = assignPullRequest(proposal.book, OPENING, proposed);
+    pullRequestState.notes = {
+      ...pullRequestState.notes,
+      newest: latest?.number ?? 0,
+      isUnlabelled: true,
+    };
+    pullRequestState.proposals = assignPullRequest(pullRequestState.proposals, OPENING, proposed);
     await storeProposals(context);
   }
-  const { made, isChanged } = await createOrUpdate(update, rendered);
-  proposal.book = assignPullRequest(proposal.book, made.number, proposed);
-  proposal.book = markReported(proposal.book, made.number, findUneditedDrifts(planned));
-  const { number, url } = made;
-  proposal.newest = `${number} open`;
-  setPullRequestStatus(proposal, { number, url, offered: proposed.size });
-  return pushed === "pushed" || isChanged ? "changed" : "same";
+  const { pullRequest, isChanged } = await createOrUpdate(update, content);
+  pullRequestState.proposals = assignPullRequest(
+    pullRequestState.proposals,
+    pullRequest.number,
+    proposed,
+  );
+  pullRequestState.proposals = markReported(
+    pullRequestState.proposals,
+    pullRequest.number,
+    findUneditedDrifts(plannedEdits),
+  );
+  const { number, url } = pullRequest;
+  pullRequestState.lastSeenKey = `${number} open`;
+  setPullRequestStatus(pullRequestState, { number, url, offered: proposed.size });
+  return pushResult === "pushed" || isChanged ? "changed" : "same";
 }
 
 /**
@@ -209,27 +233,30 @@ async function publishEdits(update: Update, planned: PlannedEdits): Promise<Upda
  */
 async function storeProposals(context: PullRequestContext): Promise<void> {
   assertLeader(context.elector);
-  await context.state.write(() => ({ offers: serializeProposals(context.proposal) }));
+  await context.state.write(() => ({ offers: serializeProposals(context.pullRequestState) }));
 }
 
 async function pushEdit(
-  { context, ports, seen: latest, branches }: Update,
+  { context, ports, latest, branches }: Update,
   edit: Omit<ProposalChange, "expected">,
 ): Promise<RebuildResult["kind"]> {
-  const { proposal } = context;
+  const { pullRequestState } = context;
   const tip = await ports.branch.findTip();
-  const ownCommits = [proposal.notes.pushed, latest?.state === "merged" ? latest.headCommit : ""];
+  const ownCommits = [
+    pullRequestState.notes.pushed,
+    latest?.state === "merged" ? latest.headCommit : "",
+  ];
   if (tip !== undefined && !tip.isOurs && !ownCommits.includes(tip.commit)) {
     throw new SourceError(
       "push-refused",
       `branch ${branches.head} has commits that Lockstep did not push and will not overwrite; merge or close its pull request and delete the branch to get a new one`,
     );
   }
-  const rebuilt = await ports.branch.rebuild({ ...edit, expected: tip?.commit });
-  if ("commit" in rebuilt && rebuilt.commit !== proposal.notes.pushed) {
-    proposal.notes = { ...proposal.notes, pushed: rebuilt.commit };
+  const rebuildResult = await ports.branch.rebuild({ ...edit, expected: tip?.commit });
+  if ("commit" in rebuildResult && rebuildResult.commit !== pullRequestState.notes.pushed) {
+    pullRequestState.notes = { ...pullRequestState.notes, pushed: rebuildResult.commit };
   }
-  return rebuilt.kind;
+  return rebuildResult.kind;
 }
 
 /**
@@ -240,46 +267,52 @@ async function pushEdit(
 const DRAFT = /^\s*(?:\[(?:draft|wip)\]|\(draft\)|(?:draft|wip):)\s*/i;
 
 async function createOrUpdate(
-  { ports, seen: latest, branches }: Update,
+  { ports, latest, branches }: Update,
   { title, body }: RenderedPullRequest,
-): Promise<{ readonly made: PullRequest; readonly isChanged: boolean }> {
+): Promise<{ readonly pullRequest: PullRequest; readonly isChanged: boolean }> {
   const { forge } = ports;
   if (latest?.state !== "open") {
-    return { made: await forge.createPullRequest({ ...branches, title, body }), isChanged: true };
+    return {
+      pullRequest: await forge.createPullRequest({ ...branches, title, body }),
+      isChanged: true,
+    };
   }
   // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
-  const kept = (DRAFT.exec(latest.title)?.[0] ?? "") + title;
-  if (latest.title === kept && latest.body.trim() === body.trim()) {
-    return { made: latest, isChanged: false };
+  const fullTitle = (DRAFT.exec(latest.title)?.[0] ?? "") + title;
+  if (latest.title === fullTitle && latest.body.trim() === body.trim()) {
+    return { pullRequest: latest, isChanged: false };
   }
-  await forge.updatePullRequest(latest.number, { title: kept, body });
-  return { made: latest, isChanged: true };
+  await forge.updatePullRequest(latest.number, { title: fullTitle, body });
+  return { pullRequest: latest, isChanged: true };
 }
 
 async function render(
-  { proposal, setup }: PullRequestContext,
+  { pullRequestState, setup }: PullRequestContext,
   forge: ForgePort,
-  { adoption, later }: PlannedEdits,
+  { adoption, deferredCount }: PlannedEdits,
 ): Promise<RenderedPullRequest> {
   const { config, clusterName } = setup;
   const { path, branch } = config.reports;
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   const page = await forge.findFilePage({ branch, path: markdown });
-  const byIdentity = new Map(
-    proposal.book.map((each): [string, ProposedChange] => [identityOf(each.drift), each]),
+  const currentProposals = new Map(
+    pullRequestState.proposals.map((each): [string, ProposedChange] => [
+      driftIdentity(each.drift),
+      each,
+    ]),
   );
   // Passes replace the proposals while edits are rendered, so they are matched by id.
-  const offers = new Map<ProposedDrift, ProposedChange>();
+  const changesByDrift = new Map<ProposedDrift, ProposedChange>();
   for (const { drift } of adoption.edited) {
-    const offer = byIdentity.get(identityOf(drift));
-    if (offer !== undefined) offers.set(drift, offer);
+    const change = currentProposals.get(driftIdentity(drift));
+    if (change !== undefined) changesByDrift.set(drift, change);
   }
   return renderPullRequest({
     stack: config.name,
     cluster: clusterName,
     adoption,
-    later,
-    offers,
+    deferredCount,
+    proposals: changesByDrift,
     report: { path: markdown, branch, page },
     bodyMax: forge.limits.body,
   });
@@ -289,13 +322,16 @@ async function render(
  * Labels a newly opened pull request once. Labels that a user removes later are not restored.
  * @throws {ForgeError}
  */
-export async function labelPullRequest({ proposal, setup }: PullRequestContext): Promise<void> {
-  const { isUnlabelled, newest } = proposal.notes;
-  const { number } = proposal.pullRequest ?? { number: 0 };
+export async function labelPullRequest({
+  pullRequestState,
+  setup,
+}: PullRequestContext): Promise<void> {
+  const { isUnlabelled, newest } = pullRequestState.notes;
+  const { number } = pullRequestState.pullRequest ?? { number: 0 };
   if (!isUnlabelled || number <= newest) return;
   const { labels = [] } = setup.config.reports.pullRequest ?? {};
   if (labels.length > 0) await setup.ports.proposals?.forge.addLabels(number, labels);
-  proposal.notes = { ...proposal.notes, isUnlabelled: false };
+  pullRequestState.notes = { ...pullRequestState.notes, isUnlabelled: false };
 }
 
 /**
@@ -310,11 +346,14 @@ const DOUBLINGS_MAX = 6;
  *
  * @param sinceMs When the pull request was last changed or closed, in epoch milliseconds.
  */
-export function scheduleNextUpdate({ proposal, setup }: PullRequestContext, sinceMs: number): void {
-  const { ownCloses } = proposal.notes;
-  const isOpen = proposal.pullRequest !== undefined;
+export function scheduleNextUpdate(
+  { pullRequestState, setup }: PullRequestContext,
+  sinceMs: number,
+): void {
+  const { ownCloses } = pullRequestState.notes;
+  const isOpen = pullRequestState.pullRequest !== undefined;
   const { everyMs } = setup.config.reports;
-  proposal.dueAtMs = nextAttemptAtMs(
+  pullRequestState.dueAtMs = nextAttemptAtMs(
     { firstMs: everyMs, maxMs: everyMs * 2 ** DOUBLINGS_MAX },
     { atMs: sinceMs, count: isOpen ? 1 : Math.max(ownCloses, 1) },
   );

@@ -17,7 +17,7 @@ import type {
 import type { VersionPaths } from "../../../core/rollout/graph/declared-version.ts";
 import { quoteLastWarning } from "../../../core/rollout/owned/warning-event.ts";
 import {
-  labelSelectorText,
+  formatLabelSelector,
   type PodSelection,
   podSelectionOf,
 } from "../../../core/rollout/pods/selector.ts";
@@ -76,11 +76,11 @@ export async function queryCluster(
     case "rollout":
       return { type: "object", object, ...(await readRollout(ref, ports, scope)) };
     case "source": {
-      const observed = await read(ref, cluster);
+      const readResult = await read(ref, cluster);
       const observation =
-        observed.kind === "not-served"
+        readResult.kind === "not-served"
           ? ({ kind: "unreadable", reason: "the cluster does not serve its kind" } as const)
-          : observed;
+          : readResult;
       return { type, object, value: { isFresh: true, observation } };
     }
     case "at-version":
@@ -121,7 +121,7 @@ async function readRollout(
 ): Promise<{ readonly value: Observation; readonly rollout?: RolloutStatus }> {
   const readAtMs = clock.now();
   try {
-    const served = await cluster.findKind({
+    const servedKind = await cluster.findKind({
       group: ref.id.group,
       kind: ref.id.kind,
       version: versionOf(ref.apiVersion),
@@ -130,8 +130,8 @@ async function readRollout(
     if (value.kind !== "present") return { value };
     const { object } = value;
     const pods = await readPods(ref, podSelectionOf(object, paths), cluster);
-    const wanted = cache.relatedOf(objectKey(ref.id), object);
-    const related = wanted && (await listRelated(wanted, cluster));
+    const selection = cache.relatedOf(objectKey(ref.id), object);
+    const related = selection && (await listRelated(selection, cluster));
     return {
       value,
       rollout: {
@@ -139,7 +139,7 @@ async function readRollout(
         ...pods,
         related,
         owned: await cache.readOwned(object, lists),
-        facts: served?.facts ?? NO_FACTS,
+        facts: servedKind?.facts ?? NO_FACTS,
         readAtMs,
         freshness: "fresh",
       },
@@ -151,15 +151,15 @@ async function readRollout(
 
 async function readPods(
   ref: ObjectRef,
-  wanted: PodSelection | undefined,
+  selection: PodSelection | undefined,
   cluster: ClusterPort,
 ): Promise<Pick<RolloutStatus, "pods" | "replicaSets">> {
-  if (wanted === undefined) return { pods: [], replicaSets: [] };
-  const labelSelector = labelSelectorText(wanted.selector);
+  if (selection === undefined) return { pods: [], replicaSets: [] };
+  const labelSelector = formatLabelSelector(selection.selector);
   const { namespace } = ref.id;
   const [pods, replicaSets] = await Promise.all([
     cluster.list({ ...podSelection("Pod", namespace), labelSelector }),
-    wanted.hasReplicaSets
+    selection.hasReplicaSets
       ? cluster.list({ ...podSelection("ReplicaSet", namespace), labelSelector })
       : [],
   ]);

@@ -1,5 +1,5 @@
 import pLimit from "p-limit";
-import { maySee } from "../../../core/config/access/policy.ts";
+import { mayReadStack } from "../../../core/config/access/policy.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
@@ -19,7 +19,7 @@ import { readStoredState, toolOf } from "../../../core/plan/inventory/state-conf
 import type { FoundDependents, UnlistedKind } from "../../../core/plan/model/snapshot.ts";
 import { findDependentKinds } from "../../../core/rollout/graph/associations/association-index.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
-import { memberLabel } from "../../runtime/selections.ts";
+import { memberLabelSelector } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { StateStore } from "../../state/store.ts";
 
@@ -35,7 +35,7 @@ interface Search {
   readonly wherePermitted?: readonly string[];
 }
 
-type OwnState = Pick<StateStore, "memberSets" | "current">;
+type StackState = Pick<StateStore, "applySetIds" | "current">;
 
 /**
  * Finds the objects that may depend on targets whose version is about to go down: kinds that can refer to a target, and members of
@@ -43,34 +43,39 @@ type OwnState = Pick<StateStore, "memberSets" | "current">;
  */
 export async function searchDependents(
   setup: StackSetup,
-  state: OwnState,
+  state: StackState,
   targets: readonly ObjectId[],
 ): Promise<ReadonlyMap<ObjectKey, FoundDependents>> {
   const { cluster } = setup.ports;
   const limit = pLimit(setup.concurrency);
   async function run(searches: readonly Search[]): Promise<FoundDependents> {
-    return join(await limit.map(searches, search));
+    return mergeResults(await limit.map(searches, runSearch));
   }
   const kinds = [...new Set(targets.map(kindKey))];
-  const others = await findMemberSearches(setup, state, kinds);
-  const members = await run(others.searches);
-  const ofOthers = members.objects.filter(
-    (each) => !state.memberSets.includes(labelOf(each, CONTROL_KEYS.partOf) ?? ""),
+  const memberSearches = await findMemberSearches(setup, state, kinds);
+  const members = await run(memberSearches.searches);
+  const otherStackMembers = members.objects.filter(
+    (each) => !state.applySetIds.includes(labelOf(each, CONTROL_KEYS.partOf) ?? ""),
   );
   const byKind = new Map<string, FoundDependents>();
   for (const target of kinds) {
-    const referring = findDependentKinds(target, setup.rules.associations);
-    const found = await run(referring.map((kind) => ({ cluster, kind, labelSelector: "" })));
-    const listFailures = [...others.listFailed, ...members.listFailed];
-    byKind.set(target, join([found, { objects: ofOthers, listFailed: listFailures }]));
+    const referringKinds = findDependentKinds(target, setup.rules.associations);
+    const referringObjects = await run(
+      referringKinds.map((kind) => ({ cluster, kind, labelSelector: "" })),
+    );
+    const listFailures = [...memberSearches.listFailures, ...members.listFailed];
+    byKind.set(
+      target,
+      mergeResults([referringObjects, { objects: otherStackMembers, listFailed: listFailures }]),
+    );
   }
-  return new Map(targets.map((id) => [objectKey(id), byKind.get(kindKey(id)) ?? join([])]));
+  return new Map(targets.map((id) => [objectKey(id), byKind.get(kindKey(id)) ?? mergeResults([])]));
 }
 
 interface MemberSearches {
   readonly searches: readonly Search[];
   /** Set if reading the state ConfigMaps failed for a reason other than permissions. */
-  readonly listFailed: readonly UnlistedKind[];
+  readonly listFailures: readonly UnlistedKind[];
 }
 
 /**
@@ -80,7 +85,7 @@ interface MemberSearches {
  */
 async function findMemberSearches(
   setup: StackSetup,
-  state: OwnState,
+  state: StackState,
   targetKinds: readonly string[],
 ): Promise<MemberSearches> {
   const { cluster } = setup.ports;
@@ -89,25 +94,27 @@ async function findMemberSearches(
     return mayDeclareVersion(kind) || setup.rules.versionPaths.has(kind);
   }
   try {
-    const visible = setup.otherStacks.filter((other) => maySee(setup.config, other));
-    const { objects: states, isComplete } = await cluster.listPermitted({
+    const visibleStacks = setup.otherStacks.filter((other) => mayReadStack(setup.config, other));
+    const { objects: stateConfigMaps, isComplete } = await cluster.listPermitted({
       apiVersion: "v1",
       kind: "ConfigMap",
       namespace: "",
       name: "",
       labelSelector: APPLY_SET_KEYS.id,
     });
-    const known = new Set([
-      ...state.memberSets,
-      ...visible.map((other) => setup.idsOf(other).applySetId),
+    const configuredSetIds = new Set([
+      ...state.applySetIds,
+      ...visibleStacks.map((other) => setup.idsOf(other).applySetId),
     ]);
     // Only Lockstep reads `lockstep.dev/after`, so the ApplySets of other tools are ignored.
-    const foreign = states
+    const foreignKinds = stateConfigMaps
       .filter((each) => toolOf(each) === "lockstep")
-      .filter((each) => !known.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
+      .filter((each) => !configuredSetIds.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
       .flatMap((each) => readStoredState(each).scope.kinds);
-    const guessed = [...WORKLOAD_KINDS, ...(state.current?.content.scope.kinds ?? [])];
-    const searches: Search[] = [...new Set(isComplete ? foreign : [...foreign, ...guessed])]
+    const fallbackKinds = [...WORKLOAD_KINDS, ...(state.current?.content.scope.kinds ?? [])];
+    const searches: Search[] = [
+      ...new Set(isComplete ? foreignKinds : [...foreignKinds, ...fallbackKinds]),
+    ]
       .filter(canDepend)
       .map((kind) => ({
         cluster,
@@ -115,43 +122,43 @@ async function findMemberSearches(
         labelSelector,
         ...(!isComplete && { wherePermitted: [] }),
       }));
-    const ofOtherStacks = await pLimit(setup.concurrency).map(visible, async (other) => {
-      const { stateId, applySetId, earlierSets } = setup.idsOf(other);
+    const otherStackSearches = await pLimit(setup.concurrency).map(visibleStacks, async (other) => {
+      const { stateId, applySetId, earlierApplySetIds } = setup.idsOf(other);
       const scope = await readScope(stateId, setup);
-      const referring = targetKinds.flatMap((each) =>
+      const referringKinds = targetKinds.flatMap((each) =>
         findDependentKinds(each, other.associations).filter((kind) => scope.kinds.includes(kind)),
       );
       const otherCluster = setup.clusterFor(other);
-      return [...new Set([...scope.kinds.filter(canDepend), ...referring])].map((kind) => ({
+      return [...new Set([...scope.kinds.filter(canDepend), ...referringKinds])].map((kind) => ({
         cluster: otherCluster,
         kind,
-        labelSelector: memberLabel(applySetId, ...earlierSets),
+        labelSelector: memberLabelSelector(applySetId, ...earlierApplySetIds),
         wherePermitted: scope.namespaces,
       }));
     });
-    return { searches: [...searches, ...ofOtherStacks.flat()], listFailed: [] };
+    return { searches: [...searches, ...otherStackSearches.flat()], listFailures: [] };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return { searches: [], listFailed: [listFailureOf("ConfigMap", error)] };
+    return { searches: [], listFailures: [listFailureOf("ConfigMap", error)] };
   }
 }
 
 /** Reads the kinds and namespaces in a stack's inventory. @throws {ClusterError} */
 async function readScope(stateId: ObjectId, { ports }: StackSetup): Promise<ApplySetScope> {
-  const observed = await ports.ownCluster.read({ id: stateId, apiVersion: "v1" });
-  return observed.kind === "present"
-    ? readStoredState(observed.object).scope
+  const observation = await ports.agentCluster.read({ id: stateId, apiVersion: "v1" });
+  return observation.kind === "present"
+    ? readStoredState(observation.object).scope
     : { kinds: WORKLOAD_KINDS, namespaces: [] };
 }
 
 /** Lists the objects of one search. A kind that is not served has none. */
-async function search(wanted: Search): Promise<FoundDependents> {
-  const { cluster, labelSelector, wherePermitted } = wanted;
-  const groupKind = parseKind(wanted.kind);
+async function runSearch(request: Search): Promise<FoundDependents> {
+  const { cluster, labelSelector, wherePermitted } = request;
+  const groupKind = parseKind(request.kind);
   try {
-    const served = await cluster.findKind(groupKind);
-    if (served === undefined) return join([]);
-    const apiVersion = apiVersionOf(served);
+    const servedKind = await cluster.findKind(groupKind);
+    if (servedKind === undefined) return mergeResults([]);
+    const apiVersion = apiVersionOf(servedKind);
     const selection = { apiVersion, kind: groupKind.kind, namespace: "", name: "", labelSelector };
     const objects =
       wherePermitted === undefined
@@ -162,8 +169,8 @@ async function search(wanted: Search): Promise<FoundDependents> {
     return { objects: [], listFailed: [{ ...groupKind, reason, isForbidden: false }] };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    if (error.code === "unknown-kind") return join([]);
-    return { objects: [], listFailed: [listFailureOf(wanted.kind, error)] };
+    if (error.code === "unknown-kind") return mergeResults([]);
+    return { objects: [], listFailed: [listFailureOf(request.kind, error)] };
   }
 }
 
@@ -180,12 +187,12 @@ function listFailureOf(
 }
 
 /** Merges search results and removes duplicates. */
-function join(all: readonly FoundDependents[]): FoundDependents {
-  const objects: readonly JsonObject[] = all.flatMap((each) => each.objects);
+function mergeResults(results: readonly FoundDependents[]): FoundDependents {
+  const objects: readonly JsonObject[] = results.flatMap((each) => each.objects);
   return {
     objects: uniqueBy(objects, (each) => objectKey(idOf(each))),
     listFailed: uniqueBy(
-      all.flatMap((each) => each.listFailed),
+      results.flatMap((each) => each.listFailed),
       kindKey,
     ),
   };

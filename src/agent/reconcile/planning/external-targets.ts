@@ -24,17 +24,17 @@ const UNPOLLED = { result: { kind: "unpolled" }, secretVersion: "" } as const;
 
 type PollResult = Omit<ExternalStatus, "freshness">;
 
-interface Polled {
+interface PolledTarget {
   readonly target: ExternalTarget;
   readonly polledAtMs: number;
-  readonly rollout: PollResult;
+  readonly lastPoll: PollResult;
 }
 
 /** The versions of targets outside the cluster. They cannot be watched, so they are polled. */
 export class ExternalTargets {
   readonly #setup: StackSetup;
   /** Keyed by `externalKey`. */
-  readonly #targets = new Map<string, Polled>();
+  readonly #targets = new Map<string, PolledTarget>();
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
@@ -45,7 +45,7 @@ export class ExternalTargets {
     const { config, ports } = this.#setup;
     const freshAfterMs = ports.clock.now() - Math.min(FRESH_MS, config.external.pollMs);
     return new Map(
-      [...this.#targets].map(([key, { rollout: result, polledAtMs }]) => [
+      [...this.#targets].map(([key, { lastPoll: result, polledAtMs }]) => [
         key,
         { ...result, freshness: polledAtMs > freshAfterMs ? "fresh" : "cache" },
       ]),
@@ -70,8 +70,8 @@ export class ExternalTargets {
 
   /** Stops polling every target that is not in the list. */
   retain(targets: readonly ExternalTarget[]): void {
-    const wanted = new Set(targets.map(externalKey));
-    for (const key of this.#targets.keys()) if (!wanted.has(key)) this.#targets.delete(key);
+    const retainedKeys = new Set(targets.map(externalKey));
+    for (const key of this.#targets.keys()) if (!retainedKeys.has(key)) this.#targets.delete(key);
   }
 
   /** Polls until the signal aborts, and calls `onChange` when a result changes. */
@@ -85,16 +85,16 @@ export class ExternalTargets {
       );
       await pause(clock, Math.max(POLL_MS_MIN, oldestMs + pollMs - clock.now()), signal);
       if (signal.aborted) return;
-      const due = [...this.#targets].filter(
+      const dueTargets = [...this.#targets].filter(
         ([, { polledAtMs }]) => clock.now() - polledAtMs >= pollMs,
       );
       const results = await this.query(
-        due.map(([, { target }]) => target),
+        dueTargets.map(([, { target }]) => target),
         signal,
       );
       if (
-        due.some(
-          ([key, { rollout: result }]) =>
+        dueTargets.some(
+          ([key, { lastPoll: result }]) =>
             !isDeepStrictEqual(result.result, results.get(key)?.result),
         )
       ) {
@@ -111,10 +111,10 @@ export class ExternalTargets {
         return { result: { kind: "unreachable", error: "too-many" }, secretVersion: "" };
       }
       // Add the target now, so that it counts against the limit while its request runs.
-      this.#targets.set(key, { target, polledAtMs, rollout: UNPOLLED });
+      this.#targets.set(key, { target, polledAtMs, lastPoll: UNPOLLED });
     }
     const result = await this.#request(target, signal);
-    this.#targets.set(key, { target, polledAtMs, rollout: result });
+    this.#targets.set(key, { target, polledAtMs, lastPoll: result });
     return result;
   }
 
@@ -125,16 +125,16 @@ export class ExternalTargets {
   ): Promise<PollResult> {
     const { config, ports } = this.#setup;
     try {
-      const observed = await ports.cluster.read(ref);
-      if (observed.kind !== "present") return UNPOLLED;
+      const observation = await ports.cluster.read(ref);
+      if (observation.kind !== "present") return UNPOLLED;
       const result = await ports.external.query({
         kind,
-        secret: observed.object,
+        secret: observation.object,
         allow: config.external.allow,
         endpoints: config.external.endpoints,
         signal,
       });
-      return { result, secretVersion: resourceVersionOf(observed.object) };
+      return { result, secretVersion: resourceVersionOf(observation.object) };
     } catch (error) {
       // The error is not reported here, because the dependency on the Secret reports it.
       if (!(error instanceof ClusterError)) throw error;

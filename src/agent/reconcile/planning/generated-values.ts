@@ -24,26 +24,26 @@ export class GeneratedValues {
    * The last live version of each object that had all its generated fields, so that a deleted
    * Secret is recreated with the same password.
    */
-  #lastComplete = new Map<ObjectKey, JsonObject>();
+  #lastCompleteVersions = new Map<ObjectKey, JsonObject>();
   /** Each manifest's copy with live values. It is reused because the planner caches by identity. */
-  readonly #withLiveValues = new WeakMap<Manifest, Manifest>();
-  readonly #findGenerating = memoizeScan((manifests: readonly Manifest[]) =>
+  readonly #copiesWithLiveValues = new WeakMap<Manifest, Manifest>();
+  readonly #findWithGeneratedFields = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter((each) => fieldsOf(each).length > 0),
   );
 
   /** Earlier manifests that have generated fields, keyed by `manifestAtKey`. */
-  readonly #earlier = new Map<string, Manifest>();
+  readonly #earlierManifests = new Map<string, Manifest>();
   #active:
     | {
         readonly desired: DesiredState;
-        readonly generating: readonly Manifest[];
-        kept: DesiredState;
+        readonly manifestsWithGeneratedFields: readonly Manifest[];
+        desiredWithLiveValues: DesiredState;
       }
     | undefined;
 
-  noteEarlier(key: string, manifest: EarlierManifest): void {
+  addEarlierManifest(key: string, manifest: EarlierManifest): void {
     if (typeof manifest !== "string" && fieldsOf(manifest).length > 0) {
-      this.#earlier.set(key, manifest);
+      this.#earlierManifests.set(key, manifest);
     }
   }
 
@@ -51,62 +51,62 @@ export class GeneratedValues {
    * Returns the snapshot with live values in its generated fields. Objects whose values differ from
    * the previous call are added to `changed`.
    */
-  withLiveValues(snapshot: Snapshot, changed: Set<ObjectKey>): Snapshot {
+  withLiveValues(snapshot: Snapshot, changedKeys: Set<ObjectKey>): Snapshot {
     const { desired } = snapshot;
     if (this.#active?.desired !== desired) {
       this.#active = {
         desired,
-        generating: this.#findGenerating(desired.manifests),
-        kept: desired,
+        manifestsWithGeneratedFields: this.#findWithGeneratedFields(desired.manifests),
+        desiredWithLiveValues: desired,
       };
     }
     const active = this.#active;
-    for (const [key, each] of this.#earlier) {
-      if (snapshot.earlier.get(key) !== each) this.#earlier.delete(key);
+    for (const [key, each] of this.#earlierManifests) {
+      if (snapshot.earlierManifests.get(key) !== each) this.#earlierManifests.delete(key);
     }
     const objects = new Map(
-      [...this.#earlier.values(), ...active.generating].map((each) => [
+      [...this.#earlierManifests.values(), ...active.manifestsWithGeneratedFields].map((each) => [
         each,
         this.#describe(each, snapshot),
       ]),
     );
-    this.#remember(objects);
+    this.#rememberCompleteVersions(objects);
     if (objects.size === 0) return snapshot;
     const replacements = new Map([...objects.values()].flatMap(findReplacements));
     const refused = new Map(desired.graph.refused);
-    let isSame = active.kept !== desired;
+    let isSame = active.desiredWithLiveValues !== desired;
     for (const [manifest, object] of objects) {
       const { body, conflicts } = keepLiveValues(object, replacements);
-      if (!isJsonEqual(this.#withLiveValues.get(manifest)?.body, body)) {
-        this.#withLiveValues.set(manifest, { ...manifest, body });
-        changed.add(objectKey(manifest.id));
+      if (!isJsonEqual(this.#copiesWithLiveValues.get(manifest)?.body, body)) {
+        this.#copiesWithLiveValues.set(manifest, { ...manifest, body });
+        changedKeys.add(objectKey(manifest.id));
         isSame = false;
       }
-      if (conflicts.length > 0 && active.generating.includes(manifest)) {
+      if (conflicts.length > 0 && active.manifestsWithGeneratedFields.includes(manifest)) {
         refused.set(
           objectKey(manifest.id),
           conflicts.map((field) => describeConflict(manifest, field)),
         );
       }
     }
-    if (!isSame || !isDeepStrictEqual(refused, active.kept.graph.refused)) {
+    if (!isSame || !isDeepStrictEqual(refused, active.desiredWithLiveValues.graph.refused)) {
       const graph =
         refused.size === desired.graph.refused.size ? desired.graph : { ...desired.graph, refused };
-      active.kept = {
+      active.desiredWithLiveValues = {
         ...desired,
         graph,
-        manifests: desired.manifests.map((each) => this.#withLiveValues.get(each) ?? each),
+        manifests: desired.manifests.map((each) => this.#copiesWithLiveValues.get(each) ?? each),
       };
     }
-    const withLiveValues = this.#withLiveValues;
+    const withLiveValues = this.#copiesWithLiveValues;
     function get(key: string): EarlierManifest | undefined {
-      const each = snapshot.earlier.get(key);
+      const each = snapshot.earlierManifests.get(key);
       return typeof each === "object" ? (withLiveValues.get(each) ?? each) : each;
     }
     return {
       ...snapshot,
-      desired: active.kept,
-      earlier: { get, keys: () => snapshot.earlier.keys() },
+      desired: active.desiredWithLiveValues,
+      earlierManifests: { get, keys: () => snapshot.earlierManifests.keys() },
     };
   }
 
@@ -115,7 +115,7 @@ export class GeneratedValues {
     const observation = observations.get(key);
     const versions = [
       observation?.kind === "present" ? observation.object : undefined,
-      this.#lastComplete.get(key),
+      this.#lastCompleteVersions.get(key),
     ];
     return {
       body: manifest.body,
@@ -124,16 +124,16 @@ export class GeneratedValues {
     };
   }
 
-  #remember(objects: ReadonlyMap<Manifest, GeneratedObject>): void {
-    this.#lastComplete = new Map();
+  #rememberCompleteVersions(objects: ReadonlyMap<Manifest, GeneratedObject>): void {
+    this.#lastCompleteVersions = new Map();
     for (const [{ id }, object] of objects) {
-      const complete = object.live.find((live) =>
+      const completeVersion = object.live.find((live) =>
         object.fields.every(
           (field) => findLiveField({ ...object, live: [live] }, field) !== undefined,
         ),
       );
-      const version = complete ?? object.live[0];
-      if (version !== undefined) this.#lastComplete.set(objectKey(id), version);
+      const version = completeVersion ?? object.live[0];
+      if (version !== undefined) this.#lastCompleteVersions.set(objectKey(id), version);
     }
   }
 }
@@ -142,9 +142,9 @@ function fieldsOf({ rendering }: Manifest): readonly GeneratedField[] {
   return rendering?.generated ?? [];
 }
 
-function describeConflict({ id, location: place }: Manifest, { path }: GeneratedField): Problem {
+function describeConflict({ id, location }: Manifest, { path }: GeneratedField): Problem {
   return {
-    where: place.file,
+    where: location.file,
     what: `${objectKey(id)}: ${pathText(path)} mixes a generated value with text that changed, so its live value cannot be kept`,
     expected:
       "the value set explicitly in the chart's values, or the live field edited to the new form",

@@ -17,7 +17,7 @@ export class HistoryStore {
   readonly #entries = new Map<ObjectKey, ObjectHistory>();
   /** The few entries with a fight, restarts, a finished Job or a backoff. */
   readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
-  #stored: StoredFights = EMPTY_STORED_STATE;
+  #lastStored: StoredFights = EMPTY_STORED_STATE;
   #plannedAtMs = 0;
 
   constructor(onChange: (key: ObjectKey) => void) {
@@ -42,10 +42,10 @@ export class HistoryStore {
 
   /** The fights and restarts to store. A workload that restarted only once is left out. */
   get storedFights(): StoredFights {
-    const repeated = this.#select(({ restarts }) =>
+    const repeatedRestarts = this.#select(({ restarts }) =>
       (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
     );
-    return { fights: renderFights(this.fights), restarts: renderFights(repeated) };
+    return { fights: renderFights(this.fights), restarts: renderFights(repeatedRestarts) };
   }
 
   /** Whether a rejected write is about to be retried, because a prune may have freed its port, name or quota, or a webhook may be repaired. */
@@ -56,7 +56,7 @@ export class HistoryStore {
   }
 
   /** Records when the last plan was made. Retries that were due by then have been attempted. */
-  notePlanned(atMs: number): void {
+  markPlanned(atMs: number): void {
     this.#plannedAtMs = atMs;
   }
 
@@ -82,33 +82,33 @@ export class HistoryStore {
       for (const { id, mode, unappliedMark } of status.orphans) {
         this.#update(id, () => ({ ownMode: mode, unappliedMark }));
       }
-      this.#stored = EMPTY_STORED_STATE;
+      this.#lastStored = EMPTY_STORED_STATE;
     }
     for (const [id, ended] of endedJobs) this.#update(id, () => ({ ended }));
   }
 
   /** Merges fights and restarts that another process stored. For each object the newer record wins. */
-  mergeFights(texts: StoredFights): void {
+  mergeFights(serialized: StoredFights): void {
     for (const part of ["fights", "restarts"] as const) {
-      if (texts[part] === this.#stored[part]) continue;
-      for (const [id, stored] of readFights(texts[part])) {
-        this.#update(id, (known) =>
-          lastOf(stored) > lastOf(known[part]) ? { [part]: stored } : {},
+      if (serialized[part] === this.#lastStored[part]) continue;
+      for (const [id, stored] of readFights(serialized[part])) {
+        this.#update(id, (current) =>
+          lastOccurrenceMs(stored) > lastOccurrenceMs(current[part]) ? { [part]: stored } : {},
         );
       }
     }
-    this.noteStored(texts);
+    this.markStored(serialized);
   }
 
-  noteStored({ fights, restarts }: StoredFights): void {
-    this.#stored = { fights, restarts };
+  markStored({ fights, restarts }: StoredFights): void {
+    this.#lastStored = { fights, restarts };
   }
 
-  #update(id: string, change: (known: ObjectHistory) => Partial<ObjectHistory>): void {
+  #update(id: string, change: (current: ObjectHistory) => Partial<ObjectHistory>): void {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a stored key; an invalid one is never looked up
     const key = id as ObjectKey;
-    const known = this.#entries.get(key) ?? NO_HISTORY;
-    this.set(key, { ...known, ...change(known) });
+    const current = this.#entries.get(key) ?? NO_HISTORY;
+    this.set(key, { ...current, ...change(current) });
   }
 
   #select<Value>(
@@ -120,7 +120,7 @@ export class HistoryStore {
   }
 }
 
-function lastOf({ whole }: ObjectFights): number {
+function lastOccurrenceMs({ whole }: ObjectFights): number {
   return whole?.lastMs ?? -1;
 }
 

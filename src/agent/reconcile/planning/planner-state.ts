@@ -68,7 +68,7 @@ interface PlanOptions {
   readonly mayWrite: boolean;
   readonly isSinglePass: boolean;
   /** Objects with a write whose outcome has not been recorded yet. */
-  readonly writing?: readonly ObjectKey[];
+  readonly slowWriteKeys?: readonly ObjectKey[];
 }
 
 /**
@@ -82,18 +82,18 @@ export class PlannerState {
   readonly #parts: Parts;
   readonly #queries: QueryRunner;
   readonly #builder = new SnapshotBuilder();
-  readonly #generated = new GeneratedValues();
+  readonly #generatedValues = new GeneratedValues();
   readonly #podUsers = new PodUsers();
   /** Objects in Git that exist without being members. No member watch shows them. */
-  readonly #unmanaged = new Map<ObjectKey, ObjectRef>();
+  readonly #unmanagedRefs = new Map<ObjectKey, ObjectRef>();
   /** Objects outside the stack that hold one of its writes. */
-  #blocking: readonly ObjectRef[] = [];
+  #blockerRefs: readonly ObjectRef[] = [];
   /** Objects that changed since `updateHistory` last ran. */
-  readonly #touched = new Set<ObjectKey>();
+  readonly #changedKeys = new Set<ObjectKey>();
   #needsFullPlan = true;
   #isQuerying = false;
   #revision = "";
-  #seenConfirmation = "";
+  #lastConfirmedCommit = "";
 
   constructor(setup: StackSetup, parts: Parts) {
     this.#setup = setup;
@@ -113,7 +113,7 @@ export class PlannerState {
 
   /** Whether the last plan held an object because of a slow request. */
   get hasSlowObjects(): boolean {
-    return this.#builder.held.size > 0;
+    return this.#builder.slowKeys.size > 0;
   }
 
   restore(status: StackStatus | undefined, stored: StoredState): void {
@@ -125,19 +125,19 @@ export class PlannerState {
   /** @throws {ClusterError} */
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
     const { cache, otherStacks } = this.#parts;
-    const { index, ...first } = await this.#observe(active, options);
-    let snapshot: Snapshot = first;
+    const { index, ...initialSnapshot } = await this.#observe(active, options);
+    let snapshot: Snapshot = initialSnapshot;
     let plan = await this.#planOnce(snapshot);
     try {
       this.#isQuerying = true;
       for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
-        const [{ results: queryResults, slow }, external] = await Promise.all([
+        const [{ results: queryResults, slow: slowKeys }, external] = await Promise.all([
           this.#queries.run(plan.queries),
           this.external.query(
             ofType(plan.queries, "external").map(({ ref, kind }) => ({ ref, kind })),
           ),
         ]);
-        this.#add(queryResults, slow);
+        this.#addResults(queryResults, slowKeys);
         if (plan.queries.some(({ type }) => type === "stacks")) {
           snapshot = {
             ...snapshot,
@@ -159,44 +159,44 @@ export class PlannerState {
   }
 
   /** Updates the history from a complete plan and the outcomes of its steps. */
-  learn(
+  updateHistory(
     { plan, snapshot, index }: PlannedPass,
     results: Parameters<typeof findHistoryUpdates>[1],
   ): void {
     this.external.retain(plan.externalTargets);
-    this.#podUsers.note(plan, snapshot.nowMs);
-    this.history.notePlanned(snapshot.nowMs);
+    this.#podUsers.update(plan, snapshot.nowMs);
+    this.history.markPlanned(snapshot.nowMs);
     for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
       this.history.set(key, entry);
-      this.receipts.note(key, entry);
+      this.receipts.update(key, entry);
     }
     for (const { ref, step, drifts } of plan.active) {
       if (step === undefined && drifts.length > 0) {
         this.#builder.keepDriftDryRuns(objectKey(ref.id));
       }
     }
-    const watched = new Set(this.#watchedByName().map(({ id }) => objectKey(id)));
-    for (const key of [...this.#touched, ...this.#unmanaged.keys()]) {
+    const watchedKeys = new Set(this.#watchedByName().map(({ id }) => objectKey(id)));
+    for (const key of [...this.#changedKeys, ...this.#unmanagedRefs.keys()]) {
       const ref = index.refs.get(key);
       const observed = snapshot.observations.get(key);
       const isUnmanaged =
         observed?.kind === "present" &&
         labelOf(observed.object, CONTROL_KEYS.partOf) !== snapshot.rules.applySetId &&
         results.get(key)?.kind !== "written";
-      put(this.#unmanaged, key, isUnmanaged ? ref : undefined);
+      put(this.#unmanagedRefs, key, isUnmanaged ? ref : undefined);
       if (ref === undefined && !snapshot.members.has(key)) this.#builder.forget(key);
     }
-    this.#touched.clear();
-    this.#blocking = findUnmanagedBlockers(plan, snapshot);
+    this.#changedKeys.clear();
+    this.#blockerRefs = findUnmanagedBlockers(plan, snapshot);
     // Requeue for a new watch: the object may change before the watch starts, and no event would
     // report that.
-    if (this.#watchedByName().some(({ id }) => !watched.has(objectKey(id)))) {
+    if (this.#watchedByName().some(({ id }) => !watchedKeys.has(objectKey(id)))) {
       this.#parts.queue.requestPass();
     }
   }
 
   #watchedByName(): readonly ObjectRef[] {
-    return [...this.#unmanaged.values(), ...this.#blocking];
+    return [...this.#unmanagedRefs.values(), ...this.#blockerRefs];
   }
 
   async #observe(
@@ -208,26 +208,26 @@ export class PlannerState {
     const { desired, unknownKinds } = active;
     const observed = await cache.observe(desired, {
       unknownKinds,
-      unmanaged: this.#watchedByName(),
+      watchByName: this.#watchedByName(),
       mayWrite: options.mayWrite,
     });
     const nowMs = ports.clock.now();
-    const { writing = [] } = options;
-    this.#builder.begin(observed, nowMs);
-    this.#add(this.#queries.takeLateResults(), [...requests.heldKeys, ...writing]);
+    const { slowWriteKeys = [] } = options;
+    this.#builder.beginPass(observed, nowMs);
+    this.#addResults(this.#queries.takeLateResults(), [...requests.heldKeys, ...slowWriteKeys]);
     if (desired.revision !== this.#revision) {
       this.#revision = desired.revision;
       this.#builder.forgetOtherStacks();
       otherStacks.invalidate();
     }
     const { content, live } = await state.read();
-    const { changed, ...cluster } = observed;
+    const { changedKeys, ...clusterState } = observed;
     // A slow create of an object that has left Git may produce a member that no watch shows yet.
-    const pendingCreates = writing.filter(
+    const pendingCreates = slowWriteKeys.filter(
       (key) => !observed.index.refs.has(key) && !observed.members.has(key),
     );
     return {
-      ...cluster,
+      ...clusterState,
       ...this.#builder.parts,
       listFailed: new Map([
         ...observed.listFailed,
@@ -240,18 +240,18 @@ export class PlannerState {
       digest: ports.digest,
       memos: cache.memos,
       desired,
-      unparsed: active.leftOut.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
-      podUsers: this.#podUsers.read(cache.watches, changed.size > 0, nowMs),
+      unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
+      podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
       otherStacks: otherStacks.describe(cache.orphans),
-      stackWaits: this.#parts.dependencies.begin(desired),
+      stackWaits: this.#parts.dependencies.beginPass(desired),
       confirmedPrune: active.confirmsPrune
         ? desired.revision
         : await this.#checkConfirmation(content.confirmedPrune),
       hooks: { state: content.hooks, retry: live && annotationOf(live, RETRY_KEY) },
-      hasReceipt: this.receipts.open(
-        this.#parts.source.inputs.keySecret ?? observed.sources?.keys?.digest(NO_CONTENT),
+      hasReceipt: this.receipts.createCheck(
+        this.#parts.source.inputs.receiptSecret ?? observed.sources?.keys?.digest(NO_CONTENT),
       ),
       external: this.external.read(),
     };
@@ -262,33 +262,34 @@ export class PlannerState {
    * @returns `commit`.
    */
   async #checkConfirmation(commit: string): Promise<string> {
-    const isNew = !["", this.#revision, this.#seenConfirmation].includes(commit);
-    this.#seenConfirmation = commit;
+    const isNew = !["", this.#revision, this.#lastConfirmedCommit].includes(commit);
+    this.#lastConfirmedCommit = commit;
     if (isNew) await this.#parts.source.fetch();
     return commit;
   }
 
-  #add(queryResults: readonly QueryResult[], slow: readonly ObjectKey[]): void {
+  #addResults(queryResults: readonly QueryResult[], slowKeys: readonly ObjectKey[]): void {
     const { cache } = this.#parts;
     const nowMs = this.#setup.ports.clock.now();
     for (const result of queryResults) {
       this.#builder.add(result, nowMs);
-      if (result.type === "source") cache.noteReferenceRead(result.object, result.value);
+      if (result.type === "source") cache.recordReferenceRead(result.object, result.value);
       if (result.type === "object" && result.value.kind === "absent") {
-        cache.noteAbsent(result.object);
+        cache.recordAbsence(result.object);
       }
-      if (result.type === "manifest-at") this.#generated.noteEarlier(result.key, result.value);
+      if (result.type === "manifest-at")
+        this.#generatedValues.addEarlierManifest(result.key, result.value);
     }
-    for (const key of slow) {
-      this.#builder.hold(key);
-      cache.noteReferenceRead(key, undefined);
+    for (const key of slowKeys) {
+      this.#builder.markSlow(key);
+      cache.recordReferenceRead(key, undefined);
     }
   }
 
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
-    const changed = this.#builder.takeChanged();
-    const input = this.#generated.withLiveValues(snapshot, changed);
-    for (const key of changed) this.#touched.add(key);
+    const changed = this.#builder.takeChangedKeys();
+    const input = this.#generatedValues.withLiveValues(snapshot, changed);
+    for (const key of changed) this.#changedKeys.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;
     const steps = this.#parts.planner.planInSteps(input, isFull ? "all" : changed);

@@ -21,7 +21,7 @@ export async function listPodsAndControllers(
     // List controllers first, so that a pod that is created in between appears in the pod list.
     const controllers = await Promise.all(
       POD_CONTROLLERS.map(async (kind) =>
-        cluster.list({ ...selection, ...kind }).catch(ifForbidden),
+        cluster.list({ ...selection, ...kind }).catch(emptyIfForbidden),
       ),
     );
     return [...(await cluster.list(selection)), ...controllers.flat()];
@@ -31,7 +31,7 @@ export async function listPodsAndControllers(
   }
 }
 
-function ifForbidden(error: unknown): readonly JsonObject[] {
+function emptyIfForbidden(error: unknown): readonly JsonObject[] {
   if (error instanceof ClusterError && error.code === "forbidden") return [];
   throw error;
 }
@@ -41,15 +41,15 @@ function ifForbidden(error: unknown): readonly JsonObject[] {
  * in every pass.
  */
 export class PodUsers {
-  #held = new Map<ObjectKey, { readonly user: PodUser; readonly listedAtMs: number }>();
+  #blockers = new Map<ObjectKey, { readonly user: PodUser; readonly listedAtMs: number }>();
 
-  note({ orphans }: Plan, nowMs: number): void {
-    const before = this.#held;
-    this.#held = new Map();
+  update({ orphans }: Plan, nowMs: number): void {
+    const previous = this.#blockers;
+    this.#blockers = new Map();
     for (const { ref, user } of orphans) {
       if (user === undefined) continue;
       const key = objectKey(ref.id);
-      this.#held.set(key, { user, listedAtMs: before.get(key)?.listedAtMs ?? nowMs });
+      this.#blockers.set(key, { user, listedAtMs: previous.get(key)?.listedAtMs ?? nowMs });
     }
   }
 
@@ -58,16 +58,16 @@ export class PodUsers {
    * until the pod stops. Any other entry expires after a short time, or when the stack changes.
    */
   read(watches: Watches, hasStackChanged: boolean, nowMs: number): ReadonlyMap<ObjectKey, PodUser> {
-    for (const [key, { user, listedAtMs }] of this.#held) {
+    for (const [key, { user, listedAtMs }] of this.#blockers) {
       const { kind, namespace } = scopeOfKey(user.key);
       const watch = kind === "Pod" ? watches.stateOf(podSelection(kind, namespace)) : undefined;
       const isCurrent =
         watch?.kind === "synced"
           ? isRunning(watch.objects.get(user.key), user.uid)
           : !hasStackChanged && nowMs - listedAtMs < POD_USE_RECHECK_MS;
-      if (!isCurrent) this.#held.delete(key);
+      if (!isCurrent) this.#blockers.delete(key);
     }
-    return new Map([...this.#held].map(([key, { user }]) => [key, user]));
+    return new Map([...this.#blockers].map(([key, { user }]) => [key, user]));
   }
 }
 

@@ -21,7 +21,7 @@ import { searchDependents } from "./dependents.ts";
 const SINGLE_READS_MAX = 16;
 
 /** How long the longer time-out lasts that an object gets after a slow read. */
-const EXTENSION_MS = 120_000;
+const EXTENDED_WAIT_TTL_MS = 120_000;
 
 /**
  * How long a pass waits for Git. It is longer than for the API server, because earlier commits must
@@ -30,8 +30,8 @@ const EXTENSION_MS = 120_000;
 const GIT_WAIT_MS = 10_000;
 
 export interface QueryParts {
-  readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlier">;
-  readonly state: Pick<StateStore, "memberSets" | "current">;
+  readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlierManifests">;
+  readonly state: Pick<StateStore, "applySetIds" | "current">;
   readonly otherStacks: Pick<OtherStacks, "refresh">;
   readonly requests: SlowRequests;
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
@@ -42,7 +42,7 @@ export class QueryRunner {
   readonly #setup: StackSetup;
   readonly #parts: QueryParts;
   readonly #lateResults: QueryResult[] = [];
-  readonly #extensions = new Map<
+  readonly #extendedWaits = new Map<
     ObjectKey,
     { readonly waitMs: number; readonly untilMs: number }
   >();
@@ -55,8 +55,8 @@ export class QueryRunner {
   /** Returns the results that arrived after their pass had continued without them. */
   takeLateResults(): readonly QueryResult[] {
     const nowMs = this.#setup.ports.clock.now();
-    for (const [key, { untilMs }] of this.#extensions) {
-      if (untilMs < nowMs) this.#extensions.delete(key);
+    for (const [key, { untilMs }] of this.#extendedWaits) {
+      if (untilMs < nowMs) this.#extendedWaits.delete(key);
     }
     return this.#lateResults.splice(0);
   }
@@ -67,34 +67,36 @@ export class QueryRunner {
   ): Promise<{ readonly results: readonly QueryResult[]; readonly slow: readonly ObjectKey[] }> {
     const reads = ofType(queries, "object");
     const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
-    const singles = [
+    const singleQueries = [
       ...(isBatch ? [] : reads),
       ...ofType(queries, "at-version", "source", "rollout", "pods", "warning", "dry-run", "probe"),
     ];
-    const slow: ObjectKey[] = [];
-    const held = new Set(this.#parts.requests.heldKeys);
-    const earlier = ofType(queries, "manifest-at");
-    const unreachable = earlier.filter(({ ref }) => held.has(objectKey(ref.id))).map(asUnreachable);
+    const slowKeys: ObjectKey[] = [];
+    const heldKeys = new Set(this.#parts.requests.heldKeys);
+    const manifestQueries = ofType(queries, "manifest-at");
+    const unreachableResults = manifestQueries
+      .filter(({ ref }) => heldKeys.has(objectKey(ref.id)))
+      .map(asUnreachable);
     const lists = new OwnedLists(this.#setup.ports.cluster);
     const runOne = async (query: ClusterQuery): Promise<QueryResult | undefined> => {
       const key = objectKey(query.ref.id);
-      const result = held.has(key) ? undefined : await this.#queryCluster(query, lists);
-      if (result === undefined) slow.push(key);
+      const result = heldKeys.has(key) ? undefined : await this.#queryCluster(query, lists);
+      if (result === undefined) slowKeys.push(key);
       return result;
     };
     const results = await Promise.all([
       this.#readMany(isBatch ? reads : [], runOne),
-      mapConcurrently(singles, this.#setup.concurrency, runOne),
-      this.#queryGitWithTimeout(
-        earlier.filter(({ ref }) => !held.has(objectKey(ref.id))),
-        slow,
+      mapConcurrently(singleQueries, this.#setup.concurrency, runOne),
+      this.#queryGitBatch(
+        manifestQueries.filter(({ ref }) => !heldKeys.has(objectKey(ref.id))),
+        slowKeys,
       ),
-      this.#queryOtherStacks(ofType(queries, "other-stacks"), slow),
-      this.#queryDependents(ofType(queries, "dependents"), slow),
+      this.#queryOtherStacks(ofType(queries, "other-stacks"), slowKeys),
+      this.#queryDependents(ofType(queries, "dependents"), slowKeys),
     ]);
     return {
-      results: [...unreachable, ...results.flat()].filter((each) => each !== undefined),
-      slow,
+      results: [...unreachableResults, ...results.flat()].filter((each) => each !== undefined),
+      slow: slowKeys,
     };
   }
 
@@ -103,7 +105,7 @@ export class QueryRunner {
     const key = objectKey(query.ref.id);
     return this.#parts.requests.run({
       keys: [key],
-      waitMs: this.#extensions.get(key)?.waitMs,
+      waitMs: this.#extendedWaits.get(key)?.waitMs,
       send: async () =>
         queryCluster(query, ports, {
           paths: rules.versionPaths,
@@ -111,7 +113,7 @@ export class QueryRunner {
           lists,
           managers: [rules.manager, ...rules.renamedFrom],
         }),
-      onLate: (result, durationMs) => {
+      onLateResult: (result, durationMs) => {
         // Discard a late successful read, because only a read in the current pass may open a gate.
         // The next pass repeats it and waits longer.
         if (isSuccessfulRead(result)) this.#extendWait(key, durationMs);
@@ -125,18 +127,18 @@ export class QueryRunner {
     runOne: (query: ClusterQuery) => Promise<QueryResult | undefined>,
   ): Promise<readonly QueryResult[]> {
     const refs = queries.map(({ ref }) => ref);
-    const observed = await this.#setup.ports.cluster.readMany(refs, async (ref) => {
+    const observations = await this.#setup.ports.cluster.readMany(refs, async (ref) => {
       const result = await runOne({ type: "object", ref });
       return result?.type === "object" ? result.value : { kind: "unreadable", reason: SLOW_REASON };
     });
-    return [...observed].map(([object, value]) => ({ type: "object", object, value }));
+    return [...observations].map(([object, value]) => ({ type: "object", object, value }));
   }
 
-  async #queryGitWithTimeout(
+  async #queryGitBatch(
     queries: readonly QueryOf<"manifest-at">[],
-    slow: ObjectKey[],
+    slowKeys: ObjectKey[],
   ): Promise<readonly QueryResult[]> {
-    return this.#runBatch(queries, slow, {
+    return this.#runBatch(queries, slowKeys, {
       waitMs: GIT_WAIT_MS,
       send: async () => this.#queryGit(queries),
       keepsLateResult: () => true,
@@ -150,10 +152,11 @@ export class QueryRunner {
     await source.fetch();
     const results: QueryResult[] = [];
     for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
-      const wanted = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
-      const found = await source.readEarlier(commit, wanted);
-      for (const [object, digest] of wanted) {
-        const value = typeof found === "string" ? found : (found.get(object) ?? "lost");
+      const wantedDigests = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
+      const lookupResult = await source.readEarlierManifests(commit, wantedDigests);
+      for (const [object, digest] of wantedDigests) {
+        const value =
+          typeof lookupResult === "string" ? lookupResult : (lookupResult.get(object) ?? "lost");
         results.push({
           type: "manifest-at",
           object,
@@ -167,11 +170,11 @@ export class QueryRunner {
 
   async #queryOtherStacks(
     queries: readonly QueryOf<"other-stacks">[],
-    slow: ObjectKey[],
+    slowKeys: ObjectKey[],
   ): Promise<readonly QueryResult[]> {
     const { otherStacks, source } = this.#parts;
     const revision = source.desired?.revision;
-    return this.#runBatch(queries, slow, {
+    return this.#runBatch(queries, slowKeys, {
       waitMs: GIT_WAIT_MS,
       send: async () => {
         await otherStacks.refresh();
@@ -184,16 +187,16 @@ export class QueryRunner {
 
   async #queryDependents(
     queries: readonly QueryOf<"dependents">[],
-    slow: ObjectKey[],
+    slowKeys: ObjectKey[],
   ): Promise<readonly QueryResult[]> {
-    return this.#runBatch(queries, slow, {
+    return this.#runBatch(queries, slowKeys, {
       send: async () => {
-        const found = await searchDependents(
+        const lookupResult = await searchDependents(
           this.#setup,
           this.#parts.state,
           queries.map(({ ref }) => ref.id),
         );
-        return [...found].map(([object, value]) => ({ type: "dependents", object, value }));
+        return [...lookupResult].map(([object, value]) => ({ type: "dependents", object, value }));
       },
       // A late result may close the gate, but not open it.
       keepsLateResult: (result) =>
@@ -207,7 +210,7 @@ export class QueryRunner {
    */
   async #runBatch(
     queries: readonly Query[],
-    slow: ObjectKey[],
+    slowKeys: ObjectKey[],
     request: {
       readonly waitMs?: number;
       readonly send: () => Promise<readonly QueryResult[]>;
@@ -219,22 +222,22 @@ export class QueryRunner {
     if (first === undefined) return [];
     const results = await this.#parts.requests.run({
       keys,
-      waitMs: request.waitMs ?? this.#extensions.get(first)?.waitMs,
+      waitMs: request.waitMs ?? this.#extendedWaits.get(first)?.waitMs,
       send: request.send,
-      onLate: (late, durationMs) => {
-        for (const result of late) {
+      onLateResult: (lateResults, durationMs) => {
+        for (const result of lateResults) {
           if (request.keepsLateResult(result)) this.#lateResults.push(result);
           else this.#extendWait(result.object, durationMs);
         }
       },
     });
-    if (results === undefined) for (const key of keys) slow.push(key);
+    if (results === undefined) for (const key of keys) slowKeys.push(key);
     return results ?? [];
   }
 
   #extendWait(key: ObjectKey, durationMs: number): void {
-    const untilMs = this.#setup.ports.clock.now() + EXTENSION_MS;
-    this.#extensions.set(key, { waitMs: 2 * durationMs, untilMs });
+    const untilMs = this.#setup.ports.clock.now() + EXTENDED_WAIT_TTL_MS;
+    this.#extendedWaits.set(key, { waitMs: 2 * durationMs, untilMs });
   }
 }
 
@@ -267,10 +270,10 @@ async function mapConcurrently<Item, Result>(
   map: (item: Item) => Promise<Result>,
 ): Promise<readonly Result[]> {
   const results: Result[] = [];
-  const next = items.values();
+  const iterator = items.values();
   await Promise.all(
     items.slice(0, concurrency).map(async () => {
-      for (const item of next) results.push(await map(item));
+      for (const item of iterator) results.push(await map(item));
     }),
   );
   return results;

@@ -22,13 +22,13 @@ import { HistoryStore } from "./history-store.ts";
  * How long a rejected dry run is cached. Its cause, such as a policy, can go away without a watch
  * event.
  */
-const REJECTED_MS = 60_000;
+const REJECTION_TTL_MS = 60_000;
 
 /** How long the warning Events of a stalled object are cached. */
-const WARNING_MS = 300_000;
+const WARNING_TTL_MS = 300_000;
 
 /** How long to wait before trying an unreadable commit again. */
-const MISSING_MS = { lost: 60_000, unreachable: 5_000 } as const;
+const COMMIT_RETRY_MS = { lost: 60_000, unreachable: 5_000 } as const;
 
 type KeyedParts = Pick<
   Snapshot,
@@ -37,7 +37,7 @@ type KeyedParts = Pick<
   | "freshlyRead"
   | "stackChecks"
   | "dependents"
-  | "earlier"
+  | "earlierManifests"
   | "dryRuns"
   | "probes"
   | "versions"
@@ -51,18 +51,18 @@ type KeyedParts = Pick<
  * which objects changed.
  */
 export class SnapshotBuilder {
-  #changed = new Set<ObjectKey>();
+  #changedKeys = new Set<ObjectKey>();
   readonly #markChanged = (key: ObjectKey): void => {
-    this.#changed.add(key);
+    this.#changedKeys.add(key);
   };
   readonly history = new HistoryStore(this.#markChanged);
-  readonly #earlier = new QueryResults<EarlierManifest>(this.#markChanged);
+  readonly #earlierManifests = new QueryResults<EarlierManifest>(this.#markChanged);
   readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
   readonly #probes = new QueryResults<ProbeResult>(this.#markChanged);
   readonly #versions = new QueryResults<Observation>(this.#markChanged);
   readonly #warnings = new QueryResults<string>(this.#markChanged);
   readonly #allResults = [
-    this.#earlier,
+    this.#earlierManifests,
     this.#dryRuns,
     this.#probes,
     this.#versions,
@@ -70,23 +70,23 @@ export class SnapshotBuilder {
   ];
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
   readonly #pods = new Map<string, ListedPods>();
-  readonly #checked = new Map<ObjectKey, StackCheck>();
+  readonly #stackChecks = new Map<ObjectKey, StackCheck>();
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
-  readonly #fresh = new Set<ObjectKey>();
+  readonly #freshlyRead = new Set<ObjectKey>();
   /** Objects with a slow request. */
-  readonly #held = new Set<ObjectKey>();
+  readonly #slowKeys = new Set<ObjectKey>();
   /** Objects whose cached entry is overridden for this pass only. */
-  readonly #overlaid = new Set<ObjectKey>();
+  readonly #overriddenKeys = new Set<ObjectKey>();
 
   get parts(): KeyedParts {
     return {
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,
-      freshlyRead: this.#fresh,
-      stackChecks: this.#checked,
+      freshlyRead: this.#freshlyRead,
+      stackChecks: this.#stackChecks,
       dependents: this.#dependents,
-      earlier: this.#earlier.values,
+      earlierManifests: this.#earlierManifests.values,
       dryRuns: this.#dryRuns.values,
       probes: this.#probes.values,
       versions: this.#versions.values,
@@ -96,45 +96,51 @@ export class SnapshotBuilder {
     };
   }
 
-  get held(): ReadonlySet<ObjectKey> {
-    return this.#held;
+  get slowKeys(): ReadonlySet<ObjectKey> {
+    return this.#slowKeys;
   }
 
   /**
    * Starts a pass, so that earlier reads no longer count as fresh. An object with a slow request
    * keeps its dry runs, so that it makes progress even if each one is slow.
    */
-  begin(observed: ObservedState, nowMs: number): void {
-    for (const results of this.#allResults) results.expire(nowMs, this.#held);
-    for (const key of [...this.#overlaid, ...observed.changed]) {
+  beginPass(observed: ObservedState, nowMs: number): void {
+    for (const results of this.#allResults) results.expire(nowMs, this.#slowKeys);
+    for (const key of [...this.#overriddenKeys, ...observed.changedKeys]) {
       put(this.#observations, key, observed.observations.get(key));
       put(this.#rolloutStatuses, key, observed.rollouts.get(key));
-      const checked = this.#checked.get(key);
-      if (checked?.isFromThisPass === true) {
-        this.#checked.set(key, { ...checked, isFromThisPass: false });
+      const stackCheck = this.#stackChecks.get(key);
+      if (stackCheck?.isFromThisPass === true) {
+        this.#stackChecks.set(key, { ...stackCheck, isFromThisPass: false });
       }
-      this.#changed.add(key);
+      this.#changedKeys.add(key);
     }
-    for (const each of [this.#overlaid, this.#fresh, this.#held, this.#dependents, this.#pods]) {
+    for (const each of [
+      this.#overriddenKeys,
+      this.#freshlyRead,
+      this.#slowKeys,
+      this.#dependents,
+      this.#pods,
+    ]) {
       each.clear();
     }
   }
 
-  takeChanged(): Set<ObjectKey> {
-    const changed = this.#changed;
-    this.#changed = new Set();
+  takeChangedKeys(): Set<ObjectKey> {
+    const changed = this.#changedKeys;
+    this.#changedKeys = new Set();
     return changed;
   }
 
   /**
    * Marks an object with a slow request as unreadable, so that it is not written and opens no gate.
    */
-  hold(key: ObjectKey): void {
-    this.#held.add(key);
+  markSlow(key: ObjectKey): void {
+    this.#slowKeys.add(key);
     this.#observations.set(key, { kind: "unreadable", reason: SLOW_REASON });
     this.#rolloutStatuses.delete(key);
-    this.#fresh.add(key);
-    this.#overlay(key);
+    this.#freshlyRead.add(key);
+    this.#markOverridden(key);
   }
 
   add(result: QueryResult, nowMs: number): void {
@@ -146,7 +152,7 @@ export class SnapshotBuilder {
         this.#dependents.set(object, result.value);
         break;
       case "other-stacks":
-        this.#checked.set(object, { atMs: nowMs, isFromThisPass: true });
+        this.#stackChecks.set(object, { atMs: nowMs, isFromThisPass: true });
         break;
       case "pods":
         this.#pods.set(result.key, result.value);
@@ -154,28 +160,31 @@ export class SnapshotBuilder {
       case "source":
         break;
       case "warning":
-        return this.#warnings.set(result, nowMs + WARNING_MS);
+        return this.#warnings.set(result, nowMs + WARNING_TTL_MS);
       case "at-version":
         return this.#versions.set(result, result.value.kind === "unreadable" ? 0 : Infinity);
       case "dry-run":
-        return this.#dryRuns.set(result, isCacheableRejection(result) ? nowMs + REJECTED_MS : 0);
+        return this.#dryRuns.set(
+          result,
+          isCacheableRejection(result) ? nowMs + REJECTION_TTL_MS : 0,
+        );
       case "probe":
         return this.#probes.set(result, isCacheableProbe(result) ? Infinity : 0);
       case "manifest-at":
-        return this.#earlier.set(
+        return this.#earlierManifests.set(
           result,
-          typeof result.value === "string" ? nowMs + MISSING_MS[result.value] : Infinity,
+          typeof result.value === "string" ? nowMs + COMMIT_RETRY_MS[result.value] : Infinity,
         );
     }
-    this.#overlay(object);
+    this.#markOverridden(object);
   }
 
   #addRead({ object, value, rollout }: Extract<QueryResult, { type: "object" }>): void {
-    if (this.#held.has(object)) return;
+    if (this.#slowKeys.has(object)) return;
     this.#observations.set(object, value);
     if (rollout !== undefined) this.#rolloutStatuses.set(object, rollout);
-    this.#fresh.add(object);
-    this.#overlay(object);
+    this.#freshlyRead.add(object);
+    this.#markOverridden(object);
   }
 
   /** Keeps the dry runs of drift that is not reverted. They are valid until the object changes. */
@@ -185,17 +194,17 @@ export class SnapshotBuilder {
 
   /** Discards the checks of other stacks, which must be repeated after each commit. */
   forgetOtherStacks(): void {
-    for (const key of this.#checked.keys()) this.#changed.add(key);
-    this.#checked.clear();
+    for (const key of this.#stackChecks.keys()) this.#changedKeys.add(key);
+    this.#stackChecks.clear();
   }
 
   forget(object: ObjectKey): void {
     for (const results of this.#allResults) results.forget(object);
   }
 
-  #overlay(key: ObjectKey): void {
-    this.#overlaid.add(key);
-    this.#changed.add(key);
+  #markOverridden(key: ObjectKey): void {
+    this.#overriddenKeys.add(key);
+    this.#changedKeys.add(key);
   }
 }
 
@@ -244,14 +253,14 @@ class QueryResults<Value> {
 
   /** Stores a result. @param untilMs When it expires; 0 keeps it for this pass only. */
   set({ object, key, value }: KeyedResult<Value>, untilMs: number): void {
-    const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
-    this.#byObject.set(object, others.concat(key));
+    const otherKeys = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
+    this.#byObject.set(object, otherKeys.concat(key));
     this.#values.set(key, value);
     put(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
     // The running pass may still need the results above the limit, so they expire only after it.
-    const permanent = others.filter((each) => !this.#expiring.has(each));
-    for (const old of permanent.slice(0, -PER_OBJECT_MAX)) {
-      this.#expiring.set(old, { object, untilMs: 0 });
+    const permanentKeys = otherKeys.filter((each) => !this.#expiring.has(each));
+    for (const oldKey of permanentKeys.slice(0, -PER_OBJECT_MAX)) {
+      this.#expiring.set(oldKey, { object, untilMs: 0 });
     }
     this.#onChange(object);
   }
@@ -264,9 +273,9 @@ class QueryResults<Value> {
     }
   }
 
-  expire(nowMs: number, except: ReadonlySet<ObjectKey>): void {
+  expire(nowMs: number, exemptKeys: ReadonlySet<ObjectKey>): void {
     for (const [key, { object, untilMs }] of this.#expiring) {
-      if (untilMs <= nowMs && !except.has(object)) this.#delete(object, key);
+      if (untilMs <= nowMs && !exemptKeys.has(object)) this.#delete(object, key);
     }
   }
 
@@ -275,8 +284,8 @@ class QueryResults<Value> {
   }
 
   #delete(object: ObjectKey, key: string): void {
-    const others = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
-    put(this.#byObject, object, others.length === 0 ? undefined : others);
+    const otherKeys = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
+    put(this.#byObject, object, otherKeys.length === 0 ? undefined : otherKeys);
     this.#values.delete(key);
     this.#expiring.delete(key);
     this.#onChange(object);

@@ -35,12 +35,12 @@ type Edits = NonNullable<ReturnType<NonNullable<WatchState["edits"]>["get"]>>;
 export class FallbackWatch implements ResourceWatch {
   readonly selection: Selection;
   readonly #options: FallbackOptions;
-  #clusterWide: ResourceWatch | undefined;
+  #clusterWideWatch: ResourceWatch | undefined;
   /** The fallback watches, keyed by namespace or object name. */
   readonly #parts = new Map<string, ResourceWatch>();
-  readonly #skipped = new Map<string, WatchState>();
+  readonly #skippedParts = new Map<string, WatchState>();
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  readonly #gone = new Map<ObjectKey, JsonObject>();
+  readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
   readonly #edits = new Map<ObjectKey, Edits>();
   /**
    * The least healthy state among the parts. `undefined` while the cluster-wide watch is in use.
@@ -51,7 +51,7 @@ export class FallbackWatch implements ResourceWatch {
   constructor(selection: Selection, options: FallbackOptions) {
     this.selection = selection;
     this.#options = options;
-    if (options.mayWatchAll) this.#clusterWide = this.#watch(selection);
+    if (options.mayWatchAll) this.#clusterWideWatch = this.#watch(selection);
     this.#update();
   }
 
@@ -62,8 +62,8 @@ export class FallbackWatch implements ResourceWatch {
 
   state(): WatchState {
     const version = this.#version;
-    if (this.#worstState === undefined && this.#clusterWide !== undefined) {
-      return { ...this.#clusterWide.state(), version };
+    if (this.#worstState === undefined && this.#clusterWideWatch !== undefined) {
+      return { ...this.#clusterWideWatch.state(), version };
     }
     return {
       kind: "synced",
@@ -71,7 +71,7 @@ export class FallbackWatch implements ResourceWatch {
       changedAtMs: 0,
       ...this.#worstState,
       objects: this.#objects,
-      gone: this.#gone,
+      deletedJobs: this.#deletedJobs,
       edits: this.#edits,
       version,
       resourceVersion: "",
@@ -86,20 +86,20 @@ export class FallbackWatch implements ResourceWatch {
   rescope(): void {
     if (
       this.#worstState !== undefined ||
-      this.#clusterWide === undefined ||
-      isForbidden(this.#clusterWide.state())
+      this.#clusterWideWatch === undefined ||
+      isForbidden(this.#clusterWideWatch.state())
     ) {
-      this.#changed(undefined);
+      this.#handleChange(undefined);
     }
   }
 
   relist(): void {
-    this.#skipped.clear();
-    for (const watch of [this.#clusterWide, ...this.#parts.values()]) watch?.relist();
+    this.#skippedParts.clear();
+    for (const watch of [this.#clusterWideWatch, ...this.#parts.values()]) watch?.relist();
   }
 
   stop(): void {
-    for (const watch of [this.#clusterWide, ...this.#parts.values()]) watch?.stop();
+    for (const watch of [this.#clusterWideWatch, ...this.#parts.values()]) watch?.stop();
   }
 
   readonly #resourceVersionAt = (id: ObjectId): string =>
@@ -107,74 +107,80 @@ export class FallbackWatch implements ResourceWatch {
 
   #watch(selection: Selection): ResourceWatch {
     const watch = this.#options.cluster.watch(selection, (key) => {
-      if (key !== undefined && watch !== this.#clusterWide) this.#copy(key, watch.state());
-      this.#changed(key);
+      if (key !== undefined && watch !== this.#clusterWideWatch) this.#copy(key, watch.state());
+      this.#handleChange(key);
     });
     return watch;
   }
 
-  #changed(key: ObjectKey | undefined): void {
+  #handleChange(key: ObjectKey | undefined): void {
     if (key === undefined) this.#update();
     this.#version += 1;
     this.#options.onChange(key);
   }
 
   #update(): void {
-    const isSplit = this.#clusterWide === undefined || isForbidden(this.#clusterWide.state());
-    this.#watchParts(isSplit ? this.#options.findParts() : []);
+    const needsFallback =
+      this.#clusterWideWatch === undefined || isForbidden(this.#clusterWideWatch.state());
+    this.#watchParts(needsFallback ? this.#options.findParts() : []);
     if (this.#parts.size === 0 && this.#options.mayWatchAll) {
-      this.#clusterWide ??= this.#watch(this.selection);
+      this.#clusterWideWatch ??= this.#watch(this.selection);
     }
     const states = [...this.#parts.values()].map((watch) => watch.state());
     this.#worstState =
       states.find(({ kind }) => kind === "syncing") ??
       states.find(({ kind }) => kind !== "synced") ??
       states[0];
-    if (this.#clusterWide === undefined) this.#worstState ??= [...this.#skipped.values()][0];
-    for (const map of [this.#objects, this.#gone, this.#edits]) map.clear();
+    if (this.#clusterWideWatch === undefined)
+      this.#worstState ??= [...this.#skippedParts.values()][0];
+    for (const map of [this.#objects, this.#deletedJobs, this.#edits]) map.clear();
     for (const state of states) {
-      for (const key of [...state.objects.keys(), ...state.gone.keys()]) this.#copy(key, state);
+      for (const key of [...state.objects.keys(), ...state.deletedJobs.keys()])
+        this.#copy(key, state);
     }
     if (!this.isPartial) return;
     // Stop the cluster-wide watch, whose retries would fill the audit log with denied requests.
-    this.#clusterWide?.stop();
-    this.#clusterWide = undefined;
+    this.#clusterWideWatch?.stop();
+    this.#clusterWideWatch = undefined;
   }
 
   #watchParts(parts: readonly WatchPart[]): void {
-    const unwanted = new Set(this.#parts.keys());
+    const keysToStop = new Set(this.#parts.keys());
     for (const { selection, isRequired } of parts) {
       const key = partKey(selection);
-      if (!isRequired && this.#skipped.has(key)) continue;
+      if (!isRequired && this.#skippedParts.has(key)) continue;
       const watch = this.#parts.get(key) ?? this.#watch(selection);
       this.#parts.set(key, watch);
       const state = watch.state();
       if (isRequired || !isForbidden(state) || state.objects.size > 0) {
-        unwanted.delete(key);
-        this.#skipped.delete(key);
+        keysToStop.delete(key);
+        this.#skippedParts.delete(key);
       } else {
-        unwanted.add(key);
-        this.#skipped.set(key, state);
+        keysToStop.add(key);
+        this.#skippedParts.set(key, state);
       }
     }
-    for (const key of unwanted) {
+    for (const key of keysToStop) {
       this.#parts.get(key)?.stop();
       this.#parts.delete(key);
     }
   }
 
-  #copy(key: ObjectKey, from: WatchState): void {
-    put(this.#objects, key, from.objects.get(key));
-    put(this.#edits, key, from.edits?.get(key));
-    put(this.#gone, key, from.gone.get(key));
-    const [oldest] = this.#gone.keys();
-    if (oldest !== undefined && this.#gone.size > GONE_PER_PART_MAX * this.#parts.size) {
-      this.#gone.delete(oldest);
+  #copy(key: ObjectKey, partState: WatchState): void {
+    put(this.#objects, key, partState.objects.get(key));
+    put(this.#edits, key, partState.edits?.get(key));
+    put(this.#deletedJobs, key, partState.deletedJobs.get(key));
+    const [oldest] = this.#deletedJobs.keys();
+    if (
+      oldest !== undefined &&
+      this.#deletedJobs.size > DELETED_JOBS_PER_PART_MAX * this.#parts.size
+    ) {
+      this.#deletedJobs.delete(oldest);
     }
   }
 }
 
-const GONE_PER_PART_MAX = 100;
+const DELETED_JOBS_PER_PART_MAX = 100;
 
 export function isForbidden({ kind, code }: WatchState): boolean {
   return kind === "unreadable" && code === "forbidden";

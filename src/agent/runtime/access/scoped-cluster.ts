@@ -39,12 +39,12 @@ export class ScopedCluster implements ClusterPort {
   readonly #likelyNamespaces: readonly string[];
   #recordedNamespaces: readonly string[] = [];
   /** For each kind in Git, its namespaces. A cluster-scoped kind has the empty namespace. */
-  #inGit = new Map<string, Set<string>>();
+  #gitNamespacesByKind = new Map<string, Set<string>>();
   /**
    * Cluster-scoped objects by kind and name. The value says whether the object is still in Git; the
    * others stay here so that they can be pruned.
    */
-  readonly #names = new Map<string, Map<string, boolean>>();
+  readonly #clusterScopedNames = new Map<string, Map<string, boolean>>();
   readonly #isNamespaced = new Map<string, boolean>();
   readonly #watches = new Set<ResourceWatch>();
 
@@ -56,18 +56,21 @@ export class ScopedCluster implements ClusterPort {
 
   /** Sets the objects of the active revision. */
   setDesired(refs: Iterable<ObjectRef>): void {
-    this.#inGit = new Map();
-    for (const names of this.#names.values()) {
+    this.#gitNamespacesByKind = new Map();
+    for (const names of this.#clusterScopedNames.values()) {
       if (names.size > NAMES_MAX) names.clear();
       for (const name of names.keys()) names.set(name, false);
     }
     for (const { id } of refs) {
       const kind = kindKey(id);
-      this.#inGit.set(kind, (this.#inGit.get(kind) ?? new Set<string>()).add(id.namespace));
+      this.#gitNamespacesByKind.set(
+        kind,
+        (this.#gitNamespacesByKind.get(kind) ?? new Set<string>()).add(id.namespace),
+      );
       if (id.namespace === "") {
-        this.#names.set(
+        this.#clusterScopedNames.set(
           kind,
-          (this.#names.get(kind) ?? new Map<string, boolean>()).set(id.name, true),
+          (this.#clusterScopedNames.get(kind) ?? new Map<string, boolean>()).set(id.name, true),
         );
       }
     }
@@ -75,7 +78,7 @@ export class ScopedCluster implements ClusterPort {
   }
 
   /** Sets the namespaces that the inventory records. */
-  setRecorded(namespaces: readonly string[]): void {
+  setRecordedNamespaces(namespaces: readonly string[]): void {
     if (namespaces.join() === this.#recordedNamespaces.join()) return;
     this.#recordedNamespaces = namespaces;
     this.#rescope();
@@ -87,7 +90,7 @@ export class ScopedCluster implements ClusterPort {
       const kind = kindKey(idOfSelection(watch.selection));
       const isNeeded =
         watch instanceof FallbackWatch
-          ? this.#inGit.has(kind)
+          ? this.#gitNamespacesByKind.has(kind)
           : kind === "Pod" || kind === "ReplicaSet.apps";
       return isNeeded && isForbidden(watch.state())
         ? { id: kind, code: "forbidden", message: watch.state().reason }
@@ -100,11 +103,11 @@ export class ScopedCluster implements ClusterPort {
    * to some namespaces.
    */
   findWarnings(): readonly Warning[] {
-    const partial = [...this.#watches].filter(
+    const partialWatches = [...this.#watches].filter(
       (watch) => watch instanceof FallbackWatch && watch.isPartial,
     );
-    if (partial.length === 0 || this.#policy.namespaces.length > 0) return [];
-    const kinds = [...new Set(partial.map(({ selection }) => selection.kind))]
+    if (partialWatches.length === 0 || this.#policy.namespaces.length > 0) return [];
+    const kinds = [...new Set(partialWatches.map(({ selection }) => selection.kind))]
       .toSorted()
       .join(", ");
     const what = `${kinds} cannot be listed cluster-wide, so orphans and dependents in other namespaces are not seen; if that is intended, set allow.namespaces`;
@@ -138,14 +141,15 @@ export class ScopedCluster implements ClusterPort {
     const reason = this.#denyRead(idOfSelection(selection));
     if (reason !== undefined) throw new ClusterError("forbidden", reason, { isPolicyDenial: true });
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
-    const { lists, denied } = await this.#listParts(selection, []);
-    const known = this.#knownNamespaces();
+    const { lists, denials } = await this.#listParts(selection, []);
+    const knownNamespaces = this.#knownNamespaces();
     // Callers treat a list as proof of absence, so it must succeed in every namespace that the
     // stack is known to use.
-    const fatal = denied.find(
-      ({ part }) => part.name !== "" || (part.namespace !== "" && known.has(part.namespace)),
+    const fatalDenial = denials.find(
+      ({ part }) =>
+        part.name !== "" || (part.namespace !== "" && knownNamespaces.has(part.namespace)),
     );
-    const denial = fatal ?? (lists.length === 0 ? denied[0] : undefined);
+    const denial = fatalDenial ?? (lists.length === 0 ? denials[0] : undefined);
     if (denial !== undefined) throw denial.error;
     return lists.flat();
   }
@@ -168,11 +172,11 @@ export class ScopedCluster implements ClusterPort {
    * A view whose `list` covers the same namespaces as the member watches. Generated roles grant a
    * kind only in the namespaces that contain it.
    */
-  readonly permitted: Pick<ClusterPort, "findKind" | "list"> = {
+  readonly permittedView: Pick<ClusterPort, "findKind" | "list"> = {
     findKind: async (kind) => this.findKind(kind),
     list: async (selection) => {
-      const { lists, denied } = await this.#listParts(selection, []);
-      if (lists.length === 0 && denied[0] !== undefined) throw denied[0].error;
+      const { lists, denials } = await this.#listParts(selection, []);
+      if (lists.length === 0 && denials[0] !== undefined) throw denials[0].error;
       return lists.flat();
     },
   };
@@ -193,20 +197,20 @@ export class ScopedCluster implements ClusterPort {
     read?: ClusterPort["read"],
   ): Promise<ReadonlyMap<ObjectKey, Observation>> {
     const denied = new Map<ObjectKey, Observation>();
-    const allowed: ObjectRef[] = [];
+    const allowedRefs: ObjectRef[] = [];
     for (const ref of refs) {
       const reason = this.#denyRead(ref.id);
-      if (reason === undefined) allowed.push(ref);
+      if (reason === undefined) allowedRefs.push(ref);
       else denied.set(objectKey(ref.id), { kind: "unreadable", reason, isPolicyDenial: true });
     }
-    const observed = await this.#cluster.readMany(allowed, read);
-    return denied.size === 0 ? observed : new Map([...observed, ...denied]);
+    const observations = await this.#cluster.readMany(allowedRefs, read);
+    return denied.size === 0 ? observations : new Map([...observations, ...denied]);
   }
 
   findKind: ClusterPort["findKind"] = async (kind) => {
-    const served = await this.#cluster.findKind(kind);
-    if (served !== undefined) this.#isNamespaced.set(kindKey(kind), served.isNamespaced);
-    return served;
+    const servedKind = await this.#cluster.findKind(kind);
+    if (servedKind !== undefined) this.#isNamespaced.set(kindKey(kind), servedKind.isNamespaced);
+    return servedKind;
   };
 
   apply = this.#guard(async (request: RequestOf<"apply">) => this.#cluster.apply(request));
@@ -231,18 +235,18 @@ export class ScopedCluster implements ClusterPort {
       const { id } = request.ref;
       // Look up the kind's real scope before checking the policy: the server ignores the namespace
       // of a cluster-scoped object.
-      const served =
+      const servedKind =
         this.#policy.namespaces.length === 0
           ? undefined
           : await this.findKind({ group: id.group, kind: id.kind });
-      if (this.#policy.namespaces.length > 0 && served === undefined) {
+      if (this.#policy.namespaces.length > 0 && servedKind === undefined) {
         throw new ClusterError(
           "unknown-kind",
           `${objectKey(id)}: the cluster does not serve ${id.kind}`,
         );
       }
       const reason = this.#policy.denyWrite(
-        served?.isNamespaced === false ? { ...id, namespace: "" } : id,
+        servedKind?.isNamespaced === false ? { ...id, namespace: "" } : id,
       );
       if (reason !== undefined) throw new ClusterError("forbidden", describeDenial(id, reason));
       return send(request);
@@ -263,21 +267,21 @@ export class ScopedCluster implements ClusterPort {
   async #listParts(selection: Selection, extraNamespaces: readonly string[]): Promise<PartLists> {
     await this.findKind({ group: groupOf(selection.apiVersion), kind: selection.kind });
     const lists: (readonly JsonObject[])[] = [];
-    const denied: PartLists["denied"][number][] = [];
+    const denials: PartLists["denials"][number][] = [];
     const tryList = async (part: Selection): Promise<void> => {
       try {
         lists.push(await this.#cluster.list(part));
       } catch (error) {
         if (!(error instanceof ClusterError) || error.code !== "forbidden") throw error;
-        denied.push({ part, error });
+        denials.push({ part, error });
       }
     };
     if (this.#mayListAll(selection)) await tryList(selection);
-    if (lists.length > 0) return { lists, denied, isComplete: true };
+    if (lists.length > 0) return { lists, denials, isComplete: true };
     for (const { selection: part } of this.#partsOf(selection, extraNamespaces)) {
       await tryList(part);
     }
-    return { lists, denied, isComplete: false };
+    return { lists, denials, isComplete: false };
   }
 
   #mayListAll(selection: Selection): boolean {
@@ -288,27 +292,27 @@ export class ScopedCluster implements ClusterPort {
   }
 
   #isClusterScoped(kind: string): boolean {
-    return !(this.#isNamespaced.get(kind) ?? !this.#names.has(kind));
+    return !(this.#isNamespaced.get(kind) ?? !this.#clusterScopedNames.has(kind));
   }
 
   #partsOf(selection: Selection, extraNamespaces: readonly string[] = []): readonly WatchPart[] {
     const kind = kindKey(idOfSelection(selection));
     if (this.#isClusterScoped(kind)) {
-      const names = [...(this.#names.get(kind) ?? [])];
+      const names = [...(this.#clusterScopedNames.get(kind) ?? [])];
       return names.length > NAMES_MAX
         ? []
         : names.map(([name, isRequired]) => ({ selection: { ...selection, name }, isRequired }));
     }
     return this.#namespaces(extraNamespaces).map((namespace) => ({
       selection: { ...selection, namespace },
-      isRequired: this.#inGit.get(kind)?.has(namespace) === true,
+      isRequired: this.#gitNamespacesByKind.get(kind)?.has(namespace) === true,
     }));
   }
 
   #knownNamespaces(): ReadonlySet<string> {
     return new Set([
       ...this.#recordedNamespaces,
-      ...[...this.#inGit.values()].flatMap((each) => [...each]),
+      ...[...this.#gitNamespacesByKind.values()].flatMap((each) => [...each]),
     ]);
   }
 
@@ -325,7 +329,7 @@ export class ScopedCluster implements ClusterPort {
 
 interface PartLists {
   readonly lists: readonly (readonly JsonObject[])[];
-  readonly denied: readonly { readonly part: Selection; readonly error: ClusterError }[];
+  readonly denials: readonly { readonly part: Selection; readonly error: ClusterError }[];
   /** The cluster-wide list was permitted. */
   readonly isComplete: boolean;
 }
@@ -351,7 +355,7 @@ function deniedWatch(selection: Selection, reason: string): ResourceWatch {
     isPolicyDenial: true,
     reason,
     objects: new Map(),
-    gone: new Map(),
+    deletedJobs: new Map(),
     resourceVersion: "",
     version: 0,
     changedAtMs: 0,

@@ -2,7 +2,7 @@ import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
   type Conventions,
   type Exclusion,
-  warnOfExclusion,
+  exclusionWarning,
 } from "../../../core/manifests/files/conventions.ts";
 import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
@@ -34,7 +34,7 @@ export interface Content {
   readonly objects: readonly (readonly ParsedManifest[])[];
   readonly problems: readonly Problem[];
   readonly warnings: readonly Warning[];
-  readonly leftOut: readonly SkippedInput[];
+  readonly skippedInputs: readonly SkippedInput[];
   readonly decryptedValues: readonly string[];
   readonly retryAtMs: number | undefined;
 }
@@ -46,22 +46,31 @@ export async function readContent(
   variables: Variables | undefined,
 ): Promise<Content> {
   const markers = options.renderers.flatMap((renderer) => renderer.markers);
-  const selected = await selectSource(commit, { ...options, markers });
-  const { parsed, rendered, warnings } = await parseSelection(commit, selected, options, variables);
-  const valid = parsed.filter((each) => each.ok);
-  const leftOut = valid.flatMap(({ value }) => value.leftOut);
+  const sourceSelection = await selectSource(commit, { ...options, markers });
+  const { parsed, rendered, warnings } = await parseSelection(
+    commit,
+    sourceSelection,
+    options,
+    variables,
+  );
+  const validFiles = parsed.filter((each) => each.ok);
+  const skippedInputs = validFiles.flatMap(({ value }) => value.leftOut);
   // A broken symlink in a chart is found by both the selection and the renderer.
-  const reported = new Set(rendered.problems.map(({ where }) => where));
+  const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
   return {
     objects: parsed.map(objectsOf),
     problems: [
-      ...selected.problems.filter(({ where }) => !reported.has(where)),
+      ...sourceSelection.problems.filter(({ where }) => !reportedPaths.has(where)),
       ...rendered.problems,
       ...parsed.filter((each) => !each.ok).flatMap(({ problems }) => problems),
-      ...findNamedFileProblems(options.path, leftOut),
+      ...findNamedFileProblems(options.path, skippedInputs),
     ],
-    warnings: [...selected.warnings, ...warnings, ...valid.flatMap(({ value }) => value.warnings)],
-    leftOut: [...selected.unread, ...leftOut],
+    warnings: [
+      ...sourceSelection.warnings,
+      ...warnings,
+      ...validFiles.flatMap(({ value }) => value.warnings),
+    ],
+    skippedInputs: [...sourceSelection.unread, ...skippedInputs],
     decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
     retryAtMs: rendered.retryAtMs,
   };
@@ -86,51 +95,51 @@ async function parseSelection(
     file,
     read: cache.blobs.find(file.path, file.entry.oid),
   }));
-  const missing = slots.filter(({ read: cached }) => cached === undefined);
+  const uncachedSlots = slots.filter(({ read: cached }) => cached === undefined);
   const rendered = await renderFiles(
     commit,
-    [...missing.map(({ file }) => file), ...selection.builds],
+    [...uncachedSlots.map(({ file }) => file), ...selection.builds],
     options,
   );
-  const unfilled = new Map(missing.map((slot) => [slot.file.path, slot]));
-  const built: ParsedFile[] = [];
-  let count = 0;
+  const pendingSlots = new Map(uncachedSlots.map((slot) => [slot.file.path, slot]));
+  const builtFiles: ParsedFile[] = [];
+  let objectCount = 0;
   for (const output of rendered.files) {
     // Stop early: a revision with this many objects is rejected anyway.
-    if (count > OBJECTS_MAX) break;
+    if (objectCount > OBJECTS_MAX) break;
     const { path, text, isBuilt = false } = output;
-    const slot = unfilled.get(path);
-    unfilled.delete(path);
+    const slot = pendingSlots.get(path);
+    pendingSlots.delete(path);
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
     if (hasSkipMarker && conventions === "argocd") continue;
     const parsed = await parseRendered(output, cache, variables);
     const cached = { parsed, textLength: text.length, hasSkipMarker };
-    count += objectsOf(parsed).length;
-    if (slot === undefined) built.push(parsed);
+    objectCount += objectsOf(parsed).length;
+    if (slot === undefined) builtFiles.push(parsed);
     else slot.read = cached;
     if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
       cache.blobs.set(path, slot.file.entry.oid, cached);
       cache.renders.delete(path);
     }
   }
-  const kept = slots.filter(
+  const includedSlots = slots.filter(
     ({ read: cached }) => conventions !== "argocd" || cached?.hasSkipMarker !== true,
   );
-  const applied = kept.filter(
+  const slotsWithObjects = includedSlots.filter(
     ({ read: cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
   );
   const warnings = [
-    ...applied.flatMap(({ file, read: cached }) =>
+    ...slotsWithObjects.flatMap(({ file, read: cached }) =>
       warnIfExcluded(file.path, cached?.hasSkipMarker === true, selection, conventions),
     ),
     ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
   ];
-  const parsed = kept.flatMap(({ read: cached }) => cached?.parsed ?? []);
-  return { parsed: [...parsed, ...built], rendered, warnings };
+  const parsed = includedSlots.flatMap(({ read: cached }) => cached?.parsed ?? []);
+  return { parsed: [...parsed, ...builtFiles], rendered, warnings };
 }
 
 function objectsOf(parsed: ParsedFile): readonly ParsedManifest[] {
-  return parsed.ok ? parsed.value.manifests : parsed.rest;
+  return parsed.ok ? parsed.value.manifests : parsed.readableManifests;
 }
 
 function warnIfExcluded(
@@ -143,5 +152,5 @@ function warnIfExcluded(
   const exclusions: Exclusion[] = [];
   if (rule !== undefined) exclusions.push({ tool: "flux", rule: describeFluxRule(rule) });
   if (hasSkipMarker) exclusions.push({ tool: "argocd", rule: `Argo CD's marker ${SKIP_MARKER}` });
-  return exclusions.map((each) => warnOfExclusion(path, each, conventions));
+  return exclusions.map((each) => exclusionWarning(path, each, conventions));
 }

@@ -20,7 +20,7 @@ export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" |
   readonly ownObjects: ReadonlySet<ObjectKey>;
   /** Looks up whether the kinds of these objects are namespaced. */
   readonly findScopes: (
-    written: readonly ParsedManifest[],
+    parsedManifests: readonly ParsedManifest[],
     targetKinds: readonly string[],
   ) => Promise<ScopeOf>;
 }
@@ -28,7 +28,7 @@ export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" |
 /** The objects of one file. An unchanged file gives the same array. */
 type FileObjects = readonly ParsedManifest[];
 
-interface Assembled {
+interface AssemblyResult {
   readonly assembly: Assembly;
   readonly files: ReadonlySet<FileObjects>;
   /** One object of each kind, sorted by kind. */
@@ -39,7 +39,7 @@ interface Assembled {
   readonly settings: unknown;
 }
 
-interface Base extends Assembled {
+interface BaseRevision extends AssemblyResult {
   readonly value: AssembledManifests;
   readonly graph: Graph;
 }
@@ -49,30 +49,37 @@ interface Base extends Assembled {
  * objects keep their identity.
  */
 export class DesiredStateBuilder {
-  #base: Base | undefined;
-  readonly #digested = new WeakMap<
+  #base: BaseRevision | undefined;
+  readonly #digestCache = new WeakMap<
     Manifest,
-    { readonly keyCheck: string; readonly manifest: Manifest }
+    { readonly keyFingerprint: string; readonly manifest: Manifest }
   >();
 
   readonly findRendered = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ rendering }) => rendering !== undefined),
   );
 
-  async assemble(list: readonly FileObjects[], options: BuildOptions): Promise<Assembled> {
+  async assemble(fileList: readonly FileObjects[], options: BuildOptions): Promise<AssemblyResult> {
     const base = this.#base;
-    const files = new Set(list);
-    const edited =
-      base && files.size === list.length ? await assembleEdit(base, files, options) : undefined;
-    if (edited !== undefined) return edited;
-    const written = list.flat();
-    const byKind = new Map(written.map((each) => [kindKey(each.id), each]));
+    const files = new Set(fileList);
+    const incrementalResult =
+      base && files.size === fileList.length
+        ? await assembleIncrementally(base, files, options)
+        : undefined;
+    if (incrementalResult !== undefined) return incrementalResult;
+    const parsedManifests = fileList.flat();
+    const byKind = new Map(parsedManifests.map((each) => [kindKey(each.id), each]));
     const samples = [...byKind.keys()].toSorted().flatMap((kind) => byKind.get(kind) ?? []);
-    const targetKinds = findTargetKinds(written, options.associations);
+    const targetKinds = findTargetKinds(parsedManifests, options.associations);
     const context = await readContext({ samples, targetKinds }, options);
-    const fresh = assembleManifests(written, { ...options, scopeOf: context.scopeOf });
+    const fullAssembly = assembleManifests(parsedManifests, {
+      ...options,
+      scopeOf: context.scopeOf,
+    });
     const assembly =
-      fresh.ok && base ? { ...fresh, value: reuseUnchanged(base.value, fresh.value) } : fresh;
+      fullAssembly.ok && base
+        ? { ...fullAssembly, value: reuseUnchanged(base.value, fullAssembly.value) }
+        : fullAssembly;
     return { ...context, assembly, files };
   }
 
@@ -80,9 +87,9 @@ export class DesiredStateBuilder {
    * Builds the dependency graph, or reuses the last one. A valid, complete revision becomes the
    * base for the next.
    */
-  graph(assembled: Assembled, options: BuildOptions, isPartial: boolean): Graph {
+  buildGraph(assembled: AssemblyResult, options: BuildOptions, isPartial: boolean): Graph {
     const { assembly, scopeOf, settings } = assembled;
-    const manifests = assembly.ok ? assembly.value.manifests : assembly.rest;
+    const manifests = assembly.ok ? assembly.value.manifests : assembly.readableManifests;
     const input = { ...options, manifests, scopeOf, isPartial };
     if (!assembly.ok || isPartial) return buildGraph(input);
     const base = this.#base;
@@ -97,24 +104,24 @@ export class DesiredStateBuilder {
   }
 
   withDigests(manifests: readonly Manifest[], digests: Digests): readonly Manifest[] {
-    const currentKeyCheck = digests.keyed("");
+    const currentKeyFingerprint = digests.keyed("");
     return manifests.map((each) => {
       if (each.rendering === undefined) return each;
-      const keyCheck = each.rendering.isSensitive ? currentKeyCheck : "";
-      const known = this.#digested.get(each);
-      if (known?.keyCheck === keyCheck) return known.manifest;
+      const keyFingerprint = each.rendering.isSensitive ? currentKeyFingerprint : "";
+      const cached = this.#digestCache.get(each);
+      if (cached?.keyFingerprint === keyFingerprint) return cached.manifest;
       const manifest = withDigest(each, digests);
-      this.#digested.set(each, { keyCheck, manifest });
+      this.#digestCache.set(each, { keyFingerprint, manifest });
       return manifest;
     });
   }
 }
 
-async function assembleEdit(
-  base: Base,
+async function assembleIncrementally(
+  base: BaseRevision,
   files: ReadonlySet<FileObjects>,
   options: BuildOptions,
-): Promise<Assembled | undefined> {
+): Promise<AssemblyResult | undefined> {
   const before = [...base.files].filter((each) => !files.has(each)).flat();
   const after = [...files].filter((each) => !base.files.has(each)).flat();
   // The incremental path assembles the changed objects twice, so skip it if most have changed, as
@@ -132,9 +139,9 @@ async function assembleEdit(
 }
 
 async function readContext(
-  { samples, targetKinds }: Pick<Assembled, "samples" | "targetKinds">,
+  { samples, targetKinds }: Pick<AssemblyResult, "samples" | "targetKinds">,
   options: BuildOptions,
-): Promise<Pick<Assembled, "samples" | "scopeOf" | "targetKinds" | "settings">> {
+): Promise<Pick<AssemblyResult, "samples" | "scopeOf" | "targetKinds" | "settings">> {
   const { defaultNamespace, ownObjects, associations, versionPaths, templates } = options;
   const scopeOf = await options.findScopes(samples, targetKinds);
   const scopes = [...samples.map(({ id }) => id), ...targetKinds.map(parseKind)].map((kind) => [

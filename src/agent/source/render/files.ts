@@ -22,7 +22,7 @@ import {
 } from "../../../core/manifests/files/selection.ts";
 import {
   folderOf,
-  foldersAbove,
+  ancestorsOf,
   isWithin,
   normalizeFolder,
   type TreeEntry,
@@ -62,17 +62,19 @@ export async function selectSource(
 ): Promise<SourceSelection> {
   const { source } = options;
   const isFlux = options.conventions === "flux";
-  const own = await listOwnEntries(commit, options);
-  const fluxRules = await readFluxRules(commit, own, options);
-  const hasLinks = own.some(({ kind }) => kind === "symlink");
-  const all = hasLinks ? await source.readRepositoryTree(commit) : own;
+  const stackEntries = await listStackEntries(commit, options);
+  const fluxRules = await readFluxRules(commit, stackEntries, options);
+  const hasLinks = stackEntries.some(({ kind }) => kind === "symlink");
+  const allEntries = hasLinks ? await source.readRepositoryTree(commit) : stackEntries;
   const entries = isFlux
-    ? all.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
-    : all;
+    ? allEntries.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
+    : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
   const selection = selectFiles(entries, { ...options, textOf: (path) => texts.get(path) });
   const limit = pLimit(READS_MAX);
-  const unread = await limit.map(selection.unclaimed, async (file) => inspect(file, options));
+  const skippedInputs = await limit.map(selection.unrecognized, async (file) =>
+    inspectUnrenderedFile(file, options),
+  );
   const overrides = await limit.map(isFlux ? [] : selection.overrides, async ({ path, entry }) =>
     checkOverrideFile(path, await readText(entry, source)),
   );
@@ -82,26 +84,30 @@ export async function selectSource(
   return {
     ...selection,
     builds: builds.flat(),
-    unread: [...selection.unread, ...unread.flat()],
+    unread: [...selection.unread, ...skippedInputs.flat()],
     problems: [...selection.problems, ...overrides.flat()],
     fluxRules,
-    warnings: isFlux ? await warnOfDefaultRules(own, fluxRules, options) : [],
+    warnings: isFlux ? await warnOfDefaultRules(stackEntries, fluxRules, options) : [],
   };
 }
 
-async function listOwnEntries(
+async function listStackEntries(
   commit: string,
   options: SourceOptions,
 ): Promise<readonly TreeEntry[]> {
   const { source } = options;
-  const named = normalizeFolder(options.path);
-  const own = (await source.readTree(commit)).filter(({ path }) => isWithin(path, named));
-  if (!isBuildFile(named, options)) return own;
-  const beside = (await source.readRepositoryTree(commit)).filter(
-    ({ path }) =>
-      folderOf(path) === folderOf(named) && (OVERRIDE_FILE.test(path) || isIgnoreFile(path)),
+  const stackPath = normalizeFolder(options.path);
+  const stackEntries = (await source.readTree(commit)).filter(({ path }) =>
+    isWithin(path, stackPath),
   );
-  return beside.some(({ path }) => OVERRIDE_FILE.test(path)) ? [...own, ...beside] : own;
+  if (!isBuildFile(stackPath, options)) return stackEntries;
+  const siblingFiles = (await source.readRepositoryTree(commit)).filter(
+    ({ path }) =>
+      folderOf(path) === folderOf(stackPath) && (OVERRIDE_FILE.test(path) || isIgnoreFile(path)),
+  );
+  return siblingFiles.some(({ path }) => OVERRIDE_FILE.test(path))
+    ? [...stackEntries, ...siblingFiles]
+    : stackEntries;
 }
 
 /**
@@ -110,21 +116,24 @@ async function listOwnEntries(
  */
 async function readFluxRules(
   commit: string,
-  own: readonly TreeEntry[],
+  stackEntries: readonly TreeEntry[],
   { source, path: stackPath }: SourceOptions,
 ): Promise<ReadonlyMap<string, FluxRule>> {
-  const above = await Promise.all(
-    foldersAbove(normalizeFolder(stackPath)).map(async (folder) =>
+  const parentIgnoreFiles = await Promise.all(
+    ancestorsOf(normalizeFolder(stackPath)).map(async (folder) =>
       source.findFile(commit, normalizeFolder(`${folder}/${SOURCE_IGNORE}`)),
     ),
   );
-  const inside = own.filter(
+  const stackIgnoreFiles = stackEntries.filter(
     ({ path, kind }) =>
       kind === "file" && (path === SOURCE_IGNORE || path.endsWith(`/${SOURCE_IGNORE}`)),
   );
-  const texts = await readTexts([...above.filter((each) => each !== undefined), ...inside], source);
+  const texts = await readTexts(
+    [...parentIgnoreFiles.filter((each) => each !== undefined), ...stackIgnoreFiles],
+    source,
+  );
   return findFluxExclusions(
-    own.map(({ path }) => path),
+    stackEntries.map(({ path }) => path),
     texts,
   );
 }
@@ -134,16 +143,20 @@ async function readFluxRules(
  * always uses the default rules, but source-controller drops them once a repository has its own.
  */
 async function warnOfDefaultRules(
-  own: readonly TreeEntry[],
+  stackEntries: readonly TreeEntry[],
   rules: ReadonlyMap<string, FluxRule>,
   options: SourceOptions,
 ): Promise<readonly Warning[]> {
   const warnings: Warning[] = [];
-  for (const entry of own) {
+  for (const entry of stackEntries) {
     const { path } = entry;
     const rule = rules.get(path);
     if (rule === undefined || rule.where !== undefined || !isManifest(entry)) continue;
-    if (entry.kind !== "file" || (await inspect({ path, entry }, options)).length === 0) continue;
+    if (
+      entry.kind !== "file" ||
+      (await inspectUnrenderedFile({ path, entry }, options)).length === 0
+    )
+      continue;
     const what = `the file is skipped by ${describeFluxRule(rule)}; in ${SOURCE_IGNORE}, add "!${rule.pattern}" to apply it or "${rule.pattern}" to confirm`;
     warnings.push({ where: path, what });
   }
@@ -180,13 +193,13 @@ async function readText({ oid }: TreeEntry, source: SourcePort): Promise<string>
   return decodeText(await source.readBytes(oid)).text;
 }
 
-async function inspect(
+async function inspectUnrenderedFile(
   file: SelectedFile,
   { source, cache }: SourceOptions,
 ): Promise<readonly SkippedInput[]> {
   const key = `${file.path}\n${file.entry.oid}`;
-  const known = cache.unread.get(key);
-  if (known !== undefined) return known;
+  const cached = cache.inspectedFiles.get(key);
+  if (cached !== undefined) return cached;
   let reason: string | undefined;
   try {
     reason = explainUnreadFile(file.path, await source.readBytes(file.entry.oid));
@@ -194,7 +207,7 @@ async function inspect(
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
     reason = error.message;
   }
-  const unread = reason === undefined ? [] : [{ where: file.path, fault: reason }];
-  cache.unread.set(key, unread);
-  return unread;
+  const skippedInputs = reason === undefined ? [] : [{ where: file.path, fault: reason }];
+  cache.inspectedFiles.set(key, skippedInputs);
+  return skippedInputs;
 }

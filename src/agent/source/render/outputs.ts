@@ -10,10 +10,10 @@ import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { SourceCache } from "./source-cache.ts";
 
-const JOBS_AT_ONCE = 32;
+const CONCURRENCY = 32;
 
 /** Git errors that concern one file, not the repository. */
-const FILE_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported"]);
+const FILE_ERROR_CODES: ReadonlySet<string> = new Set(["too-large", "unsupported"]);
 
 export interface RenderOptions extends Pick<RenderContext, "helm" | "capabilities"> {
   readonly source: Pick<SourcePort, "readRepositoryTree" | "readBytes">;
@@ -30,16 +30,16 @@ export interface Outputs {
   readonly retryAtMs: number | undefined;
 }
 
-interface Prepared {
+interface PreparedJob {
   readonly path: string;
   readonly job: RenderJob | RenderError;
 }
 
 async function prepareJobs(
   commit: string,
-  selected: readonly SelectedFile[],
+  selectedFiles: readonly SelectedFile[],
   options: RenderOptions,
-): Promise<readonly Prepared[]> {
+): Promise<readonly PreparedJob[]> {
   const { source, helm, cache, renderers, now } = options;
   const revision = commit + JSON.stringify(helm);
   const context: RenderContext = {
@@ -49,11 +49,11 @@ async function prepareJobs(
     entries: once(async () => source.readRepositoryTree(commit)),
     capabilities: once(options.capabilities),
   };
-  return mapAll(selected, async (file) => ({
+  return mapAll(selectedFiles, async (file) => ({
     path: file.path,
-    job: await orError(
+    job: await catchRenderError(
       file.path,
-      cache.backoff.attempt(revision + file.path, now, async () =>
+      cache.failures.attempt(revision + file.path, now, async () =>
         rendererOf(file.path, renderers).prepare(file, context),
       ),
     ),
@@ -63,10 +63,10 @@ async function prepareJobs(
 /** Identifies everything that a render of these files would read, without rendering. */
 export async function readInputKeys(
   commit: string,
-  selected: readonly SelectedFile[],
+  selectedFiles: readonly SelectedFile[],
   options: RenderOptions,
 ): Promise<readonly string[]> {
-  return (await prepareJobs(commit, selected, options)).map(({ job }) =>
+  return (await prepareJobs(commit, selectedFiles, options)).map(({ job }) =>
     job instanceof RenderError ? job.message : job.key,
   );
 }
@@ -74,20 +74,20 @@ export async function readInputKeys(
 /** Renders the selected files of a commit. Unchanged inputs return the same `RenderedFile` objects as before. */
 export async function renderFiles(
   commit: string,
-  selected: readonly SelectedFile[],
+  selectedFiles: readonly SelectedFile[],
   options: RenderOptions,
 ): Promise<Outputs> {
   const { cache } = options;
-  const prepared = await prepareJobs(commit, selected, options);
-  const results = await mapAll(withoutParts(prepared), async ({ path, job }) =>
-    job instanceof RenderError ? job : orError(path, runCached(path, job, options)),
+  const preparedJobs = await prepareJobs(commit, selectedFiles, options);
+  const results = await mapAll(withoutNestedBuilds(preparedJobs), async ({ path, job }) =>
+    job instanceof RenderError ? job : catchRenderError(path, runCached(path, job, options)),
   );
   const errors = results.filter((each) => each instanceof RenderError);
   return {
     files: results.flatMap((each) => (each instanceof RenderError ? [] : each)),
     // Overlays that share a broken base report it once.
     problems: uniqueBy(errors, ({ message }) => message).map(({ problem }) => problem),
-    retryAtMs: cache.backoff.retryAtMs(errors.filter(({ isTransient }) => isTransient)),
+    retryAtMs: cache.failures.retryAtMs(errors.filter(({ isTransient }) => isTransient)),
   };
 }
 
@@ -101,15 +101,15 @@ function rendererOf(path: string, renderers: readonly Renderer[]): Renderer {
 }
 
 /** Drops builds that are part of another one, such as a chart that is a `file://` dependency. */
-function withoutParts(prepared: readonly Prepared[]): readonly Prepared[] {
-  const builds = prepared.flatMap(({ path, job }) =>
+function withoutNestedBuilds(preparedJobs: readonly PreparedJob[]): readonly PreparedJob[] {
+  const builds = preparedJobs.flatMap(({ path, job }) =>
     "reads" in job ? [{ path, reads: job.reads }] : [],
   );
-  const parts = builds.filter((part) =>
-    builds.some((user) => user.reads.has(part.path) && !part.reads.has(user.path)),
+  const nestedBuilds = builds.filter((nested) =>
+    builds.some((parent) => parent.reads.has(nested.path) && !nested.reads.has(parent.path)),
   );
-  const dropped = new Set(parts.map(({ path }) => path));
-  return prepared.filter(({ path }) => !dropped.has(path));
+  const nestedPaths = new Set(nestedBuilds.map(({ path }) => path));
+  return preparedJobs.filter(({ path }) => !nestedPaths.has(path));
 }
 
 async function runCached(
@@ -118,11 +118,11 @@ async function runCached(
   { cache, now }: RenderOptions,
 ): Promise<readonly RenderedFile[]> {
   return cache.renders.get(path, job.key, async () =>
-    cache.backoff.attempt(job.key, now, async () => job.run()),
+    cache.failures.attempt(job.key, now, async () => job.run()),
   );
 }
 
-async function orError<Result>(
+async function catchRenderError<Result>(
   where: string,
   work: Promise<Result>,
 ): Promise<Result | RenderError> {
@@ -130,7 +130,7 @@ async function orError<Result>(
     return await work;
   } catch (error) {
     if (error instanceof RenderError) return error;
-    if (!(error instanceof SourceError) || !FILE_CODES.has(error.code)) throw error;
+    if (!(error instanceof SourceError) || !FILE_ERROR_CODES.has(error.code)) throw error;
     const expected = "a file that can be read, or its name in .lockstepignore";
     return new RenderError({ where, what: error.message, expected });
   }
@@ -144,7 +144,7 @@ async function mapAll<Item, Result>(
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,
 ): Promise<readonly Result[]> {
-  const limit = pLimit(JOBS_AT_ONCE);
+  const limit = pLimit(CONCURRENCY);
   const results = items.map(async (item) => limit(work, item));
   await Promise.allSettled(results);
   return Promise.all(results);

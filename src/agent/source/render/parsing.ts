@@ -16,15 +16,15 @@ export async function parseRendered(
   stackVariables: Variables | undefined,
 ): Promise<ParsedFile> {
   const variables = mayUseVariables(file.text) ? stackVariables : undefined;
-  const known = cache.parsed.get(file);
-  if (known !== undefined && known.variables === variables) return known.result;
+  const cached = cache.parsed.get(file);
+  if (cached !== undefined && cached.variables === variables) return cached.result;
   const { secondText } = file;
-  const first = await parseFileAsync(file, variables);
-  const second =
+  const firstParse = await parseFileAsync(file, variables);
+  const secondParse =
     secondText === undefined
-      ? first
+      ? firstParse
       : await parseFileAsync({ ...file, text: secondText }, variables);
-  const parsed = markRendering(file, first, second);
+  const parsed = markRendering(file, firstParse, secondParse);
   const result = file.isBuilt === true ? withoutEmptyOutput(parsed) : parsed;
   cache.parsed.set(file, { variables, result });
   return result;

@@ -23,20 +23,20 @@ export interface SourceCache {
     readonly hasSkipMarker: boolean;
   }>;
   readonly builder: DesiredStateBuilder;
-  readonly backoff: FailureCache;
+  readonly failures: FailureCache;
   /** The results of inspecting files that no renderer reads, by path and blob id. */
-  readonly unread: LRUCache<string, readonly SkippedInput[]>;
+  readonly inspectedFiles: LRUCache<string, readonly SkippedInput[]>;
 }
 
 export function openSourceCache(): SourceCache {
   return {
     renders: new RenderCache(),
     parsed: new WeakMap(),
-    backoff: new FailureCache(),
+    failures: new FailureCache(),
     blobs: new VersionCache(({ textLength }) => textLength),
     builder: new DesiredStateBuilder(),
     // `max` would allocate room for all entries in advance, for every stack.
-    unread: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
+    inspectedFiles: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
   };
 }
 
@@ -75,17 +75,21 @@ class VersionCache<Value> {
   }
 
   find(path: string, key: string): Value | undefined {
-    const known = this.#byPath.get(path) ?? [];
-    const version = known.find((each) => each.key === key);
-    if (version !== undefined && version !== known[0]) this.set(path, key, version.value);
+    const versions = this.#byPath.get(path) ?? [];
+    const version = versions.find((each) => each.key === key);
+    if (version !== undefined && version !== versions[0]) this.set(path, key, version.value);
     return version?.value;
   }
 
   set(path: string, key: string, value: Value): Value {
-    const others = (this.#byPath.get(path) ?? []).filter((each) => each.key !== key);
-    const kept = [{ key, value, size: this.#sizeOf(value) }, ...others].slice(0, VERSIONS_MAX);
-    while (kept.length > VERSIONS_MIN && totalSize(kept) > PATH_SIZE_MAX) kept.pop();
-    this.#byPath.set(path, kept);
+    const otherVersions = (this.#byPath.get(path) ?? []).filter((each) => each.key !== key);
+    const keptVersions = [{ key, value, size: this.#sizeOf(value) }, ...otherVersions].slice(
+      0,
+      VERSIONS_MAX,
+    );
+    while (keptVersions.length > VERSIONS_MIN && totalSize(keptVersions) > PATH_SIZE_MAX)
+      keptVersions.pop();
+    this.#byPath.set(path, keptVersions);
     return value;
   }
 
@@ -129,15 +133,15 @@ class FailureCache {
     now: () => number,
     work: () => Promise<Result>,
   ): Promise<Result> {
-    const last = this.#failures.get(key);
-    if (last !== undefined && now() < last.retryAtMs) throw last.error;
+    const lastFailure = this.#failures.get(key);
+    if (lastFailure !== undefined && now() < lastFailure.retryAtMs) throw lastFailure.error;
     try {
       const result = await work();
       this.#failures.delete(key);
       return result;
     } catch (error) {
       if (error instanceof RenderError || error instanceof SourceError) {
-        const count = (last?.count ?? 0) + 1;
+        const count = (lastFailure?.count ?? 0) + 1;
         const retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: now(), count });
         this.#failures.set(key, { error, count, retryAtMs });
       }

@@ -1,7 +1,7 @@
 import { withExclusiveAccess } from "../../../agent/operations/release/exclusive-access.ts";
 import { releaseObject } from "../../../agent/operations/release/object.ts";
 import {
-  ownershipOf,
+  ownershipOptions,
   type ReleaseResult,
   releaseStack,
 } from "../../../agent/operations/release/stack.ts";
@@ -37,19 +37,19 @@ export async function releaseObjects(
   context: CommandContext,
 ): Promise<number> {
   const [first] = loaded.stacks;
-  if (first === undefined) return EXIT_CODES.problem;
+  if (first === undefined) return EXIT_CODES.invalidInput;
   const opened = await context.openStack(loaded.config, first, {});
   try {
     await printContext(loaded.config, context);
     const found = await findReleaseTarget(command.target, { loaded, opened, context });
     if (!found.ok) return showValidationErrors(command, found.problems, context);
-    const { objects, isUnknown } = await release(found.value, command, context);
+    const { objects, mayHaveMoreMembers } = await release(found.value, command, context);
     const stack = found.value.kind === "nothing" ? "" : found.value.stack.name;
     const document = { stack, dryRun: command.isDryRun, objects };
     showDocument(command, document, context, (_, { palette }) => renderRelease(document, palette));
-    if (isUnknown) return EXIT_CODES.refused;
+    if (mayHaveMoreMembers) return EXIT_CODES.requestFailed;
     const hasFailed = objects.some(({ outcome }) => outcome === "refused");
-    return hasFailed ? EXIT_CODES.open : EXIT_CODES.inSync;
+    return hasFailed ? EXIT_CODES.notInSync : EXIT_CODES.success;
   } finally {
     await opened.stack.close();
   }
@@ -62,7 +62,7 @@ async function release(
 ): Promise<ReleaseResult> {
   if (released.kind === "nothing") {
     const { id, outcome, message } = released;
-    return { objects: [{ id, outcome, message }], isUnknown: false };
+    return { objects: [{ id, outcome, message }], mayHaveMoreMembers: false };
   }
   const { stack, revision } = released;
   const ref = released.kind === "object" ? released.ref : undefined;
@@ -70,8 +70,12 @@ async function release(
     if (ref === undefined) {
       return releaseStack(stack, { isDryRun, beforeEach: async () => assertLeader?.() });
     }
-    const object = await releaseObject(ref, { ...stack.ports, ...ownershipOf(stack), isDryRun });
-    return { objects: [object], isUnknown: false };
+    const object = await releaseObject(ref, {
+      ...stack.ports,
+      ...ownershipOptions(stack),
+      isDryRun,
+    });
+    return { objects: [object], mayHaveMoreMembers: false };
   }
   if (isDryRun) return run();
   const options = {
@@ -91,9 +95,9 @@ async function release(
 function isIgnoredByAgent(
   { objects, revision }: StackStatus,
   key: ObjectKey | undefined,
-  wanted: string | undefined,
+  requiredRevision: string | undefined,
 ): boolean {
-  if (wanted !== undefined && revision !== wanted) return false;
+  if (requiredRevision !== undefined && revision !== requiredRevision) return false;
   const affected = objects.filter(({ id }) => key === undefined || id === key);
   return affected.every(({ mode }) => mode === "off");
 }
@@ -106,18 +110,18 @@ export function renderRelease(document: ReleaseDocument, palette: Palette): stri
     return paintLines([[`${stack}: no managed objects in the cluster`]], palette);
   }
   const verb = dryRun ? "would be released" : "released";
-  const rest = dryRun ? "nothing was written" : "field values are unchanged";
-  const of = stack === "" ? "" : `${stack}: `;
+  const effectNote = dryRun ? "nothing was written" : "field values are unchanged";
+  const stackPrefix = stack === "" ? "" : `${stack}: `;
   const count =
-    released === 0 ? `nothing ${verb}` : `${countText(released, "object")} ${verb}; ${rest}`;
+    released === 0 ? `nothing ${verb}` : `${countText(released, "object")} ${verb}; ${effectNote}`;
   const lines: readonly Line[] = [
-    ...objects.map((each) => describe(each, verb)),
-    [`${of}${count}`],
+    ...objects.map((each) => objectLine(each, verb)),
+    [`${stackPrefix}${count}`],
   ];
   return paintLines(lines, palette);
 }
 
-function describe({ id, outcome, message }: ReleasedObject, verb: string): Line {
+function objectLine({ id, outcome, message }: ReleasedObject, verb: string): Line {
   if (outcome === "released") return [{ text: verb, tone: "good" }, ` ${id}`];
   if (outcome === "refused") return [{ text: "failed", tone: "bad" }, ` ${id}: ${message}`];
   return [{ text: "nothing to do", tone: "faint" }, ` ${id}: ${message}`];

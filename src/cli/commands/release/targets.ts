@@ -1,6 +1,6 @@
 import { requireStackInCluster, type StackIdentity } from "../../../agent/operations/presence.ts";
 import {
-  readOwnState,
+  readCurrentState,
   readStatusJson,
   type StackToRelease,
 } from "../../../agent/operations/release/state.ts";
@@ -46,7 +46,7 @@ export type ReleaseTarget =
     }
   | ({ readonly kind: "nothing" } & ReleasedObject);
 
-interface Lookup {
+interface LookupContext {
   readonly loaded: LoadedConfig;
   /** Any configured stack. Only its cluster connection and settings are used. */
   readonly opened: OpenedStack;
@@ -59,7 +59,7 @@ interface Lookup {
  */
 export async function findReleaseTarget(
   target: string,
-  lookup: Lookup,
+  lookup: LookupContext,
 ): Promise<Parsed<ReleaseTarget>> {
   if (STACK_NAME.test(target)) return findStack(target, lookup);
   const id = parseObjectId(target);
@@ -77,16 +77,19 @@ export async function findReleaseTarget(
   return found;
 }
 
-function identityOf(name: string, lookup: Lookup): StackIdentity {
-  const { applySetId, earlierNames, earlierSets, stateId, ports } = stackToRelease(name, lookup);
+function identityOf(name: string, lookup: LookupContext): StackIdentity {
+  const { applySetId, earlierNames, earlierApplySetIds, stateId, ports } = stackToRelease(
+    name,
+    lookup,
+  );
   const stateIds = [name, ...earlierNames].map((each) => stateConfigMapId(each, stateId.namespace));
-  return { name, stateIds, applySets: [applySetId, ...earlierSets], ports };
+  return { name, stateIds, applySetIds: [applySetId, ...earlierApplySetIds], ports };
 }
 
 /** A valid stack name. An object id never matches, because it contains a slash. */
 const STACK_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/;
 
-async function findStack(name: string, lookup: Lookup): Promise<Parsed<ReleaseTarget>> {
+async function findStack(name: string, lookup: LookupContext): Promise<Parsed<ReleaseTarget>> {
   const config = lookup.loaded.config.stacks.find((each) => each.name === name);
   if (config !== undefined && config.mode !== "off") {
     const what = `the stack ${name} is still configured with mode ${config.mode}, so the agent would manage it again`;
@@ -97,8 +100,8 @@ async function findStack(name: string, lookup: Lookup): Promise<Parsed<ReleaseTa
   if (config !== undefined) await requireStackInCluster([identityOf(name, lookup)]);
   const stack = stackToRelease(name, lookup);
   const names = lookup.loaded.config.stacks.map((each) => each.name);
-  const unknown = config === undefined ? await findUnknownStack(stack, names) : undefined;
-  return unknown ?? { ok: true, value: { kind: "stack", stack, revision: undefined } };
+  const unknownStackError = config === undefined ? await findUnknownStack(stack, names) : undefined;
+  return unknownStackError ?? { ok: true, value: { kind: "stack", stack, revision: undefined } };
 }
 
 /**
@@ -107,7 +110,7 @@ async function findStack(name: string, lookup: Lookup): Promise<Parsed<ReleaseTa
  */
 function clusterOf(
   name: string | undefined,
-  { loaded, opened }: Lookup,
+  { loaded, opened }: LookupContext,
 ): StackToRelease["ports"]["cluster"] {
   const { config, clusterFor } = opened.stack.setup;
   const stack = loaded.config.stacks.find((each) => each.name === name) ?? {
@@ -121,39 +124,40 @@ function clusterOf(
  * Reads an object as the agent, or else as each stack's service account. Its stack is not known
  * yet, and only that stack may have access.
  */
-async function readAsAnyStack(ref: ObjectRef, lookup: Lookup): Promise<Observation> {
-  const own = await clusterOf(undefined, lookup).read(ref);
-  if (own.kind !== "unreadable") return own;
+async function readAsAnyStack(ref: ObjectRef, lookup: LookupContext): Promise<Observation> {
+  const agentObservation = await clusterOf(undefined, lookup).read(ref);
+  if (agentObservation.kind !== "unreadable") return agentObservation;
   for (const { name, serviceAccount } of lookup.loaded.config.stacks) {
-    const observed = serviceAccount === undefined ? own : await clusterOf(name, lookup).read(ref);
+    const observed =
+      serviceAccount === undefined ? agentObservation : await clusterOf(name, lookup).read(ref);
     if (observed.kind !== "unreadable") return observed;
   }
-  return own;
+  return agentObservation;
 }
 
-function stackToRelease(name: string, lookup: Lookup): StackToRelease {
+function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
   const { loaded, opened } = lookup;
   const { agent, stacks } = loaded.config;
-  const { ports, applySetIdOf: setOf } = opened.stack.setup;
-  const earlier = stacks.find((each) => each.name === name)?.renamedFrom ?? [];
+  const { ports, applySetIdOf } = opened.stack.setup;
+  const previousNames = stacks.find((each) => each.name === name)?.renamedFrom ?? [];
   return {
     name,
-    applySetId: setOf(name),
-    earlierSets: new Set(earlier.map(setOf)),
+    applySetId: applySetIdOf(name),
+    earlierApplySetIds: new Set(previousNames.map(applySetIdOf)),
     stateId: stateConfigMapId(name, agent.namespace),
-    earlierNames: earlier,
+    earlierNames: previousNames,
     manager: agent.name,
     renamedFrom: agent.renamedFrom,
     ports: {
       cluster: clusterOf(name, lookup),
-      ownCluster: ports.ownCluster,
+      agentCluster: ports.agentCluster,
       lease: opened.lease,
       clock: ports.clock,
     },
   };
 }
 
-async function findObject(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseTarget>> {
+async function findObject(id: ObjectId, lookup: LookupContext): Promise<Parsed<ReleaseTarget>> {
   const { cluster } = lookup.opened.stack.setup.ports;
   const served = await cluster.findKind(id);
   if (served === undefined) {
@@ -168,15 +172,15 @@ async function findObject(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseT
   }
   const ref = { id, apiVersion: apiVersionOf(served) };
   const observed = await readAsAnyStack(ref, lookup);
-  const nothing = { kind: "nothing", id: objectKey(id) } as const;
+  const emptyTarget = { kind: "nothing", id: objectKey(id) } as const;
   switch (observed.kind) {
     case "unreadable":
-      return { ok: true, value: { ...nothing, outcome: "refused", message: observed.reason } };
+      return { ok: true, value: { ...emptyTarget, outcome: "refused", message: observed.reason } };
     case "absent":
     case "not-served":
-      return findAbsent(id, lookup);
+      return resolveAbsentObject(id, lookup);
     case "present":
-      return findPresent(ref, observed.object, lookup);
+      return resolveLiveObject(ref, observed.object, lookup);
   }
 }
 
@@ -184,37 +188,40 @@ async function findObject(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseT
  * Resolves an object that is not in the cluster. If neither Git nor a stored status has it, the id
  * is probably mistyped, which is an error.
  */
-async function findAbsent(id: ObjectId, lookup: Lookup): Promise<Parsed<ReleaseTarget>> {
+async function resolveAbsentObject(
+  id: ObjectId,
+  lookup: LookupContext,
+): Promise<Parsed<ReleaseTarget>> {
   const { config } = lookup.loaded;
-  const gone = { outcome: "gone", message: "not found in the cluster" } as const;
-  const value = { kind: "nothing", id: objectKey(id), ...gone } as const;
-  const checked = await checkOutAll(config.stacks, config, lookup.context);
-  const known: ObjectId[] = [];
-  for (const [index, each] of checked.entries()) {
+  const absentOutcome = { outcome: "gone", message: "not found in the cluster" } as const;
+  const value = { kind: "nothing", id: objectKey(id), ...absentOutcome } as const;
+  const checkoutResult = await checkOutAll(config.stacks, config, lookup.context);
+  const knownIds: ObjectId[] = [];
+  for (const [index, each] of checkoutResult.entries()) {
     const stack = config.stacks[index];
     // If Git cannot be read, the id cannot be shown to be wrong.
     if (stack === undefined || !each.ok) return { ok: true, value };
     const { manifests } = each.value.desired;
-    const manifest = manifests.find((one) => isSameObject(one.id, id));
+    const manifest = manifests.find((candidate) => isSameObject(candidate.id, id));
     if (manifest !== undefined) {
       return modeInStack(manifest, stack) === "off"
         ? { ok: true, value }
-        : stillInGit(manifest, id);
+        : stillInGitError(manifest, id);
     }
-    known.push(...manifests.map((one) => one.id));
+    knownIds.push(...manifests.map((candidate) => candidate.id));
   }
-  const stored = await Promise.all(
+  const storedKeys = await Promise.all(
     config.stacks.map(async ({ name }) => listStoredIds(stackToRelease(name, lookup))),
   );
-  if (stored.flat().includes(objectKey(id))) return { ok: true, value };
-  const storedIds = stored.flat().flatMap((text) => parseObjectId(text) ?? []);
-  return findUnknownObject(id, [...known, ...storedIds]);
+  if (storedKeys.flat().includes(objectKey(id))) return { ok: true, value };
+  const storedIds = storedKeys.flat().flatMap((text) => parseObjectId(text) ?? []);
+  return unknownObjectError(id, [...knownIds, ...storedIds]);
 }
 
-async function findPresent(
+async function resolveLiveObject(
   ref: ObjectRef,
   live: JsonObject,
-  lookup: Lookup,
+  lookup: LookupContext,
 ): Promise<Parsed<ReleaseTarget>> {
   const owner = findLiveOwner(live, lookup);
   const id = objectKey(ref.id);
@@ -231,7 +238,7 @@ async function findPresent(
   if (config === undefined || config.mode === "off") {
     return { ok: true, value: { kind: "object", stack, ref, revision: undefined } };
   }
-  return findInGit({ kind: "object", stack, ref, revision: undefined }, config, lookup);
+  return checkAgainstGit({ kind: "object", stack, ref, revision: undefined }, config, lookup);
 }
 
 type LiveOwner =
@@ -242,52 +249,54 @@ type LiveOwner =
  * Finds the owner from the object's labels. Without them, it uses Lockstep's managedFields entry
  * and the selected stack.
  */
-function findLiveOwner(live: JsonObject, { loaded, opened }: Lookup): LiveOwner {
+function findLiveOwner(live: JsonObject, { loaded, opened }: LookupContext): LiveOwner {
   const { stacks } = loaded.config;
-  const { applySetIdOf: setOf } = opened.stack.setup;
-  const set = labelOf(live, CONTROL_KEYS.partOf);
-  const named = labelOf(live, CONTROL_KEYS.stack);
-  if (set === undefined) return findUnlabelledOwner(live, named, loaded);
+  const { applySetIdOf } = opened.stack.setup;
+  const applySetId = labelOf(live, CONTROL_KEYS.partOf);
+  const stackLabel = labelOf(live, CONTROL_KEYS.stack);
+  if (applySetId === undefined) return findUnlabelledOwner(live, stackLabel, loaded);
   const configured = stacks.find(({ name, renamedFrom }) =>
-    [name, ...renamedFrom].some((each) => setOf(each) === set),
+    [name, ...renamedFrom].some((each) => applySetIdOf(each) === applySetId),
   );
   if (configured !== undefined) return { kind: "stack", name: configured.name };
-  const isKnown = named !== undefined && setOf(named) === set;
-  return isKnown ? { kind: "stack", name: named } : { kind: "other", name: named ?? set };
+  const hasMatchingLabels = stackLabel !== undefined && applySetIdOf(stackLabel) === applySetId;
+  return hasMatchingLabels
+    ? { kind: "stack", name: stackLabel }
+    : { kind: "other", name: stackLabel ?? applySetId };
 }
 
 function findUnlabelledOwner(
   live: JsonObject,
-  named: string | undefined,
+  stackLabel: string | undefined,
   { config, stacks }: LoadedConfig,
 ): LiveOwner {
   const names = [config.agent.name, ...config.agent.renamedFrom];
   const isOurs = readManagerEntries(live).entries.some((entry) =>
     names.some((name) => isOwnEntry(entry, name)),
   );
-  if (!isOurs && named === undefined) return { kind: "none" };
-  return { kind: "stack", name: named ?? stacks[0]?.name ?? "" };
+  if (!isOurs && stackLabel === undefined) return { kind: "none" };
+  return { kind: "stack", name: stackLabel ?? stacks[0]?.name ?? "" };
 }
 
 /** Rejects an object that is still managed in Git, because the next pass would manage it again. */
-async function findInGit(
-  released: Extract<ReleaseTarget, { readonly kind: "object" }>,
+async function checkAgainstGit(
+  target: Extract<ReleaseTarget, { readonly kind: "object" }>,
   config: StackConfig,
-  { loaded, context }: Lookup,
+  { loaded, context }: LookupContext,
 ): Promise<Parsed<ReleaseTarget>> {
-  const [checked] = await checkOutAll([config], loaded.config, context);
-  if (checked?.ok !== true) return { ok: false, problems: checked?.problems ?? [] };
-  const { manifests, revision } = checked.value.desired;
-  const { id } = released.ref;
+  const [checkoutResult] = await checkOutAll([config], loaded.config, context);
+  if (checkoutResult?.ok !== true) return { ok: false, problems: checkoutResult?.problems ?? [] };
+  const { manifests, revision } = checkoutResult.value.desired;
+  const { id } = target.ref;
   const manifest = manifests.find((each) => isSameObject(each.id, id));
   if (manifest === undefined || modeInStack(manifest, config) === "off") {
-    return { ok: true, value: { ...released, revision } };
+    return { ok: true, value: { ...target, revision } };
   }
-  return stillInGit(manifest, id);
+  return stillInGitError(manifest, id);
 }
 
-function stillInGit({ location: place }: Manifest, id: ObjectId): Parsed<never> {
-  const where = formatLocation(place);
+function stillInGitError({ location }: Manifest, id: ObjectId): Parsed<never> {
+  const where = formatLocation(location);
   const what = `${objectKey(id)} is still in Git, so the agent would manage it again`;
   const expected = `the annotation ${CONTROL_KEYS.mode}: "off" in its manifest; once released, it can be removed from Git without being pruned`;
   return invalid(where, what, expected);
@@ -312,11 +321,11 @@ async function findUnknownStack(
   stack: StackToRelease,
   configured: readonly string[],
 ): Promise<Parsed<never> | undefined> {
-  if ((await readOwnState(stack)) !== undefined) return undefined;
-  const { kinds, unanswered } = await stack.ports.cluster.findKindsOf(
+  if ((await readCurrentState(stack)) !== undefined) return undefined;
+  const { kinds, unavailableKinds } = await stack.ports.cluster.findKindsOf(
     `${CONTROL_KEYS.partOf}=${stack.applySetId}`,
   );
-  if (kinds.length > 0 || unanswered.length > 0) return undefined;
+  if (kinds.length > 0 || unavailableKinds.length > 0) return undefined;
   const what = `unknown stack ${stack.name}${suggestionText(suggestKey(stack.name, configured))}`;
   const expected =
     "a configured stack, or one that still has objects in the cluster (a released stack has none)";
@@ -327,9 +336,9 @@ async function findUnknownStack(
  * The error for an id that is not in the cluster, Git or any stored status. It suggests a similar
  * id.
  */
-function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Parsed<never> {
+function unknownObjectError(id: ObjectId, knownIds: readonly ObjectId[]): Parsed<never> {
   const key = objectKey(id);
-  const sameScope = known.filter(
+  const sameScope = knownIds.filter(
     ({ group, kind, namespace }) =>
       group === id.group && kind === id.kind && namespace === id.namespace,
   );
@@ -338,13 +347,13 @@ function findUnknownObject(id: ObjectId, known: readonly ObjectId[]): Parsed<nev
     sameScope.map((each) => each.name),
   );
   const suggestion =
-    name === undefined ? suggestKey(key, known.map(objectKey)) : objectKey({ ...id, name });
+    name === undefined ? suggestKey(key, knownIds.map(objectKey)) : objectKey({ ...id, name });
   const what = `object ${key} not found in the cluster or in Git${suggestionText(suggestion)}`;
   const expected = "the ID of a managed object, as shown by `lockstep status`";
   return invalid("arguments", what, expected);
 }
 
-/** The object ids in a stack's stored status. @throws {ClusterError} like `readOwnState`. */
+/** The object ids in a stack's stored status. @throws {ClusterError} like `readCurrentState`. */
 async function listStoredIds(stack: StackToRelease): Promise<readonly string[]> {
   const status = readStatus(await readStatusJson(stack));
   return [...(status?.objects ?? []), ...(status?.orphans ?? [])].map(({ id }) => id);

@@ -20,9 +20,9 @@ import type { LoadedConfig } from "../../context/config.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
-import { findResources, localConfig, surveyStack } from "./survey.ts";
+import { findResources, localConfig, readStackContent } from "./survey.ts";
 
-type Check = CommandOf<"check">;
+type CheckCommand = CommandOf<"check">;
 
 /** One entry of `checks` in the JSON output. */
 interface Finding {
@@ -40,17 +40,17 @@ interface Finding {
 }
 
 type Subject = Pick<Finding, "check" | "stack">;
-type Verdict = Omit<Finding, keyof Subject>;
+type CheckResult = Omit<Finding, keyof Subject>;
 
 /** Tests what the agent depends on, and writes nothing. A failure skips the checks that build on it. @returns the exit code. */
 export async function checkSetup(
-  command: Check,
+  command: CheckCommand,
   loaded: LoadedConfig,
   commandContext: CommandContext,
 ): Promise<number> {
   const config = await localConfig(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
-  const cluster = await attempt({ check: "cluster" }, async () => {
+  const cluster = await runCheck({ check: "cluster" }, async () => {
     const { kubeVersion } = await inspector.cluster.readCapabilities(true);
     const { server, context } = await inspector.findTarget();
     return ok(
@@ -60,17 +60,17 @@ export async function checkSetup(
   const checks = [cluster];
   const contents: StackContent[] = [];
   for (const stack of loaded.stacks) {
-    const remote = await checkRepository(stack, config, commandContext);
-    checks.push(...remote);
-    if (cluster.result !== "ok" || remote[0]?.result !== "ok") continue;
-    const manifests = await attempt({ check: "manifests", stack: stack.name }, async () => {
-      const survey = await surveyStack(stack, config, commandContext);
-      if (survey.ok) contents.push(survey.value);
-      const problems = survey.ok
-        ? [...survey.value.desired.graph.refused.values()].flat()
-        : survey.problems;
-      if (survey.ok && problems.length === 0) {
-        return ok(`rendered ${countText(survey.value.desired.manifests.length, "object")}`);
+    const repositoryFindings = await checkRepository(stack, config, commandContext);
+    checks.push(...repositoryFindings);
+    if (cluster.result !== "ok" || repositoryFindings[0]?.result !== "ok") continue;
+    const manifests = await runCheck({ check: "manifests", stack: stack.name }, async () => {
+      const content = await readStackContent(stack, config, commandContext);
+      if (content.ok) contents.push(content.value);
+      const problems = content.ok
+        ? [...content.value.desired.graph.refused.values()].flat()
+        : content.problems;
+      if (content.ok && problems.length === 0) {
+        return ok(`rendered ${countText(content.value.desired.manifests.length, "object")}`);
       }
       return { result: "failed", message: problems.map(describeValidationError).join("\n") };
     });
@@ -92,7 +92,7 @@ async function checkRepository(
   commandContext: CommandContext,
 ): Promise<readonly Finding[]> {
   const { name, source, reports } = stack;
-  const git = await attempt({ check: "git", stack: name }, async () => {
+  const git = await runCheck({ check: "git", stack: name }, async () => {
     const repository = commandContext.openSource(config, stack);
     try {
       return ok(`${source.url} is at ${shortCommit(await repository.findTip())}`);
@@ -102,7 +102,7 @@ async function checkRepository(
   });
   const findings = [git];
   if (git.result === "ok" && isRemoteUrl(source.url)) {
-    const push = await attempt({ check: "push", stack: name }, async () => {
+    const push = await runCheck({ check: "push", stack: name }, async () => {
       await commandContext.checkPush(config, stack);
       return ok("the credentials may push drift reports");
     });
@@ -111,7 +111,7 @@ async function checkRepository(
   }
   const { pullRequest } = reports;
   if (pullRequest === undefined) return findings;
-  const forge = await attempt({ check: "forge", stack: name }, async () => {
+  const forge = await runCheck({ check: "forge", stack: name }, async () => {
     const api = commandContext.openForge(pullRequest);
     try {
       await api.findPullRequest({ head: pullRequest.branch, base: source.branch });
@@ -124,35 +124,35 @@ async function checkRepository(
 }
 
 async function checkPermissions(
-  command: Check,
+  command: CheckCommand,
   contents: readonly StackContent[],
   config: AgentConfig,
   commandContext: CommandContext,
 ): Promise<readonly Finding[]> {
   const inspector = await commandContext.inspect(config);
   const resources = await findResources(contents, inspector, commandContext);
-  const needs = contents.map((each) => ({
+  const requiredPermissions = contents.map((each) => ({
     stack: each.stack,
     ...permissionsOf(each, config.agent, resources, contents),
   }));
   const findings = [
-    await attempt({ check: "permissions" }, async () => {
+    await runCheck({ check: "permissions" }, async () => {
       const user = command.isSelf
         ? undefined
         : (command.user ?? (await findInstalledAccount(config, inspector)));
       return reviewPermissions(
-        needs.flatMap(({ agent }) => agent),
+        requiredPermissions.flatMap(({ agent }) => agent),
         user,
         contents,
         inspector,
       );
     }),
   ];
-  for (const { stack, tenant } of needs) {
+  for (const { stack, tenant } of requiredPermissions) {
     const { name, serviceAccount } = stack;
     if (serviceAccount === undefined) continue;
     findings.push(
-      await attempt({ check: "permissions", stack: name }, async () =>
+      await runCheck({ check: "permissions", stack: name }, async () =>
         reviewPermissions(tenant, userOf(serviceAccount), contents, inspector),
       ),
     );
@@ -183,7 +183,7 @@ async function reviewPermissions(
   user: string | undefined,
   contents: readonly StackContent[],
   inspector: ClusterInspector,
-): Promise<Verdict> {
+): Promise<CheckResult> {
   const needed = minimalPermissions(permissions);
   const manifests = contents.flatMap(({ desired }) => desired.manifests);
   const allowed = await Promise.all(
@@ -195,21 +195,21 @@ async function reviewPermissions(
     ),
   );
   const denied = needed.filter((_, index) => allowed[index] !== true);
-  const who = user ?? "the current user";
-  if (denied.length === 0) return ok(`${who} has all ${needed.length} permissions`);
+  const userLabel = user ?? "the current user";
+  if (denied.length === 0) return ok(`${userLabel} has all ${needed.length} permissions`);
   const isOptional = denied.every((each) => each.isOptional === true);
   return {
     result: isOptional ? "warning" : "failed",
-    message: `${who} lacks ${countText(denied.length, isOptional ? "recommended permission" : "permission")}`,
+    message: `${userLabel} lacks ${countText(denied.length, isOptional ? "recommended permission" : "permission")}`,
     missing: [...rulesByNamespace(denied)].map(([namespace, rules]) => ({ namespace, rules })),
   };
 }
 
-function ok(message: string): Verdict {
+function ok(message: string): CheckResult {
   return { result: "ok", message };
 }
 
-async function attempt(subject: Subject, test: () => Promise<Verdict>): Promise<Finding> {
+async function runCheck(subject: Subject, test: () => Promise<CheckResult>): Promise<Finding> {
   try {
     return { ...subject, ...(await test()) };
   } catch (error) {
@@ -225,9 +225,9 @@ async function attempt(subject: Subject, test: () => Promise<Verdict>): Promise<
 }
 
 function exitCodeOf({ check, result, code }: Finding): number {
-  if (result !== "failed") return EXIT_CODES.inSync;
-  if (code !== undefined) return EXIT_CODES.refused;
-  return check === "manifests" ? EXIT_CODES.problem : EXIT_CODES.open;
+  if (result !== "failed") return EXIT_CODES.success;
+  if (code !== undefined) return EXIT_CODES.requestFailed;
+  return check === "manifests" ? EXIT_CODES.invalidInput : EXIT_CODES.notInSync;
 }
 
 const TONES = { ok: "good", warning: "wait", failed: "bad" } as const;

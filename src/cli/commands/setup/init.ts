@@ -3,7 +3,11 @@ import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { ARGO_CD_IMPORTER } from "../../../core/config/init/argocd.ts";
 import { renderDraft } from "../../../core/config/init/draft.ts";
 import { FLUX_IMPORTER } from "../../../core/config/init/flux.ts";
-import { type Imported, type Importer, importStacks } from "../../../core/config/init/import.ts";
+import {
+  type ImportResult,
+  type Importer,
+  importStacks,
+} from "../../../core/config/init/import.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
@@ -20,11 +24,14 @@ import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
 
-type Init = CommandOf<"init">;
-type Draft = Imported & { readonly context: string | undefined };
+type InitCommand = CommandOf<"init">;
+type Draft = ImportResult & { readonly context: string | undefined };
 
 /** Writes a configuration file, and never replaces one. @returns the exit code. @throws {AgentError} */
-export async function initConfig(command: Init, commandContext: CommandContext): Promise<number> {
+export async function initConfig(
+  command: InitCommand,
+  commandContext: CommandContext,
+): Promise<number> {
   const { source, config: file, isDryRun } = command;
   const draft = await (source === undefined
     ? draftImport(command, commandContext)
@@ -39,7 +46,7 @@ export async function initConfig(command: Init, commandContext: CommandContext):
   if (problems.length > 0) return showValidationErrors(command, problems, commandContext);
   if (command.output === "json") {
     commandContext.stdout(renderJson({ file, dryRun: isDryRun, config: text, unmapped }));
-    return EXIT_CODES.inSync;
+    return EXIT_CODES.success;
   }
   const notes = unmapped.map(({ object, stack, what }) => [
     `${stack === undefined ? "skipped" : "not mapped:"} ${object}: ${what}`,
@@ -53,11 +60,11 @@ export async function initConfig(command: Init, commandContext: CommandContext):
     [`next: lockstep check${flag}, then lockstep plan${flag}`],
   ];
   commandContext.stdout(isDryRun ? text : paintLines(summary, commandContext.palette));
-  return EXIT_CODES.inSync;
+  return EXIT_CODES.success;
 }
 
 async function draftSource(
-  command: Init & { readonly source: SourceArgument },
+  command: InitCommand & { readonly source: SourceArgument },
   commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
   const adHocStack = await describeAdHocStack(command, "committed", commandContext);
@@ -70,7 +77,10 @@ async function draftSource(
   return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
 }
 
-async function draftImport(command: Init, commandContext: CommandContext): Promise<Parsed<Draft>> {
+async function draftImport(
+  command: InitCommand,
+  commandContext: CommandContext,
+): Promise<Parsed<Draft>> {
   const importer = command.from === "flux" ? FLUX_IMPORTER : ARGO_CD_IMPORTER;
   const { filename } = command;
   const found = await (filename === undefined
@@ -87,16 +97,16 @@ async function draftImport(command: Init, commandContext: CommandContext): Promi
   return invalid(filename ?? "the cluster", "has nothing to import", expected);
 }
 
-interface Found {
+interface ImportInput {
   readonly objects: readonly JsonObject[];
   readonly context?: string | undefined;
 }
 
 async function listObjects(
   { kinds }: Importer,
-  command: Init,
+  command: InitCommand,
   commandContext: CommandContext,
-): Promise<Parsed<Found>> {
+): Promise<Parsed<ImportInput>> {
   const config = await buildAdHocConfig(
     { name: "stack", source: { url: "." } },
     command,
@@ -121,13 +131,16 @@ async function listObjects(
   return { ok: true, value: { objects, context: (await inspector.findTarget()).context } };
 }
 
-async function readObjects(path: string, commandContext: CommandContext): Promise<Parsed<Found>> {
-  const read = await commandContext.readConfig(path);
-  if (!read.ok) return read;
-  if (read.value === undefined) {
+async function readObjects(
+  path: string,
+  commandContext: CommandContext,
+): Promise<Parsed<ImportInput>> {
+  const fileResult = await commandContext.readConfig(path);
+  if (!fileResult.ok) return fileResult;
+  if (fileResult.value === undefined) {
     return invalid(path, "there is no such file", "Kubernetes objects in YAML or JSON");
   }
-  const parsed = parseFile({ path, text: read.value });
+  const parsed = parseFile({ path, text: fileResult.value });
   return parsed.ok
     ? { ok: true, value: { objects: parsed.value.manifests.map(({ body }) => body) } }
     : parsed;

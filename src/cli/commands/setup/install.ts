@@ -20,16 +20,16 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
-import { findResources, localConfig, surveyStack } from "./survey.ts";
+import { findResources, localConfig, readStackContent } from "./survey.ts";
 
-type Install = CommandOf<"install">;
+type InstallCommand = CommandOf<"install">;
 
 /** The YAML output options. kubectl and Helm read YAML 1.1. */
-const STYLE = { compat: "yaml-1.1", aliasDuplicateObjects: false, lineWidth: 0 } as const;
+const YAML_OPTIONS = { compat: "yaml-1.1", aliasDuplicateObjects: false, lineWidth: 0 } as const;
 
 /** Prints the manifests of the agent. It writes nothing. @returns the exit code. @throws {AgentError} */
 export async function printInstall(
-  command: Install,
+  command: InstallCommand,
   loaded: LoadedConfig,
   commandContext: CommandContext,
 ): Promise<number> {
@@ -39,12 +39,12 @@ export async function printInstall(
   if (!text.ok) return showValidationErrors(command, text.problems, commandContext);
   const config = await localConfig(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
-  const surveys = await Promise.all(
-    config.stacks.map(async (stack) => surveyStack(stack, config, commandContext)),
+  const contentResults = await Promise.all(
+    config.stacks.map(async (stack) => readStackContent(stack, config, commandContext)),
   );
-  const problems = surveys.flatMap((each) => (each.ok ? [] : each.problems));
+  const problems = contentResults.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return showValidationErrors(command, problems, commandContext);
-  const contents = surveys.flatMap((each) => (each.ok ? [each.value] : []));
+  const contents = contentResults.flatMap((each) => (each.ok ? [each.value] : []));
   const resources = await findResources(contents, inspector, commandContext);
   const permissions = contents.flatMap(
     (each) => permissionsOf(each, config.agent, resources, contents).agent,
@@ -84,7 +84,7 @@ export async function printInstall(
       commandContext.stderr.palette,
     ),
   );
-  return EXIT_CODES.inSync;
+  return EXIT_CODES.success;
 }
 
 /**
@@ -106,14 +106,18 @@ async function findMissingNamespaces(
   return missing;
 }
 
-function render({ format }: Install, install: Installation, namespaces: readonly string[]): string {
-  if (format === "helm-values") return stringify(helmValuesOf(install), STYLE);
+function render(
+  { format }: InstallCommand,
+  install: Installation,
+  namespaces: readonly string[],
+): string {
+  if (format === "helm-values") return stringify(helmValuesOf(install), YAML_OPTIONS);
   const items: readonly JsonObject[] = [
     ...namespaces.map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
     ...installManifests(install),
   ];
   if (format === "json") return renderJson({ apiVersion: "v1", kind: "List", items });
-  return items.map((each) => stringify(each, STYLE)).join("---\n");
+  return items.map((each) => stringify(each, YAML_OPTIONS)).join("---\n");
 }
 
 /**
@@ -122,7 +126,7 @@ function render({ format }: Install, install: Installation, namespaces: readonly
  */
 async function describeCredentials(
   install: Installation,
-  command: Install,
+  command: InstallCommand,
   cluster: ClusterPort,
 ): Promise<readonly string[]> {
   const { credentials, namespace } = install;
@@ -140,10 +144,10 @@ async function describeCredentials(
       ? `--from-literal=${key}="$${key}"`
       : shellQuote(`--from-file=${key}=${resolve(dirname(command.config), from)}`),
   );
-  const replace =
+  const replaceSuffix =
     observed.kind === "present" ? " --dry-run=client -o yaml | kubectl replace -f -" : "";
   return [
     "The agent needs its credentials in a Secret:",
-    `  kubectl -n ${namespace} create secret generic ${name} ${sources.join(" ")}${replace}`,
+    `  kubectl -n ${namespace} create secret generic ${name} ${sources.join(" ")}${replaceSuffix}`,
   ];
 }

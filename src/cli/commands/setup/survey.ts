@@ -28,15 +28,15 @@ export async function localConfig(
 }
 
 /** Renders a stack as the agent would, and finds its orphans. @throws {AgentError} */
-export async function surveyStack(
+export async function readStackContent(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,
 ): Promise<Parsed<StackContent>> {
   const { cluster } = await context.inspect(config);
-  const checked = await checkOutForCluster(stack, config, context);
-  if (!checked.ok) return checked;
-  const { desired } = checked.value;
+  const checkout = await checkOutForCluster(stack, config, context);
+  if (!checkout.ok) return checkout;
+  const { desired } = checkout.value;
   const options = { agent: config.agent, cluster, sha256: context.sha256 };
   const found = await findOrphans(stack, desired, options);
   return { ok: true, value: { stack, desired, ...found } };
@@ -49,12 +49,15 @@ export async function findResources(
   { log }: Pick<CommandContext, "log">,
 ): Promise<Resources> {
   const manifests = contents.flatMap(({ desired }) => desired.manifests);
-  const known = [...manifests.flatMap(definedBy), ...(await inspector.listResources())];
-  const resources = new Map(known.map((each) => [kindKey(each), each]));
+  const knownResources = [
+    ...manifests.flatMap(resourcesDefinedBy),
+    ...(await inspector.listResources()),
+  ];
+  const resources = new Map(knownResources.map((each) => [kindKey(each), each]));
   const targets = contents.flatMap(({ desired }) =>
     desired.graph.edges.map(({ target }) => target),
   );
-  const orphans = contents.flatMap((each) => each.leaving);
+  const orphans = contents.flatMap((each) => each.orphans);
   for (const id of [...manifests.map((each) => each.id), ...targets, ...orphans]) {
     if (resources.has(kindKey(id))) continue;
     const guess = guessResource(id);
@@ -66,7 +69,7 @@ export async function findResources(
   return resources;
 }
 
-function definedBy({ id, body }: Manifest): readonly ResourceNames[] {
+function resourcesDefinedBy({ id, body }: Manifest): readonly ResourceNames[] {
   if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
   const group = textAt(body, "spec", "group") ?? "";
   const kind = textAt(body, "spec", "names", "kind") ?? "";

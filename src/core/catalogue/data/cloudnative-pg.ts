@@ -4,7 +4,7 @@ import type { Integration } from "../schema/integration.ts";
  * Health for kinds with `status.applied`. False is not a failure: it also means that a required
  * role or database does not exist yet.
  */
-const APPLIED = { ready: "status.applied" } as const;
+const APPLIED_HEALTH = { ready: "status.applied" } as const;
 
 export const CLOUDNATIVE_PG: Integration = {
   name: "CloudNativePG",
@@ -34,10 +34,10 @@ export const CLOUDNATIVE_PG: Integration = {
       progressing: `status.phase != "active"`,
       failed: `status.phase == "failed"`,
     },
-    { kind: "Database.postgresql.cnpg.io", ...APPLIED },
-    { kind: "Publication.postgresql.cnpg.io", ...APPLIED },
-    { kind: "Subscription.postgresql.cnpg.io", ...APPLIED },
-    { kind: "DatabaseRole.postgresql.cnpg.io", ...APPLIED },
+    { kind: "Database.postgresql.cnpg.io", ...APPLIED_HEALTH },
+    { kind: "Publication.postgresql.cnpg.io", ...APPLIED_HEALTH },
+    { kind: "Subscription.postgresql.cnpg.io", ...APPLIED_HEALTH },
+    { kind: "DatabaseRole.postgresql.cnpg.io", ...APPLIED_HEALTH },
   ],
   associations: [
     ...[

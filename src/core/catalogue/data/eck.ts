@@ -13,7 +13,7 @@ const AUTOSCALER = "ElasticsearchAutoscaler.autoscaling.k8s.elastic.co";
 const STACK_CONFIG_POLICY = "StackConfigPolicy.stackconfigpolicy.k8s.elastic.co";
 const AUTO_OPS_POLICY = "AutoOpsAgentPolicy.autoops.k8s.elastic.co";
 
-const APPLICATIONS = [
+const APPLICATION_KINDS = [
   KIBANA,
   ENTERPRISE_SEARCH,
   PACKAGE_REGISTRY,
@@ -24,7 +24,7 @@ const APPLICATIONS = [
   LOGSTASH,
 ];
 
-const VERSION = {
+const VERSION_FIELDS = {
   declared: "spec.version",
   running: "status.version",
   replicas: "spec.count",
@@ -42,7 +42,7 @@ const KIBANA_REF = { field: "spec.kibanaRef", target: KIBANA, selector: "ObjectS
  * A reference to a monitoring cluster. It is displayed but gates nothing, so that an outdated
  * monitoring cluster cannot hold a production Kibana.
  */
-const MONITORING = {
+const MONITORING_REF = {
   target: ELASTICSEARCH,
   selector: "ObjectSelector",
   informational: true,
@@ -52,7 +52,7 @@ const MONITORING = {
  * The label selector of a policy. It is displayed but gates nothing: the namespaces that it covers
  * depend on where the operator runs, which Git does not show.
  */
-const POLICY = {
+const POLICY_SELECTOR = {
   field: "spec.resourceSelector",
   selector: "labelsInAllNamespaces",
   informational: true,
@@ -62,14 +62,20 @@ const POLICY = {
  * Where the autoscaler writes resources: on the node set in newer operators, and on its container
  * in older ones.
  */
-const RESOURCES = ["/resources", "/podTemplate/spec/containers/[name=elasticsearch]/resources"];
+const RESOURCE_PATHS = [
+  "/resources",
+  "/podTemplate/spec/containers/[name=elasticsearch]/resources",
+];
 
 /**
  * The volume claim templates of a node set: any in Git, or the default one that the operator adds.
  */
-const CLAIMS = ["*", "[name=elasticsearch-data]"];
+const CLAIM_PATTERNS = ["*", "[name=elasticsearch-data]"];
 
-const ENDPOINT = { version: "version.number", serverless: `version.build_flavor == "serverless"` };
+const ENDPOINT_FIELDS = {
+  version: "version.number",
+  serverless: `version.build_flavor == "serverless"`,
+};
 
 export const ECK: Integration = {
   name: "Elastic Cloud on Kubernetes",
@@ -80,17 +86,17 @@ export const ECK: Integration = {
     "https://github.com/elastic/cloud-on-k8s/blob/HEAD/pkg/controller/autoscaling/elasticsearch/reconcile.go",
   ],
   health: [
-    ...APPLICATIONS.map((kind) => ({
+    ...APPLICATION_KINDS.map((kind) => ({
       kind,
       version: {
-        ...VERSION,
+        ...VERSION_FIELDS,
         podLabel: `${kind.slice(kind.indexOf(".") + 1)}/name`,
       },
     })),
     // Yellow is the normal health of a single node. For the other kinds it means that only some pods are ready.
     {
       kind: ELASTICSEARCH,
-      version: { ...VERSION, podLabel: "elasticsearch.k8s.elastic.co/cluster-name" },
+      version: { ...VERSION_FIELDS, podLabel: "elasticsearch.k8s.elastic.co/cluster-name" },
       ready: `status.health in ["green", "yellow"]`,
       progressing: `status.phase != "Ready"`,
       failed: `status.phase in ["Invalid", "Stalled"]`,
@@ -138,8 +144,8 @@ export const ECK: Integration = {
     },
     { kind: AGENT, field: "spec.fleetServerRef", target: AGENT, selector: "FleetServerSelector" },
     ...[KIBANA, BEAT, LOGSTASH, ELASTICSEARCH].flatMap((kind) => [
-      { kind, field: "spec.monitoring.metrics.elasticsearchRefs[]", ...MONITORING },
-      { kind, field: "spec.monitoring.logs.elasticsearchRefs[]", ...MONITORING },
+      { kind, field: "spec.monitoring.metrics.elasticsearchRefs[]", ...MONITORING_REF },
+      { kind, field: "spec.monitoring.logs.elasticsearchRefs[]", ...MONITORING_REF },
     ]),
     {
       kind: ELASTICSEARCH,
@@ -149,9 +155,9 @@ export const ECK: Integration = {
       informational: true,
     },
     { kind: AUTOSCALER, ...ES_REF, selector: "name", informational: true },
-    { kind: STACK_CONFIG_POLICY, ...POLICY, target: ELASTICSEARCH },
-    { kind: STACK_CONFIG_POLICY, ...POLICY, target: KIBANA },
-    { kind: AUTO_OPS_POLICY, ...POLICY, target: ELASTICSEARCH },
+    { kind: STACK_CONFIG_POLICY, ...POLICY_SELECTOR, target: ELASTICSEARCH },
+    { kind: STACK_CONFIG_POLICY, ...POLICY_SELECTOR, target: KIBANA },
+    { kind: AUTO_OPS_POLICY, ...POLICY_SELECTOR, target: ELASTICSEARCH },
   ],
   secrets: {
     references: [
@@ -166,7 +172,7 @@ export const ECK: Integration = {
         configMaps: ["spec.transport.tls.certificateAuthorities.configMapName"],
       },
       {
-        kinds: APPLICATIONS,
+        kinds: APPLICATION_KINDS,
         secrets: ["spec.secureSettings[]", "spec.*.tls.certificate", "spec.configRef"],
       },
       {
@@ -198,8 +204,8 @@ export const ECK: Integration = {
   },
   external: {
     endpoints: [
-      { kind: ELASTICSEARCH, path: "/", ...ENDPOINT },
-      { kind: KIBANA, path: "/api/status", ...ENDPOINT },
+      { kind: ELASTICSEARCH, path: "/", ...ENDPOINT_FIELDS },
+      { kind: KIBANA, path: "/api/status", ...ENDPOINT_FIELDS },
       { kind: ENTERPRISE_SEARCH, path: "/api/ent/v1/internal/version", version: "number" },
       { kind: AGENT, path: "/api/status", version: "version.number" },
     ],
@@ -218,11 +224,11 @@ export const ECK: Integration = {
           { paths: ["/count"] },
           ...["cpu", "memory"].map((name) => ({
             when: `exists(resources.${name})`,
-            paths: RESOURCES.map((path) => `${path}/*/${name}`),
+            paths: RESOURCE_PATHS.map((path) => `${path}/*/${name}`),
           })),
           {
             when: "exists(resources.storage)",
-            paths: CLAIMS.map(
+            paths: CLAIM_PATTERNS.map(
               (claim) => `/volumeClaimTemplates/${claim}/spec/resources/requests/storage`,
             ),
           },

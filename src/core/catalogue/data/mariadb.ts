@@ -4,7 +4,7 @@ import type { Integration } from "../schema/integration.ts";
  * Health for backups, restores and SQL jobs. A failed scheduled run also has the reason
  * CronJobScheduled, so only the message identifies it.
  */
-const TASK = {
+const TASK_HEALTH = {
   ready: `condition(Complete) || status.conditions[type=Complete].reason in ["CronJobScheduled", "CronJobRunning"]`,
   failed: `status.conditions[type=Complete].reason in ["JobFailed", "SnapshotFailed"] || any(status.conditions, reason == "CronJobScheduled" && message == "Failed")`,
 } as const;
@@ -26,10 +26,10 @@ export const MARIADB: Integration = {
       failed: `any(status.conditions, reason in ["InitError", "ScaleOutError", "ReplicaRecoverError", "ReplayBinlogsError"])`,
     },
     // TASK checks the reason too, because Complete is also true for a failed Job.
-    { kind: "Backup.k8s.mariadb.com", ...TASK },
-    { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK },
-    { kind: "Restore.k8s.mariadb.com", ...TASK },
-    { kind: "SqlJob.k8s.mariadb.com", ...TASK },
+    { kind: "Backup.k8s.mariadb.com", ...TASK_HEALTH },
+    { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK_HEALTH },
+    { kind: "Restore.k8s.mariadb.com", ...TASK_HEALTH },
+    { kind: "SqlJob.k8s.mariadb.com", ...TASK_HEALTH },
     // These have no `failed` rule: the reason is also Failed while they wait for their MariaDB.
     { kind: "Database.k8s.mariadb.com", ready: "condition(Ready)" },
     { kind: "User.k8s.mariadb.com", ready: "condition(Ready)" },

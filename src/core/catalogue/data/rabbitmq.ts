@@ -1,6 +1,6 @@
 import type { Integration } from "../schema/integration.ts";
 
-const TOPOLOGY = [
+const TOPOLOGY_KINDS = [
   "Binding.rabbitmq.com",
   "Exchange.rabbitmq.com",
   "Federation.rabbitmq.com",
@@ -43,7 +43,7 @@ export const RABBITMQ: Integration = {
       failed: `status.conditions[type=Ready].message contains "not allowed to reference"`,
     },
   ],
-  associations: TOPOLOGY.map((kind) => ({
+  associations: TOPOLOGY_KINDS.map((kind) => ({
     kind,
     field: "spec.rabbitmqClusterReference",
     target: "RabbitmqCluster.rabbitmq.com",
@@ -70,7 +70,7 @@ export const RABBITMQ: Integration = {
         ],
       },
       {
-        kinds: TOPOLOGY,
+        kinds: TOPOLOGY_KINDS,
         secrets: ["spec.*Secret", "spec.rabbitmqClusterReference.connectionSecret"],
       },
     ],

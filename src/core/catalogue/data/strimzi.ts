@@ -1,6 +1,6 @@
 import type { Integration } from "../schema/integration.ts";
 
-const FAILED = `condition(NotReady) && status.conditions[type=NotReady].reason in ["InvalidResourceException", "InvalidConfigurationException", "UnsupportedKafkaVersionException", "KafkaUpgradeException"]`;
+const FAILED_EXPRESSION = `condition(NotReady) && status.conditions[type=NotReady].reason in ["InvalidResourceException", "InvalidConfigurationException", "UnsupportedKafkaVersionException", "KafkaUpgradeException"]`;
 
 export const STRIMZI: Integration = {
   name: "Strimzi",
@@ -19,14 +19,14 @@ export const STRIMZI: Integration = {
     {
       kind: "KafkaRebalance.kafka.strimzi.io",
       ready: `condition(Ready) || condition(ProposalReady) || metadata.annotations["strimzi.io/rebalance-template"] == "true"`,
-      failed: FAILED,
+      failed: FAILED_EXPRESSION,
       observedGeneration: "optional",
     },
     {
       kind: "*.kafka.strimzi.io",
       ready: "condition(Ready)",
       progressing: "condition(NotReady) || condition(ReconciliationPaused)",
-      failed: FAILED,
+      failed: FAILED_EXPRESSION,
     },
   ],
   associations: [

@@ -1,6 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
-const SNAPSHOT = { ready: "status.readyToUse", failed: "exists(status.error.message)" } as const;
+const SNAPSHOT_HEALTH = {
+  ready: "status.readyToUse",
+  failed: "exists(status.error.message)",
+} as const;
 
 export const VOLUME_SNAPSHOTS: Integration = {
   name: "Volume snapshots",
@@ -9,8 +12,8 @@ export const VOLUME_SNAPSHOTS: Integration = {
     "https://github.com/kubernetes-csi/external-snapshotter/tree/HEAD/pkg/common-controller",
   ],
   health: [
-    { kind: "VolumeSnapshot.snapshot.storage.k8s.io", ...SNAPSHOT },
-    { kind: "VolumeSnapshotContent.snapshot.storage.k8s.io", ...SNAPSHOT },
+    { kind: "VolumeSnapshot.snapshot.storage.k8s.io", ...SNAPSHOT_HEALTH },
+    { kind: "VolumeSnapshotContent.snapshot.storage.k8s.io", ...SNAPSHOT_HEALTH },
   ],
   associations: [
     {

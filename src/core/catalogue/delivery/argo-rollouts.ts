@@ -1,7 +1,7 @@
 import type { AssociationEntry, Integration } from "../schema/integration.ts";
 import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 
-const ANALYSIS = {
+const ANALYSIS_HEALTH = {
   ready: `status.phase == "Successful"`,
   failed: `status.phase in ["Failed", "Error", "Inconclusive"]`,
 } as const;
@@ -53,7 +53,7 @@ const TEMPLATE_FIELDS = {
   "ClusterAnalysisTemplate.argoproj.io": ["spec.templates[]"],
 } as const;
 
-function association(field: string, target: string): AssociationEntry {
+function rolloutAssociation(field: string, target: string): AssociationEntry {
   return { kind: "Rollout.argoproj.io", field, target, gate: "exists", optional: true };
 }
 
@@ -75,21 +75,21 @@ export const ARGO_ROLLOUTS: Integration = {
       progressing: `status.phase in ["Progressing", "Paused"] || status.workloadObservedGeneration != metadata.annotations["rollout.argoproj.io/workload-generation"]`,
       failed: `status.phase == "Degraded"`,
     },
-    { kind: "AnalysisRun.argoproj.io", ...ANALYSIS },
-    { kind: "Experiment.argoproj.io", ...ANALYSIS },
+    { kind: "AnalysisRun.argoproj.io", ...ANALYSIS_HEALTH },
+    { kind: "Experiment.argoproj.io", ...ANALYSIS_HEALTH },
   ],
   associations: [
-    association("spec.workloadRef", "Deployment.apps"),
+    rolloutAssociation("spec.workloadRef", "Deployment.apps"),
     ...Object.entries(REFERENCE_FIELDS).flatMap(([target, fields]) =>
-      fields.map((field) => association(field, target)),
+      fields.map((field) => rolloutAssociation(field, target)),
     ),
     ...["virtualService", "virtualServices[]"].map((field) => ({
-      ...association(`${ROUTING}.istio.${field}`, "VirtualService.networking.istio.io"),
+      ...rolloutAssociation(`${ROUTING}.istio.${field}`, "VirtualService.networking.istio.io"),
       selector: "IstioVirtualService" as const,
     })),
     ...Object.entries(TEMPLATE_FIELDS).flatMap(([kind, fields]) =>
       fields.map((field) => ({
-        ...association(field, "AnalysisTemplate.argoproj.io"),
+        ...rolloutAssociation(field, "AnalysisTemplate.argoproj.io"),
         kind,
         selector: "AnalysisTemplateRef" as const,
       })),

@@ -1,6 +1,8 @@
 import type { Integration } from "../schema/integration.ts";
 
-const STATIC = { ready: "!exists(status.conditions[type=Ready]) || condition(Ready)" } as const;
+const OPTIONAL_READY_HEALTH = {
+  ready: "!exists(status.conditions[type=Ready]) || condition(Ready)",
+} as const;
 
 export const FLUX: Integration = {
   name: "Flux",
@@ -22,8 +24,8 @@ export const FLUX: Integration = {
       ready: `spec.type == "oci" || (condition(Ready) && status.observedGeneration >= metadata.generation)`,
       observedGeneration: "ignored",
     },
-    { kind: "Alert.notification.toolkit.fluxcd.io", ...STATIC },
-    { kind: "Provider.notification.toolkit.fluxcd.io", ...STATIC },
+    { kind: "Alert.notification.toolkit.fluxcd.io", ...OPTIONAL_READY_HEALTH },
+    { kind: "Provider.notification.toolkit.fluxcd.io", ...OPTIONAL_READY_HEALTH },
     { kind: "*.toolkit.fluxcd.io", ready: "condition(Ready)" },
   ],
   associations: [

@@ -6,7 +6,7 @@ const KINDS = [
   "PackageRepository.packaging.carvel.dev",
 ];
 
-const RECONCILED = {
+const RECONCILE_HEALTH = {
   ready: "condition(ReconcileSucceeded)",
   failed: "condition(ReconcileFailed)",
 } as const;
@@ -17,7 +17,7 @@ export const KAPP_CONTROLLER: Integration = {
     "https://github.com/carvel-dev/kapp-controller/blob/HEAD/pkg/apis/kappctrl/v1alpha1/status.go",
     "https://github.com/carvel-dev/kapp-controller/tree/HEAD/config",
   ],
-  health: KINDS.map((kind) => ({ kind, ...RECONCILED })),
+  health: KINDS.map((kind) => ({ kind, ...RECONCILE_HEALTH })),
   associations: ["App.kappctrl.k14s.io", "PackageInstall.packaging.carvel.dev"].map((kind) => ({
     kind,
     field: "spec.serviceAccountName",

@@ -1,7 +1,7 @@
 import type { Integration } from "../schema/integration.ts";
 import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
 
-const EVENTING = { ready: "condition(Ready)" } as const;
+const EVENTING_HEALTH = { ready: "condition(Ready)" } as const;
 
 export const KNATIVE: Integration = {
   name: "Knative",
@@ -15,11 +15,11 @@ export const KNATIVE: Integration = {
     // Ready is Unknown during a rollout, so False means failure.
     { kind: "*.serving.knative.dev", ready: "condition(Ready)", failed: "!condition(Ready)" },
     // No `failed` rule: Ready is also False while the broker or sink is starting.
-    { kind: "*.eventing.knative.dev", ...EVENTING },
-    { kind: "*.messaging.knative.dev", ...EVENTING },
-    { kind: "*.sources.knative.dev", ...EVENTING },
-    { kind: "*.flows.knative.dev", ...EVENTING },
-    { kind: "*.sinks.knative.dev", ...EVENTING },
+    { kind: "*.eventing.knative.dev", ...EVENTING_HEALTH },
+    { kind: "*.messaging.knative.dev", ...EVENTING_HEALTH },
+    { kind: "*.sources.knative.dev", ...EVENTING_HEALTH },
+    { kind: "*.flows.knative.dev", ...EVENTING_HEALTH },
+    { kind: "*.sinks.knative.dev", ...EVENTING_HEALTH },
   ],
   ownership: {
     allow: [

@@ -7,8 +7,8 @@ import { type Expression, type ExpressionPath, fieldAt, type Operand } from "./e
  * message.
  */
 const FIELDS_MAX = 4;
-const TEXT_MAX = 60;
-const MESSAGE_MAX = 500;
+const VALUE_LENGTH_MAX = 60;
+const MESSAGE_LENGTH_MAX = 500;
 
 interface Scope {
   readonly body: Json;
@@ -25,7 +25,7 @@ interface Scope {
  * from the status, because the rest of an object may hold secrets.
  */
 export function describeFields(expression: Expression, body: Json): string {
-  return join(describe(expression, { body, prefix: "", style: "full" }));
+  return joinDescriptions(describe(expression, { body, prefix: "", style: "full" }));
 }
 
 /** Like `describeFields`, but without condition messages, which may change on every retry. */
@@ -38,23 +38,29 @@ export function describeProgress(expression: Expression, body: Json): string {
  * `phase Busy`.
  */
 export function describeCause(expression: Expression, body: Json): string {
-  return withStatusMessage(join(describe(expression, { body, prefix: "", style: "brief" })), body);
+  return withStatusMessage(
+    joinDescriptions(describe(expression, { body, prefix: "", style: "brief" })),
+    body,
+  );
 }
 
 /** Formats a condition as `Ready is False: NoEndpoints: message`. */
 export function describeCondition(type: string, condition: Json | undefined): string {
   const status = textAt(condition, "status") ?? "missing";
   const parts = [`${type} is ${status}`, textAt(condition, "reason"), textAt(condition, "message")];
-  return shorten(parts.filter((part) => part !== undefined && part !== "").join(": "), MESSAGE_MAX);
+  return shorten(
+    parts.filter((part) => part !== undefined && part !== "").join(": "),
+    MESSAGE_LENGTH_MAX,
+  );
 }
 
 /** Appends the object's `status.message`, if it has one. */
 export function withStatusMessage(text: string, body: Json): string {
-  const message = shorten(textAt(body, "status", "message") ?? "", MESSAGE_MAX);
+  const message = shorten(textAt(body, "status", "message") ?? "", MESSAGE_LENGTH_MAX);
   return text.includes(message) ? text : `${text}: ${message}`;
 }
 
-function join(parts: readonly string[]): string {
+function joinDescriptions(parts: readonly string[]): string {
   return [...new Set(parts)].slice(0, FIELDS_MAX).join(", ");
 }
 
@@ -126,7 +132,7 @@ function describeField(path: ExpressionPath, { body, prefix, style }: Scope): st
       );
     }
     if (typeof value === "string" && value !== "") {
-      return `${name.slice("status.".length)} ${shorten(value, MESSAGE_MAX)}`;
+      return `${name.slice("status.".length)} ${shorten(value, MESSAGE_LENGTH_MAX)}`;
     }
   }
   return `${name} is ${describeValue(value, isStatusField)}`;
@@ -136,7 +142,7 @@ function describeValue(value: Json | undefined, isStatusField: boolean): string 
   if (value === undefined) return "missing";
   if (typeof value === "number" || typeof value === "boolean") return String(value);
   if (typeof value === "string") {
-    return isStatusField ? JSON.stringify(shorten(value, TEXT_MAX)) : "a string";
+    return isStatusField ? JSON.stringify(shorten(value, VALUE_LENGTH_MAX)) : "a string";
   }
   return isJsonList(value) ? `a list of length ${value.length}` : "an object";
 }

@@ -39,7 +39,7 @@ export function evaluateExpression(expression: Expression, body: Json): Truth {
       return evaluateItems(expression, body);
     case "and":
     case "or":
-      return join(
+      return combineTruths(
         expression.parts.map((part) => evaluateExpression(part, body)),
         expression.kind === "or" ? "true" : "false",
       );
@@ -53,8 +53,8 @@ const CONDITION_TRUTHS: ReadonlyMap<string | undefined, Truth> = new Map([
 
 /** `3/3` is complete; `2/3` and `0/0` are not. */
 function completeness(text = ""): Truth {
-  const [, done, total] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
-  return done === undefined ? "unknown" : truthOf(done === total && Number(total) > 0);
+  const [, readyCount, total] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
+  return readyCount === undefined ? "unknown" : truthOf(readyCount === total && Number(total) > 0);
 }
 
 /** `all` over an empty list is unknown, so that a status that is not written yet opens no gate. */
@@ -64,7 +64,7 @@ function evaluateItems(
 ): Truth {
   const items = fieldAt(body, path) ?? [];
   if (!isJsonList(items) || (kind === "all" && items.length === 0)) return "unknown";
-  return join(
+  return combineTruths(
     items.map((item) => evaluateExpression(inner, item)),
     kind === "any" ? "true" : "false",
   );
@@ -88,7 +88,7 @@ function negate(truth: Truth): Truth {
  * Combines the operands of `&&` or `||`. Any operand equal to `decisive` decides the result.
  * Otherwise, any unknown operand makes it unknown.
  */
-function join(truths: readonly Truth[], decisive: "true" | "false"): Truth {
+function combineTruths(truths: readonly Truth[], decisive: "true" | "false"): Truth {
   if (truths.includes(decisive)) return decisive;
   return truths.includes("unknown") ? "unknown" : negate(decisive);
 }
@@ -108,9 +108,11 @@ function compare(operator: Comparator, left: Json | undefined, right: Json | und
   return truthOf(isInOrder(operator, left, right));
 }
 
-function contains(whole: Json | undefined, part: Json | undefined): Truth {
+function contains(container: Json | undefined, part: Json | undefined): Truth {
   if (typeof part !== "string") return "unknown";
-  return typeof whole === "string" || isJsonList(whole) ? truthOf(whole.includes(part)) : "unknown";
+  return typeof container === "string" || isJsonList(container)
+    ? truthOf(container.includes(part))
+    : "unknown";
 }
 
 function isInOrder(operator: "<" | "<=" | ">" | ">=", left: number, right: number): boolean {
@@ -131,8 +133,8 @@ export function findMistypedFields(expression: Expression, body: Json): readonly
   switch (expression.kind) {
     case "comparison": {
       const { operator, sides } = expression;
-      const fits = operator === "==" || operator === "!=" ? isScalar : Number.isFinite;
-      return [sides.left, sides.right].flatMap((each) => checkOperand(each, body, fits));
+      const hasValidType = operator === "==" || operator === "!=" ? isScalar : Number.isFinite;
+      return [sides.left, sides.right].flatMap((each) => checkOperand(each, body, hasValidType));
     }
     case "value":
       return checkOperand(expression.operand, body, (each) => typeof each === "boolean");
@@ -173,11 +175,15 @@ export function isWellFormedCondition(condition: Json): boolean {
 
 type TypeTest = (value: Json) => boolean;
 
-function checkOperand(operand: Operand, body: Json, fits: TypeTest): readonly string[] {
-  return operand.kind === "path" ? checkPath(operand.path, body, fits) : [];
+function checkOperand(operand: Operand, body: Json, hasValidType: TypeTest): readonly string[] {
+  return operand.kind === "path" ? checkPath(operand.path, body, hasValidType) : [];
 }
 
-function checkPath({ text, steps }: ExpressionPath, body: Json, fits: TypeTest): readonly string[] {
+function checkPath(
+  { text, steps }: ExpressionPath,
+  body: Json,
+  hasValidType: TypeTest,
+): readonly string[] {
   let current: Json | undefined = body;
   for (const step of steps) {
     if (!(step.kind === "key" ? isJsonObject(current) : isJsonList(current))) return [text];
@@ -185,5 +191,5 @@ function checkPath({ text, steps }: ExpressionPath, body: Json, fits: TypeTest):
     current = fieldAt(current, { text, steps: [step] });
     if (current === undefined || current === "") return [];
   }
-  return fits(current) ? [] : [text];
+  return hasValidType(current) ? [] : [text];
 }

@@ -52,7 +52,7 @@ export function fieldAt(body: Json, path: ExpressionPath): Json | undefined {
 }
 
 /** Builds a path from field names: `["status", "version"]`. */
-export function memberPath(keys: readonly string[]): ExpressionPath {
+export function pathFromKeys(keys: readonly string[]): ExpressionPath {
   return { text: keys.join("."), steps: keys.map((key) => ({ kind: "key", key })) };
 }
 

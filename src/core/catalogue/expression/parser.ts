@@ -3,7 +3,7 @@ import {
   type Expression,
   type ExpressionPath,
   type ExpressionPathStep,
-  memberPath,
+  pathFromKeys,
   type Operand,
 } from "./expression.ts";
 import {
@@ -12,8 +12,8 @@ import {
   isSymbol,
   openCursor,
   peek,
-  take,
-  takeSymbol,
+  advance,
+  acceptSymbol,
   tokenize,
 } from "./tokens.ts";
 
@@ -52,11 +52,11 @@ function parseText<Value>(text: string, read: (cursor: Cursor) => Value): Parsed
   if (text.length > LENGTH_MAX) {
     return { ok: false, what: `is longer than ${LENGTH_MAX} characters` };
   }
-  const split = tokenize(text);
-  if ("invalidAt" in split) {
-    return { ok: false, what: `has invalid syntax at character ${split.invalidAt + 1}` };
+  const tokenized = tokenize(text);
+  if ("invalidAt" in tokenized) {
+    return { ok: false, what: `has invalid syntax at character ${tokenized.invalidAt + 1}` };
   }
-  const cursor = openCursor(text, split.tokens);
+  const cursor = openCursor(text, tokenized.tokens);
   const value = read(cursor);
   if (isSymbol(peek(cursor), "=")) fail(cursor, "uses = instead of ==");
   if (peek(cursor) !== undefined) fail(cursor, "has an unexpected token");
@@ -64,34 +64,34 @@ function parseText<Value>(text: string, read: (cursor: Cursor) => Value): Parsed
 }
 
 function readOr(cursor: Cursor, depth: number): Expression {
-  return readSeries(cursor, "or", () => readAnd(cursor, depth));
+  return readOperands(cursor, "or", () => readAnd(cursor, depth));
 }
 
 function readAnd(cursor: Cursor, depth: number): Expression {
-  return readSeries(cursor, "and", () => readUnary(cursor, depth));
+  return readOperands(cursor, "and", () => readUnary(cursor, depth));
 }
 
-function readSeries(cursor: Cursor, kind: "and" | "or", next: () => Expression): Expression {
+function readOperands(cursor: Cursor, kind: "and" | "or", next: () => Expression): Expression {
   const first = next();
   const parts = [first];
-  while (takeSymbol(cursor, kind === "and" ? "&&" : "||")) parts.push(next());
+  while (acceptSymbol(cursor, kind === "and" ? "&&" : "||")) parts.push(next());
   return parts.length === 1 ? first : { kind, parts };
 }
 
 function readUnary(cursor: Cursor, depth: number): Expression {
   if (depth > DEPTH_MAX) return fail(cursor, "is nested too deeply", ALWAYS_FALSE);
-  if (takeSymbol(cursor, "!")) return { kind: "not", inner: readUnary(cursor, depth + 1) };
-  if (takeSymbol(cursor, "(")) {
+  if (acceptSymbol(cursor, "!")) return { kind: "not", inner: readUnary(cursor, depth + 1) };
+  if (acceptSymbol(cursor, "(")) {
     const inner = readOr(cursor, depth + 1);
-    return takeSymbol(cursor, ")")
+    return acceptSymbol(cursor, ")")
       ? inner
       : fail(cursor, "is missing a closing parenthesis", ALWAYS_FALSE);
   }
   return isCall(cursor) ? readCall(cursor, depth) : readComparison(cursor);
 }
 
-function isCall({ tokens, at }: Cursor): boolean {
-  const [name, bracket] = tokens.slice(at, at + 2);
+function isCall({ tokens, index }: Cursor): boolean {
+  const [name, bracket] = tokens.slice(index, index + 2);
   return name?.kind === "name" && isSymbol(bracket, "(");
 }
 
@@ -102,10 +102,10 @@ function readCall(cursor: Cursor, depth: number): Expression {
   if (name === undefined) {
     return fail(cursor, `calls a function other than ${FUNCTIONS.join(", ")}`, ALWAYS_FALSE);
   }
-  take(cursor);
-  take(cursor);
+  advance(cursor);
+  advance(cursor);
   const call = readArguments(cursor, name, depth);
-  return takeSymbol(cursor, ")")
+  return acceptSymbol(cursor, ")")
     ? call
     : fail(cursor, "is missing a closing parenthesis", ALWAYS_FALSE);
 }
@@ -118,7 +118,7 @@ function readArguments(
   if (kind === "condition") return readConditionType(cursor);
   const path = readPath(cursor);
   if (kind === "exists" || kind === "complete") return { kind, path };
-  if (!takeSymbol(cursor, ",")) return fail(cursor, "is missing a comma", ALWAYS_FALSE);
+  if (!acceptSymbol(cursor, ",")) return fail(cursor, "is missing a comma", ALWAYS_FALSE);
   const { isInItem } = cursor;
   cursor.isInItem = true;
   const inner = readOr(cursor, depth + 1);
@@ -131,22 +131,22 @@ function readConditionType(cursor: Cursor): Expression {
   if (token?.kind !== "name" && token?.kind !== "text") {
     return fail(cursor, "is missing a condition type", ALWAYS_FALSE);
   }
-  take(cursor);
+  advance(cursor);
   const type = token.text;
-  const list = memberPath(cursor.isInItem ? ["conditions"] : ["status", "conditions"]);
+  const list = pathFromKeys(cursor.isInItem ? ["conditions"] : ["status", "conditions"]);
   const steps: ExpressionPathStep[] = [...list.steps, { kind: "item", key: "type", value: type }];
   return { kind: "condition", type, path: { text: `${list.text}[type=${type}]`, steps } };
 }
 
 /** Parses `a in [b, c]` as `a == b || a == c`. */
 function readInList(cursor: Cursor, left: Operand): Expression {
-  take(cursor);
-  if (!takeSymbol(cursor, "[")) return fail(cursor, "is missing a list", ALWAYS_FALSE);
+  advance(cursor);
+  if (!acceptSymbol(cursor, "[")) return fail(cursor, "is missing a list", ALWAYS_FALSE);
   const parts: Expression[] = [];
   do {
     parts.push({ kind: "comparison", operator: "==", sides: { left, right: readOperand(cursor) } });
-  } while (takeSymbol(cursor, ","));
-  return takeSymbol(cursor, "]")
+  } while (acceptSymbol(cursor, ","));
+  return acceptSymbol(cursor, "]")
     ? { kind: "or", parts }
     : fail(cursor, "is missing a closing square bracket", ALWAYS_FALSE);
 }
@@ -157,7 +157,7 @@ function readComparison(cursor: Cursor): Expression {
   if (next?.kind === "name" && next.text === "in") return readInList(cursor, left);
   const operator = COMPARATORS.find((each) => next?.kind !== "text" && each === next?.text);
   if (operator === undefined) return { kind: "value", operand: left };
-  take(cursor);
+  advance(cursor);
   const right = readOperand(cursor);
   return { kind: "comparison", operator, sides: { left, right } };
 }
@@ -166,16 +166,16 @@ function readOperand(cursor: Cursor): Operand {
   const token = peek(cursor);
   switch (token?.kind) {
     case "text":
-      take(cursor);
+      advance(cursor);
       return { kind: "literal", value: token.text };
     case "number":
-      take(cursor);
+      advance(cursor);
       return { kind: "literal", value: Number(token.text) };
     case "name":
       if (token.text !== "true" && token.text !== "false") {
         return { kind: "path", path: readPath(cursor) };
       }
-      take(cursor);
+      advance(cursor);
       return { kind: "literal", value: token.text === "true" };
     case "sign":
     case undefined:
@@ -191,47 +191,49 @@ function readPath(cursor: Cursor): ExpressionPath {
   const from = peek(cursor)?.from ?? 0;
   const steps: ExpressionPathStep[] = [readName(cursor)];
   for (;;) {
-    if (takeSymbol(cursor, ".")) steps.push(readName(cursor));
-    else if (takeSymbol(cursor, "[")) steps.push(readBracket(cursor));
+    if (acceptSymbol(cursor, ".")) steps.push(readName(cursor));
+    else if (acceptSymbol(cursor, "[")) steps.push(readBracket(cursor));
     else break;
   }
-  const to = cursor.tokens[cursor.at - 1]?.to ?? from;
+  const to = cursor.tokens[cursor.index - 1]?.to ?? from;
   return { text: cursor.text.slice(from, to), steps };
 }
 
 function readName(cursor: Cursor): ExpressionPathStep {
   const token = peek(cursor);
   if (token?.kind !== "name") return fail(cursor, "is missing a field name", NO_STEP);
-  take(cursor);
+  advance(cursor);
   return { kind: "key", key: token.text };
 }
 
 function readBracket(cursor: Cursor): ExpressionPathStep {
   const step = readBracketContent(cursor);
-  return takeSymbol(cursor, "]") ? step : fail(cursor, "is missing a closing square bracket", step);
+  return acceptSymbol(cursor, "]")
+    ? step
+    : fail(cursor, "is missing a closing square bracket", step);
 }
 
 function readBracketContent(cursor: Cursor): ExpressionPathStep {
   const token = peek(cursor);
   if (token?.kind === "number" && /^\d{1,6}$/.test(token.text)) {
-    take(cursor);
+    advance(cursor);
     return { kind: "index", index: Number(token.text) };
   }
   if (token?.kind === "text") {
-    take(cursor);
+    advance(cursor);
     return { kind: "key", key: token.text };
   }
   return readItem(cursor);
 }
 
 function readItem(cursor: Cursor): ExpressionPathStep {
-  const [name, equals, value] = cursor.tokens.slice(cursor.at, cursor.at + 3);
+  const [name, equals, value] = cursor.tokens.slice(cursor.index, cursor.index + 3);
   if (name?.kind !== "name" || equals?.text !== "=" || value === undefined) {
     return fail(cursor, "is missing an index, a quoted name or name=value", NO_STEP);
   }
-  cursor.at += 2;
+  cursor.index += 2;
   if (value.kind === "sign") return fail(cursor, "is missing a value", NO_STEP);
-  take(cursor);
+  advance(cursor);
   return { kind: "item", key: name.text, value: value.text };
 }
 

@@ -24,18 +24,18 @@ export function tokenize(
   const end = text.trimEnd().length;
   while (pattern.lastIndex < end) {
     const begin = pattern.lastIndex;
-    const found = pattern.exec(text);
-    if (found === null) return { invalidAt: begin + leadingSpace(text.slice(begin)) };
-    tokens.push(tokenOf(found));
+    const match = pattern.exec(text);
+    if (match === null) return { invalidAt: begin + leadingSpaceLength(text.slice(begin)) };
+    tokens.push(tokenOf(match));
   }
   return { tokens };
 }
 
-function tokenOf(found: RegExpExecArray): Token {
-  const { name, number, double, single, sign = "" } = found.groups ?? {};
+function tokenOf(match: RegExpExecArray): Token {
+  const { name, number, double, single, sign = "" } = match.groups ?? {};
   const position = {
-    from: found.index + leadingSpace(found[0]),
-    to: found.index + found[0].length,
+    from: match.index + leadingSpaceLength(match[0]),
+    to: match.index + match[0].length,
   };
   if (name !== undefined) return { kind: "name", text: name, ...position };
   if (number !== undefined) return { kind: "number", text: number, ...position };
@@ -44,7 +44,7 @@ function tokenOf(found: RegExpExecArray): Token {
   return { kind: "sign", text: sign, ...position };
 }
 
-function leadingSpace(text: string): number {
+function leadingSpaceLength(text: string): number {
   return text.length - text.trimStart().length;
 }
 
@@ -52,7 +52,7 @@ function leadingSpace(text: string): number {
 export interface Cursor {
   readonly text: string;
   readonly tokens: readonly Token[];
-  at: number;
+  index: number;
   /** Inside `any` or `all`, where paths start at a list item. */
   isInItem: boolean;
   /** The first error. Setting it moves the cursor to the end, so that parsing stops. */
@@ -60,16 +60,16 @@ export interface Cursor {
 }
 
 export function openCursor(text: string, tokens: readonly Token[]): Cursor {
-  return { text, tokens, at: 0, isInItem: false, error: undefined };
+  return { text, tokens, index: 0, isInItem: false, error: undefined };
 }
 
 /** The next token, or `undefined` at the end. */
-export function peek({ tokens, at }: Cursor): Token | undefined {
-  return tokens[at];
+export function peek({ tokens, index }: Cursor): Token | undefined {
+  return tokens[index];
 }
 
-export function take(cursor: Cursor): void {
-  cursor.at += 1;
+export function advance(cursor: Cursor): void {
+  cursor.index += 1;
 }
 
 export function isSymbol(token: Token | undefined, sign: string): boolean {
@@ -77,9 +77,9 @@ export function isSymbol(token: Token | undefined, sign: string): boolean {
 }
 
 /** Consumes the next token if it is this symbol, and returns whether it did. */
-export function takeSymbol(cursor: Cursor, sign: string): boolean {
+export function acceptSymbol(cursor: Cursor, sign: string): boolean {
   if (!isSymbol(peek(cursor), sign)) return false;
-  cursor.at += 1;
+  cursor.index += 1;
   return true;
 }
 
@@ -93,6 +93,6 @@ export function fail<Value>(cursor: Cursor, what: string, value?: Value): Value 
   const token = peek(cursor);
   const position = token === undefined ? "at the end" : `at character ${token.from + 1}`;
   cursor.error ??= `${what} ${position}`;
-  cursor.at = cursor.tokens.length;
+  cursor.index = cursor.tokens.length;
   return value;
 }

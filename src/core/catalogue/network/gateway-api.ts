@@ -1,10 +1,10 @@
 import type { Integration } from "../schema/integration.ts";
 
-const ROUTES = ["HTTP", "GRPC", "TLS", "TCP", "UDP"].map(
+const ROUTE_KINDS = ["HTTP", "GRPC", "TLS", "TCP", "UDP"].map(
   (name) => `${name}Route.gateway.networking.k8s.io`,
 );
 
-const ROUTE = {
+const ROUTE_HEALTH = {
   ready: "all(status.parents, condition(Accepted))",
   progressing: "any(status.parents, !condition(ResolvedRefs))",
   failed: `any(status.parents, condition(PartiallyInvalid) || conditions[type=Accepted].reason in ["NotAllowedByListeners", "NoMatchingListenerHostname", "UnsupportedValue", "IncompatibleFilters"])`,
@@ -29,7 +29,7 @@ export const GATEWAY_API: Integration = {
         "any(status.listeners, !condition(Accepted) || !condition(Programmed) || !condition(ResolvedRefs) || condition(Conflicted))",
       failed: `!condition(Accepted) && status.conditions[type=Accepted].reason != "Pending"`,
     },
-    ...ROUTES.map((kind) => ({ kind, ...ROUTE })),
+    ...ROUTE_KINDS.map((kind) => ({ kind, ...ROUTE_HEALTH })),
     {
       kind: "BackendTLSPolicy.gateway.networking.k8s.io",
       ready: "all(status.ancestors, condition(Accepted))",
@@ -45,14 +45,14 @@ export const GATEWAY_API: Integration = {
       gate: "exists",
       optional: true,
     },
-    ...ROUTES.map((kind) => ({
+    ...ROUTE_KINDS.map((kind) => ({
       kind,
       field: "spec.parentRefs[]",
       target: "Gateway.gateway.networking.k8s.io",
       gate: "exists",
       optional: true,
     })),
-    ...ROUTES.map((kind) => ({
+    ...ROUTE_KINDS.map((kind) => ({
       kind,
       field: "spec.rules[].backendRefs[]",
       target: "Service",

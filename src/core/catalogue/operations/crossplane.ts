@@ -5,14 +5,14 @@ import { POD_CONFIG_MAPS, POD_SECRETS } from "../schema/pod-fields.ts";
  * Health for packages. Healthy is also false, with the same reason, while a package starts, so
  * `failed` checks the message.
  */
-const PACKAGE = {
+const PACKAGE_HEALTH = {
   ready: "condition(Installed) && condition(Healthy)",
   failed: `status.conditions[type=Healthy].message contains "incompatible Crossplane version"`,
 } as const;
 
-const PROVIDER_CONFIG = { ready: "true" } as const;
+const PROVIDER_CONFIG_HEALTH = { ready: "true" } as const;
 
-const MANAGED = {
+const MANAGED_RESOURCE_HEALTH = {
   progressing: "condition(Synced) && !exists(status.conditions[type=Ready])",
   failed: `condition(Ready) && status.conditions[type=Synced].reason == "ReconcileError"`,
   observedGeneration: "optional",
@@ -31,17 +31,17 @@ export const CROSSPLANE: Integration = {
     "https://github.com/crossplane-contrib/provider-upjet-aws/blob/HEAD/examples/rds/v1beta1/instance.yaml",
   ],
   health: [
-    { kind: "Provider.pkg.crossplane.io", ...PACKAGE },
-    { kind: "Configuration.pkg.crossplane.io", ...PACKAGE },
-    { kind: "Function.pkg.crossplane.io", ...PACKAGE },
-    { kind: "ProviderConfig.*.crossplane.io", ...PROVIDER_CONFIG },
-    { kind: "ProviderConfig.*.upbound.io", ...PROVIDER_CONFIG },
-    { kind: "ClusterProviderConfig.*.crossplane.io", ...PROVIDER_CONFIG },
-    { kind: "ClusterProviderConfig.*.upbound.io", ...PROVIDER_CONFIG },
+    { kind: "Provider.pkg.crossplane.io", ...PACKAGE_HEALTH },
+    { kind: "Configuration.pkg.crossplane.io", ...PACKAGE_HEALTH },
+    { kind: "Function.pkg.crossplane.io", ...PACKAGE_HEALTH },
+    { kind: "ProviderConfig.*.crossplane.io", ...PROVIDER_CONFIG_HEALTH },
+    { kind: "ProviderConfig.*.upbound.io", ...PROVIDER_CONFIG_HEALTH },
+    { kind: "ClusterProviderConfig.*.crossplane.io", ...PROVIDER_CONFIG_HEALTH },
+    { kind: "ClusterProviderConfig.*.upbound.io", ...PROVIDER_CONFIG_HEALTH },
     // ReconcileError counts as a failure only once Ready is true. Before that, it can mean an
     // unresolved reference.
-    { kind: "*.crossplane.io", ...MANAGED },
-    { kind: "*.upbound.io", ...MANAGED },
+    { kind: "*.crossplane.io", ...MANAGED_RESOURCE_HEALTH },
+    { kind: "*.upbound.io", ...MANAGED_RESOURCE_HEALTH },
   ],
   associations: [
     ...["Provider.pkg.crossplane.io", "Function.pkg.crossplane.io"].map((kind) => ({

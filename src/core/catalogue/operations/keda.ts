@@ -1,7 +1,7 @@
 import type { Integration } from "../schema/integration.ts";
 import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 
-const SCALER = {
+const SCALER_HEALTH = {
   ready: "condition(Ready)",
   progressing: "condition(Paused) || condition(Fallback)",
   // The message is checked because one reason covers both an invalid spec and a workload that does
@@ -9,7 +9,7 @@ const SCALER = {
   failed: `!condition(Ready) && status.conditions[type=Ready].message contains "doesn't have correct"`,
 } as const;
 
-const AUTHENTICATION = { ready: "true" } as const;
+const AUTHENTICATION_HEALTH = { ready: "true" } as const;
 
 export const KEDA: Integration = {
   name: "KEDA",
@@ -21,10 +21,10 @@ export const KEDA: Integration = {
   health: [
     // The Active condition is not checked: it is false whenever there is no load. Ready is false
     // until the scaled workload exists.
-    { kind: "ScaledObject.keda.sh", ...SCALER },
-    { kind: "ScaledJob.keda.sh", ...SCALER },
-    { kind: "TriggerAuthentication.keda.sh", ...AUTHENTICATION },
-    { kind: "ClusterTriggerAuthentication.keda.sh", ...AUTHENTICATION },
+    { kind: "ScaledObject.keda.sh", ...SCALER_HEALTH },
+    { kind: "ScaledJob.keda.sh", ...SCALER_HEALTH },
+    { kind: "TriggerAuthentication.keda.sh", ...AUTHENTICATION_HEALTH },
+    { kind: "ClusterTriggerAuthentication.keda.sh", ...AUTHENTICATION_HEALTH },
   ],
   associations: [
     {

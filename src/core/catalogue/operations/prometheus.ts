@@ -1,13 +1,13 @@
 import type { Integration } from "../schema/integration.ts";
 
-const SERVERS = [
+const SERVER_KINDS = [
   "Prometheus.monitoring.coreos.com",
   "PrometheusAgent.monitoring.coreos.com",
   "Alertmanager.monitoring.coreos.com",
   "ThanosRuler.monitoring.coreos.com",
 ];
 
-const SERVER = {
+const SERVER_HEALTH = {
   version: { declared: "spec.version" },
   ready: "condition(Available)",
   progressing: "status.updatedReplicas < status.replicas || status.paused",
@@ -21,7 +21,7 @@ export const PROMETHEUS: Integration = {
     "https://github.com/prometheus-operator/prometheus-operator/tree/HEAD/example/prometheus-operator-crd",
   ],
   health: [
-    ...SERVERS.map((kind) => ({ kind, ...SERVER })),
+    ...SERVER_KINDS.map((kind) => ({ kind, ...SERVER_HEALTH })),
     // Monitors, probes and rules have a status only behind a feature gate.
     {
       kind: "*.monitoring.coreos.com",
@@ -33,7 +33,7 @@ export const PROMETHEUS: Integration = {
     references: [
       {
         kinds: [
-          ...SERVERS,
+          ...SERVER_KINDS,
           "ServiceMonitor.monitoring.coreos.com",
           "PodMonitor.monitoring.coreos.com",
           "Probe.monitoring.coreos.com",
@@ -52,7 +52,7 @@ export const PROMETHEUS: Integration = {
         configMaps: ["spec.**.configMap"],
       },
       {
-        kinds: SERVERS,
+        kinds: SERVER_KINDS,
         secrets: [
           "spec.secrets[]",
           "spec.*Configs",

@@ -10,7 +10,7 @@ export interface ProtectionMark extends Protection {
 const BY_KEY = groupBy(PROTECTIONS, ({ key }) => key);
 
 /** The values that Go's `strconv.ParseBool` reads as true. */
-const TRUE = /^(?:1|t|T|true|True|TRUE)$/;
+const GO_TRUE_VALUE = /^(?:1|t|T|true|True|TRUE)$/;
 
 /** The protections on a manifest or a live object, matched the way each tool matches them. */
 export function findProtections(object: JsonObject): readonly ProtectionMark[] {
@@ -21,8 +21,8 @@ export function findProtections(object: JsonObject): readonly ProtectionMark[] {
       const value = entries[key];
       if (typeof value !== "string") continue;
       for (const each of BY_KEY.get(key) ?? []) {
-        const isHonoured = field === "annotations" || each.isAlsoLabel === true;
-        if (isHonoured && matches(each, value)) marks.push({ ...each, field });
+        const isReadByTool = field === "annotations" || each.isAlsoLabel === true;
+        if (isReadByTool && matches(each, value)) marks.push({ ...each, field });
       }
     }
   }
@@ -38,18 +38,18 @@ export function findProtection(
 }
 
 /** Whether a label or annotation value activates the protection, by its tool's comparison rule. */
-export function matches({ value, comparison }: Protection, written: string): boolean {
+export function matches({ value, comparison }: Protection, actualValue: string): boolean {
   switch (comparison) {
     case "exact":
-      return written === value;
+      return actualValue === value;
     case "folded":
-      return written.toLowerCase() === value.toLowerCase();
+      return actualValue.toLowerCase() === value.toLowerCase();
     case "trimmed":
-      return written.trim().toLowerCase() === value;
+      return actualValue.trim().toLowerCase() === value;
     case "list":
-      return written.split(",").some((item) => item.trim() === value);
+      return actualValue.split(",").some((item) => item.trim() === value);
     case "boolean":
-      return TRUE.test(written);
+      return GO_TRUE_VALUE.test(actualValue);
     case "any":
       return true;
   }

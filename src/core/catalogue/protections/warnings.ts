@@ -30,7 +30,7 @@ const HARMLESS_VALUE =
   /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
 
 /** The only Flux key, apart from the protections, that Flux also reads from labels. */
-const FORCE = "kustomize.toolkit.fluxcd.io/force";
+const FLUX_FORCE_KEY = "kustomize.toolkit.fluxcd.io/force";
 
 /** The labels and annotations of a manifest that instruct another tool and that Lockstep does not follow. */
 export function findMarkWarnings(body: JsonObject): readonly MarkWarning[] {
@@ -50,8 +50,8 @@ function findWarning(
   const protections = protectionsWithKey(key);
   const [first] = protections;
   if (first === undefined) {
-    const isHonoured = field === "annotations" || key === FORCE;
-    return isHonoured && OTHER_TOOL_KEY.test(key) && !HARMLESS_KEY.test(key)
+    const isReadByTool = field === "annotations" || key === FLUX_FORCE_KEY;
+    return isReadByTool && OTHER_TOOL_KEY.test(key) && !HARMLESS_KEY.test(key)
       ? `${describeMark(mark)} is for another tool and has no effect in Lockstep`
       : undefined;
   }
@@ -62,10 +62,10 @@ function findWarning(
     return explainUnsupported({ ...mark, tool: first.tool });
   }
   const items = first.comparison === "list" ? value.split(",").map((item) => item.trim()) : [value];
-  const unknown = items.filter(
+  const unknownItems = items.filter(
     (item) => !HARMLESS_VALUE.test(item) && !protections.some((each) => matches(each, item)),
   );
-  return unknown.length === 0
+  return unknownItems.length === 0
     ? undefined
-    : `"${maskedExcerpt(unknown.join(","))}" in ${describeMark(mark)} has no effect in Lockstep`;
+    : `"${maskedExcerpt(unknownItems.join(","))}" in ${describeMark(mark)} has no effect in Lockstep`;
 }

@@ -4,7 +4,7 @@ import type { Integration } from "../schema/integration.ts";
  * Health for issuers. Only these reasons are failures: others also occur while a required Secret is
  * being issued.
  */
-const ISSUER = {
+const ISSUER_HEALTH = {
   ready: "condition(Ready)",
   failed: `status.conditions[type=Ready].reason in ["InvalidConfig", "InvalidURL", "ErrInvalidKeyPair"]`,
 } as const;
@@ -35,8 +35,8 @@ export const CERT_MANAGER: Integration = {
       ready: "condition(Ready)",
       failed: `condition(Denied) || condition(InvalidRequest) || status.conditions[type=Ready].reason == "Failed"`,
     },
-    { kind: "Issuer.cert-manager.io", ...ISSUER },
-    { kind: "ClusterIssuer.cert-manager.io", ...ISSUER },
+    { kind: "Issuer.cert-manager.io", ...ISSUER_HEALTH },
+    { kind: "ClusterIssuer.cert-manager.io", ...ISSUER_HEALTH },
   ],
   associations: [
     {

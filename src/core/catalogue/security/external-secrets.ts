@@ -4,7 +4,7 @@ import type { Integration } from "../schema/integration.ts";
  * A store has no `failed` rule: its only error, InvalidProviderConfig, also covers credentials that
  * do not exist yet.
  */
-const STORE = { ready: "condition(Ready)" } as const;
+const STORE_HEALTH = { ready: "condition(Ready)" } as const;
 
 export const EXTERNAL_SECRETS: Integration = {
   name: "External Secrets",
@@ -36,8 +36,8 @@ export const EXTERNAL_SECRETS: Integration = {
       ready: "condition(Ready)",
       failed: "exists(status.failedNamespaces[0])",
     },
-    { kind: "SecretStore.external-secrets.io", ...STORE },
-    { kind: "ClusterSecretStore.external-secrets.io", ...STORE },
+    { kind: "SecretStore.external-secrets.io", ...STORE_HEALTH },
+    { kind: "ClusterSecretStore.external-secrets.io", ...STORE_HEALTH },
     { kind: "*.generators.external-secrets.io", ready: "true" },
   ],
   associations: [

@@ -65,11 +65,11 @@ export class AccessPolicy {
 
   readonly checkManifests: (manifests: readonly Manifest[]) => readonly Problem[] = memoizeScan(
     (manifests) =>
-      manifests.flatMap(({ id, location: place }) => {
+      manifests.flatMap(({ id, location }) => {
         const reason = this.denyWrite(id);
         if (reason === undefined) return [];
         return {
-          where: formatLocation(place),
+          where: formatLocation(location),
           what: `${objectKey(id)} is not allowed: ${reason}`,
           expected: "only objects that this stack may write",
         };
@@ -103,7 +103,7 @@ export class AccessPolicy {
 }
 
 /** Whether a stack may use the manifests and cached objects of another. A tenant sees only stacks with the same rights. */
-export function maySee(stack: StackConfig, other: StackConfig): boolean {
+export function mayReadStack(stack: StackConfig, other: StackConfig): boolean {
   return !isTenant(stack) || haveSameReadRights(stack, other);
 }
 
@@ -112,8 +112,15 @@ export function maySee(stack: StackConfig, other: StackConfig): boolean {
  * pruning.
  */
 export function mayOverlap(stack: StackConfig, other: StackConfig): boolean {
-  const [own, theirs] = [stack.allow?.namespaces ?? [], other.allow?.namespaces ?? []];
-  return own.length === 0 || theirs.length === 0 || own.some((each) => theirs.includes(each));
+  const [namespaces, otherNamespaces] = [
+    stack.allow?.namespaces ?? [],
+    other.allow?.namespaces ?? [],
+  ];
+  return (
+    namespaces.length === 0 ||
+    otherNamespaces.length === 0 ||
+    namespaces.some((each) => otherNamespaces.includes(each))
+  );
 }
 
 function isTenant({ serviceAccount, allow }: StackConfig): boolean {

@@ -35,11 +35,11 @@ export function isSshUrl(url: string): boolean {
  * @see https://git-scm.com/docs/git-fetch#_git_urls
  */
 export function parseSshAddress(url: string): SshAddress | undefined {
-  const full = URL_FORM.exec(url);
-  const { user, host, port, path } = (full ?? SCP_FORM.exec(url))?.groups ?? {};
+  const urlMatch = URL_FORM.exec(url);
+  const { user, host, port, path } = (urlMatch ?? SCP_FORM.exec(url))?.groups ?? {};
   if (host === undefined || path === undefined) return undefined;
   if (Number(port) < 1 || Number(port) > 65_535) return undefined;
-  const decoded = full === null ? path : decodePath(path);
+  const decoded = urlMatch === null ? path : decodePath(path);
   if (decoded === undefined || /\p{C}/u.test(decoded)) return undefined;
   return {
     user,

@@ -21,7 +21,7 @@ const APPLICATION_SET = "ApplicationSet.argoproj.io";
 
 const RELEASE_LENGTH_MAX = 53;
 
-const IRRELEVANT = [
+const IGNORED_FIELDS = [
   "info",
   "revisionHistoryLimit",
   "source.name",
@@ -51,12 +51,12 @@ export const ARGO_CD_IMPORTER: Importer = {
 };
 
 function mapApplication(object: JsonObject): Mapping {
-  const { sources, source: single = null, ...rest } = objectAt(object, "spec") ?? {};
-  const [source = single, ...more] = listAt(sources);
-  if (more.length > 0) return "it has several sources, and a stack has one";
-  const spec = new SpecReader({ spec: { ...rest, source } }, IRRELEVANT);
-  const obstacle = findObstacle(spec);
-  if (obstacle !== undefined) return obstacle;
+  const { sources, source: singleSource = null, ...otherFields } = objectAt(object, "spec") ?? {};
+  const [source = singleSource, ...extraSources] = listAt(sources);
+  if (extraSources.length > 0) return "it has several sources, and a stack has one";
+  const spec = new SpecReader({ spec: { ...otherFields, source } }, IGNORED_FIELDS);
+  const unsupportedReason = explainUnsupportedSpec(spec);
+  if (unsupportedReason !== undefined) return unsupportedReason;
   const values = valuesOf(spec);
   if (values === undefined) return "spec.source.helm.values is not a YAML mapping";
   const notes = describeDifferences(spec, textAt(object, "status", "sourceType"));
@@ -70,7 +70,7 @@ function mapApplication(object: JsonObject): Mapping {
     namespace: spec.text("destination.namespace"),
     prune: spec.value("syncPolicy.automated.prune") === true ? undefined : { enabled: false },
     helm: withoutUnset({
-      releaseName: spec.text("source.helm.releaseName") ?? defaultReleaseOf(object, notes),
+      releaseName: spec.text("source.helm.releaseName") ?? defaultReleaseName(object, notes),
       valuesFiles: spec.value("source.helm.valueFiles"),
       values,
     }),
@@ -83,7 +83,7 @@ function mapApplication(object: JsonObject): Mapping {
  * The Helm release name that Argo CD uses by default: the Application's name. It is set explicitly,
  * because the stack's name may differ.
  */
-function defaultReleaseOf(object: JsonObject, notes: string[]): string | undefined {
+function defaultReleaseName(object: JsonObject, notes: string[]): string | undefined {
   if ((textAt(object, "status", "sourceType") ?? "Helm") !== "Helm") return undefined;
   const { name } = idOf(object);
   if (name === dnsLabelOf(name, RELEASE_LENGTH_MAX)) return name;
@@ -93,7 +93,7 @@ function defaultReleaseOf(object: JsonObject, notes: string[]): string | undefin
   return undefined;
 }
 
-function findObstacle(spec: SpecReader): string | undefined {
+function explainUnsupportedSpec(spec: SpecReader): string | undefined {
   const destination = spec.text("destination.server") ?? spec.text("destination.name") ?? "";
   if (
     !/^(?:in-cluster|https:\/\/kubernetes\.default\.svc(?:\.cluster\.local)?(?::443)?\/?)$/.test(
@@ -188,10 +188,10 @@ function ignoreRulesOf(rule: Json, notes: string[]): readonly JsonObject[] {
   // Lockstep addresses list items by key, and has no rule for one namespace or for part of a group.
   const isExact = valueAt(rule, "namespace") === undefined && (group === "*") === (kind === "*");
   const paths = isExact ? pointers.filter((path) => !/\/\d+(?:\/|$)/.test(path)) : [];
-  const hasOthers = ["jqPathExpressions", "managedFieldsManagers"].some(
+  const hasUnsupportedRules = ["jqPathExpressions", "managedFieldsManagers"].some(
     (key) => listAt(rule, key).length > 0,
   );
-  if (hasOthers || paths.length < pointers.length) {
+  if (hasUnsupportedRules || paths.length < pointers.length) {
     notes.push(`spec.ignoreDifferences for ${kind}: write ignore or ownership.allow rules`);
   }
   const kinds = kind === "*" ? [] : [kindKey({ group, kind })];

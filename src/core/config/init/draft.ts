@@ -54,7 +54,7 @@ export function renderDraft(cluster: ClusterDraft, stacks: readonly StackDraft[]
   // Cloud providers put the cluster's name at the end of a long context name.
   const name =
     dnsLabelOf(cluster.context?.split(/[/_@]/).at(-1) ?? "", NAME_LENGTH_MAX) || "default";
-  const style = {
+  const yamlOptions = {
     lineWidth: 0,
     compat: "yaml-1.1",
     blockQuote: false,
@@ -62,14 +62,14 @@ export function renderDraft(cluster: ClusterDraft, stacks: readonly StackDraft[]
   } as const;
   const entries = stacks.map(({ settings, notes }) => {
     const comments = notes.map((note) => `# ${note.replaceAll(/[\p{C}\p{Zl}\p{Zp}]/gu, " ")}\n`);
-    return (comments.join("") + stringify([settings], style)).replaceAll(
+    return (comments.join("") + stringify([settings], yamlOptions)).replaceAll(
       /(^|\n)(?=[^\n])/g,
       "$1  ",
     );
   });
   const text = [
     "# Test this file with lockstep check. docs/reference/configuration.md lists every key.\n",
-    stringify({ cluster: { name, connect: "kubeconfig", ...cluster } }, style),
+    stringify({ cluster: { name, connect: "kubeconfig", ...cluster } }, yamlOptions),
     "stacks:\n",
     ...entries,
   ].join("");

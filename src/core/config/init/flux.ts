@@ -9,15 +9,16 @@ const KUSTOMIZATION = "Kustomization.kustomize.toolkit.fluxcd.io";
 const REPOSITORY = "GitRepository.source.toolkit.fluxcd.io";
 const RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
 
-const MOVE = "changes the manifests; move it into kustomization.yaml before you enforce";
+const MOVE_TO_KUSTOMIZATION =
+  "changes the manifests; move it into kustomization.yaml before you enforce";
 
 const ADVICE = {
-  patches: MOVE,
-  images: MOVE,
-  components: MOVE,
-  namePrefix: MOVE,
-  nameSuffix: MOVE,
-  commonMetadata: MOVE,
+  patches: MOVE_TO_KUSTOMIZATION,
+  images: MOVE_TO_KUSTOMIZATION,
+  components: MOVE_TO_KUSTOMIZATION,
+  namePrefix: MOVE_TO_KUSTOMIZATION,
+  nameSuffix: MOVE_TO_KUSTOMIZATION,
+  commonMetadata: MOVE_TO_KUSTOMIZATION,
   dependsOn: "list those stacks in dependsOn",
   decryption: "set decryption.ageKeyFile, or decryption: {} for a cloud KMS",
   healthCheckExprs: "write health rules",
@@ -31,16 +32,16 @@ const ADVICE = {
 /** @see https://fluxcd.io/flux/components/kustomize/kustomizations/ */
 export const FLUX_IMPORTER: Importer = {
   kinds: [KUSTOMIZATION, REPOSITORY, RELEASE],
-  map(object, all) {
+  map(object, objects) {
     const kind = kindKey(idOf(object));
     if (kind === RELEASE) {
       return "it stays with Flux; to move it, commit a chart that depends on its chart";
     }
-    return kind === KUSTOMIZATION ? mapKustomization(object, all) : undefined;
+    return kind === KUSTOMIZATION ? mapKustomization(object, objects) : undefined;
   },
 };
 
-function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mapping {
+function mapKustomization(object: JsonObject, objects: readonly JsonObject[]): Mapping {
   const spec = new SpecReader(object, [
     "interval",
     "retryInterval",
@@ -50,11 +51,11 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
   ]);
   if (spec.value("kubeConfig") !== undefined) return "it targets another cluster";
   const ownNamespace = idOf(object).namespace;
-  const repository = findRepository(spec, ownNamespace, all);
+  const repository = findRepository(spec, ownNamespace, objects);
   if (typeof repository === "string") return repository;
   const ref = refOf(repository);
   if (ref === undefined) return "its source follows a ref that is neither a branch nor a tag";
-  const target = spec.text("targetNamespace");
+  const targetNamespace = spec.text("targetNamespace");
   const account = spec.text("serviceAccountName");
   const settings = withoutUnset({
     source: {
@@ -63,7 +64,7 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
       path: normalizeFolder(spec.text("path") ?? ""),
       conventions: "flux",
     },
-    namespace: target,
+    namespace: targetNamespace,
     serviceAccount: account && `${ownNamespace || "default"}/${account}`,
     prune: spec.value("prune") === true ? undefined : { enabled: false },
     substitute: withoutUnset({
@@ -77,7 +78,7 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
     ...spec.unread(ADVICE),
     ...repository.unread(ADVICE).map((note) => `GitRepository ${note}`),
   ];
-  if (target !== undefined) {
+  if (targetNamespace !== undefined) {
     notes.push(
       "spec.targetNamespace: now only a default; to override other namespaces, set namespace in kustomization.yaml",
     );
@@ -88,17 +89,17 @@ function mapKustomization(object: JsonObject, all: readonly JsonObject[]): Mappi
 function findRepository(
   spec: SpecReader,
   ownNamespace: string,
-  all: readonly JsonObject[],
+  objects: readonly JsonObject[],
 ): SpecReader | string {
   const kind = spec.text("sourceRef.kind") ?? "none";
   if (kind !== "GitRepository") return `its source (${kind}) is not a GitRepository`;
   const name = [spec.text("sourceRef.namespace") ?? ownNamespace, spec.text("sourceRef.name")]
     .filter(Boolean)
     .join("/");
-  const found = all.find((each) => objectKey(idOf(each)) === `${REPOSITORY}/${name}`);
-  return found === undefined
+  const repository = objects.find((each) => objectKey(idOf(each)) === `${REPOSITORY}/${name}`);
+  return repository === undefined
     ? `GitRepository/${name} was not found`
-    : new SpecReader(found, ["interval", "timeout", "ref", "gitImplementation"]);
+    : new SpecReader(repository, ["interval", "timeout", "ref", "gitImplementation"]);
 }
 
 /** Converts a GitRepository's `ref`, using Flux's order of precedence and default branch. */

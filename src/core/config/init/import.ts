@@ -24,7 +24,7 @@ export interface Importer {
   readonly map: (object: JsonObject, all: readonly JsonObject[]) => Mapping | undefined;
 }
 
-export interface Imported {
+export interface ImportResult {
   readonly stacks: readonly StackDraft[];
   /**
    * The objects and settings that were not imported. `stack` is absent if the whole object was
@@ -42,14 +42,14 @@ export function importStacks(
   importer: Importer,
   objects: readonly JsonObject[],
   namespace?: string,
-): Imported {
+): ImportResult {
   const mapped = objects
     .flatMap((each) => {
       const id = idOf(each);
       const mapping =
         (namespace ?? id.namespace) === id.namespace ? importer.map(each, objects) : undefined;
       const object = [id.kind, id.namespace, id.name].filter(Boolean).join("/");
-      return mapping === undefined ? [] : [{ id, object, mapping: validated(mapping) }];
+      return mapping === undefined ? [] : [{ id, object, mapping: validateMapping(mapping) }];
     })
     .toSorted((a, b) => compareText(a.object, b.object));
   const byName = groupBy(
@@ -57,7 +57,7 @@ export function importStacks(
     ({ id }) => id.name,
   );
   const stacks = new Map<string, StackDraft>();
-  const unmapped: Imported["unmapped"][number][] = [];
+  const unmapped: ImportResult["unmapped"][number][] = [];
   for (const { id, object, mapping } of mapped) {
     if (typeof mapping === "string") {
       unmapped.push({ object, what: mapping });
@@ -76,14 +76,14 @@ export function importStacks(
   return { stacks: [...stacks.values()], unmapped };
 }
 
-function uniqueName(wanted: string, taken: ReadonlyMap<string, unknown>): string {
-  let name = dnsLabelOf(wanted, NAME_LENGTH_MAX) || "stack";
+function uniqueName(preferredName: string, existingStacks: ReadonlyMap<string, unknown>): string {
+  let name = dnsLabelOf(preferredName, NAME_LENGTH_MAX) || "stack";
   const stem = name.slice(0, NAME_LENGTH_MAX - 6);
-  for (let count = 2; taken.has(name); count += 1) name = `${stem}-${count}`;
+  for (let count = 2; existingStacks.has(name); count += 1) name = `${stem}-${count}`;
   return name;
 }
 
-function validated(mapping: Mapping): Mapping {
+function validateMapping(mapping: Mapping): Mapping {
   if (typeof mapping === "string") return mapping;
   const stack = { settings: { name: "stack", ...mapping.settings }, notes: [] };
   const parsed = parseConfig(
@@ -100,16 +100,16 @@ function validated(mapping: Mapping): Mapping {
  */
 export class SpecReader {
   readonly #spec: JsonObject;
-  readonly #read: Set<string>;
+  readonly #readPaths: Set<string>;
 
   /** @param irrelevant Fields that have no effect on what is applied. */
   constructor(object: JsonObject, irrelevant: readonly string[]) {
     this.#spec = objectAt(object, "spec") ?? {};
-    this.#read = new Set(irrelevant);
+    this.#readPaths = new Set(irrelevant);
   }
 
   value(path: string): Json | undefined {
-    this.#read.add(path);
+    this.#readPaths.add(path);
     return valueAt(this.#spec, ...path.split(".")) ?? undefined;
   }
 
@@ -131,8 +131,8 @@ export class SpecReader {
         isJsonObject(value) || isJsonList(value)
           ? Object.keys(value).length === 0
           : value === false || value === "" || value === null;
-      if (isEmpty || this.#read.has(path)) return [];
-      const isPartlyRead = [...this.#read].some((each) => each.startsWith(`${path}.`));
+      if (isEmpty || this.#readPaths.has(path)) return [];
+      const isPartlyRead = [...this.#readPaths].some((each) => each.startsWith(`${path}.`));
       return isPartlyRead && isJsonObject(value) ? this.#unreadIn(value, `${path}.`) : [path];
     });
   }

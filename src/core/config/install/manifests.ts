@@ -31,7 +31,7 @@ export function installManifests(install: Installation): readonly JsonObject[] {
   const ports = portsOf(install);
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
-    ...[...install.rules].flatMap(([scope, rules]) => roleOf(install, scope, rules)),
+    ...[...install.rules].flatMap(([scope, rules]) => roleAndBindingOf(install, scope, rules)),
     {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -47,7 +47,7 @@ export function installManifests(install: Installation): readonly JsonObject[] {
       metadata,
       spec: {
         selector: { matchLabels: selector },
-        template: { metadata: { labels: labelsOf(install) }, spec: podOf(install) },
+        template: { metadata: { labels: labelsOf(install) }, spec: podSpecOf(install) },
       },
     },
   ];
@@ -60,7 +60,7 @@ export function helmValuesOf(install: Installation): JsonObject {
     image,
     credentials: {
       secretName: credentials.length === 0 ? "" : credentialsName(install),
-      env: variablesOf(install),
+      env: envNamesOf(install),
     },
     rbac: {
       cluster: rules.get("") ?? [],
@@ -76,7 +76,7 @@ function labelsOf({ name, namespace }: Installation): JsonObject {
   return { "app.kubernetes.io/name": name, "app.kubernetes.io/instance": namespace };
 }
 
-function variablesOf({ credentials }: Installation): readonly string[] {
+function envNamesOf({ credentials }: Installation): readonly string[] {
   return credentials.filter(({ kind }) => kind === "env").map(({ key }) => key);
 }
 
@@ -87,7 +87,7 @@ function portsOf({ config }: Installation): readonly { name: string; port: numbe
     : [probes, { name: "hooks", port: POD_PORTS.hooks }];
 }
 
-function roleOf(
+function roleAndBindingOf(
   install: Installation,
   scope: string,
   rules: readonly JsonObject[],
@@ -112,10 +112,10 @@ function roleOf(
   ];
 }
 
-function podOf(install: Installation): JsonObject {
+function podSpecOf(install: Installation): JsonObject {
   const secretName = credentialsName(install);
   const hasSecret = install.credentials.length > 0;
-  const env = variablesOf(install).map((key) => ({
+  const env = envNamesOf(install).map((key) => ({
     name: key,
     valueFrom: { secretKeyRef: { name: secretName, key } },
   }));

@@ -28,19 +28,21 @@ export const CREDENTIALS_FOLDER = "/var/run/secrets/lockstep";
 export const POD_PORTS = { page: 8080, probes: 8081, hooks: 8082 } as const;
 
 /** Sections with user-defined keys. */
-const FREE_FORM: ReadonlySet<string> = new Set(["values", "vars"]);
+const FREE_FORM_SECTIONS: ReadonlySet<string> = new Set(["values", "vars"]);
 
 /** Rewrites the text of a valid configuration for the pod: its connection, addresses and paths. */
 export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodConfig {
   const credentials: Credential[] = [];
   const parsed: unknown = parse(text);
-  const written = objectAt(moveCredentials(isJsonObject(parsed) ? parsed : {}, credentials));
-  const hooks = objectAt(written, "agent", "hooks");
+  const rewrittenConfig = objectAt(
+    moveCredentials(isJsonObject(parsed) ? parsed : {}, credentials),
+  );
+  const hooks = objectAt(rewrittenConfig, "agent", "hooks");
   const config = {
-    ...written,
+    ...rewrittenConfig,
     cluster: { name: cluster.name, connect: "in-cluster" },
     agent: {
-      ...objectAt(written, "agent"),
+      ...objectAt(rewrittenConfig, "agent"),
       namespace: agent.namespace,
       workDir: "/work",
       page: `127.0.0.1:${POD_PORTS.page}`,
@@ -51,15 +53,16 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
   return { config, credentials };
 }
 
-function moveCredentials(value: Json, found: Credential[]): Json {
-  if (isJsonList(value)) return value.map((each) => moveCredentials(each, found));
+function moveCredentials(value: Json, credentials: Credential[]): Json {
+  if (isJsonList(value)) return value.map((each) => moveCredentials(each, credentials));
   if (!isJsonObject(value)) return value;
   const entries = Object.entries(value).map(([key, child]): [string, Json] => {
     if (typeof child !== "string") {
-      return [key, FREE_FORM.has(key) ? child : moveCredentials(child, found)];
+      return [key, FREE_FORM_SECTIONS.has(key) ? child : moveCredentials(child, credentials)];
     }
-    if (key.endsWith("File")) return [key, `${CREDENTIALS_FOLDER}/${keyFor("file", child, found)}`];
-    if (key.endsWith("Env")) keyFor("env", child, found);
+    if (key.endsWith("File"))
+      return [key, `${CREDENTIALS_FOLDER}/${registerCredential("file", child, credentials)}`];
+    if (key.endsWith("Env")) registerCredential("env", child, credentials);
     return [key, child];
   });
   return Object.fromEntries(entries);
@@ -69,13 +72,19 @@ function moveCredentials(value: Json, found: Credential[]): Json {
  * Returns the Secret key for a file or variable, and adds it to the list. The key derives from the
  * whole path, so that reordering stacks cannot send a token to the wrong server.
  */
-function keyFor(kind: Credential["kind"], from: string, found: Credential[]): string {
-  const known = found.find((each) => each.kind === kind && each.from === from);
-  if (known !== undefined) return known.key;
+function registerCredential(
+  kind: Credential["kind"],
+  from: string,
+  credentials: Credential[],
+): string {
+  const existing = credentials.find((each) => each.kind === kind && each.from === from);
+  if (existing !== undefined) return existing.key;
   const name =
     kind === "env" ? from : dnsLabelOf(from.replace(CREDENTIALS_FOLDER, ""), 200) || "file";
-  const key = found.some((each) => each.key === name) ? `${name}.${found.length}` : name;
-  found.push({ kind, key, from });
+  const key = credentials.some((each) => each.key === name)
+    ? `${name}.${credentials.length}`
+    : name;
+  credentials.push({ kind, key, from });
   return key;
 }
 

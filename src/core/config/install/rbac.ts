@@ -26,8 +26,8 @@ export function minimalPermissions(permissions: readonly Permission[]): readonly
     if (each.isOptional !== true || !byKey.has(keyOf(each))) byKey.set(keyOf(each), each);
   }
   return [...byKey.values()].filter((each) =>
-    [{ name: "" }, { namespace: "" }, { name: "", namespace: "" }].every((widened) => {
-      const wider = byKey.get(keyOf({ ...each, ...widened })) ?? each;
+    [{ name: "" }, { namespace: "" }, { name: "", namespace: "" }].every((wildcards) => {
+      const wider = byKey.get(keyOf({ ...each, ...wildcards })) ?? each;
       return wider === each || (wider.isOptional === true && each.isOptional !== true);
     }),
   );
@@ -43,7 +43,12 @@ export function rulesByNamespace(
   const granted = permissions.map((each) => ({ ...each, isOptional: false }));
   const sorted = minimalPermissions(granted).toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
   const byNamespace = groupBy(sorted, ({ namespace }) => namespace);
-  return new Map([...byNamespace].map(([namespace, all]) => [namespace, rulesOf(all)]));
+  return new Map(
+    [...byNamespace].map(([namespace, namespacePermissions]) => [
+      namespace,
+      rulesOf(namespacePermissions),
+    ]),
+  );
 }
 
 function rulesOf(permissions: readonly Permission[]): readonly JsonObject[] {

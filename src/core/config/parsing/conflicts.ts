@@ -5,7 +5,7 @@ import { DEFAULTS } from "../values/defaults.ts";
 import { findStackBranches, refsCollide } from "../values/git.ts";
 import type { Listen } from "../values/network.ts";
 import { parseListen } from "../values/network.ts";
-import { CHECK_TEXT } from "../values/text.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 import { type Conflict, conflictAt, describeConflict, fileAndEnvConflict } from "./issues.ts";
 import { checkKindEntries, findHealthConflicts } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";
@@ -62,7 +62,7 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return branches.flatMap((own) =>
     branches
-      .filter((other) => other.url === own.url && refsCollide(own.ledger, other.source))
+      .filter((other) => other.url === own.url && refsCollide(own.reportBranch, other.source))
       .slice(0, 1)
       .map((other) =>
         conflictAt(
@@ -75,22 +75,22 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
 }
 
 function findStackConflicts(stack: Json, index: number): readonly Conflict[] {
-  const found: Conflict[] = [];
+  const conflicts: Conflict[] = [];
   if (
     textAt(stack, "source", "tokenFile") !== undefined &&
     textAt(stack, "source", "tokenEnv") !== undefined
   ) {
-    found.push(fileAndEnvConflict(["stacks", index, "source"], "token"));
+    conflicts.push(fileAndEnvConflict(["stacks", index, "source"], "token"));
   }
-  const source = CHECK_TEXT.folder(textAt(stack, "source", "path") ?? DEFAULTS.sourcePath);
-  const reports = CHECK_TEXT.folder(textAt(stack, "reports", "path") ?? DEFAULTS.reportPath);
+  const source = STRING_CHECKS.folder(textAt(stack, "source", "path") ?? DEFAULTS.sourcePath);
+  const reports = STRING_CHECKS.folder(textAt(stack, "reports", "path") ?? DEFAULTS.reportPath);
   if (
     source.ok &&
     reports.ok &&
     reports.value !== "." &&
     `${source.value}/`.startsWith(`${reports.value}/`)
   ) {
-    found.push(
+    conflicts.push(
       conflictAt(
         ["stacks", index, "source", "path"],
         "is inside reports.path, where manifests are not synced",
@@ -98,17 +98,17 @@ function findStackConflicts(stack: Json, index: number): readonly Conflict[] {
       ),
     );
   }
-  return found;
+  return conflicts;
 }
 
-function listenOr(written: string | undefined, fallback: Listen): Listen | undefined {
+function parseListenOrDefault(written: string | undefined, fallback: Listen): Listen | undefined {
   return written === undefined ? fallback : parseListen(written);
 }
 
 function addressesOf(config: Json): Record<"page" | "probes", Listen | undefined> {
   return {
-    page: listenOr(textAt(config, "agent", "page"), DEFAULTS.page),
-    probes: listenOr(textAt(config, "agent", "probes"), DEFAULTS.probes),
+    page: parseListenOrDefault(textAt(config, "agent", "page"), DEFAULTS.page),
+    probes: parseListenOrDefault(textAt(config, "agent", "probes"), DEFAULTS.probes),
   };
 }
 
@@ -149,16 +149,16 @@ function findUnusedClusterKeys(config: Json): readonly Conflict[] {
  * objects labelled with its former names.
  */
 function findRenameConflicts(stacks: readonly Json[]): readonly Conflict[] {
-  const taken = new Map<string, string>();
+  const usedNames = new Map<string, string>();
   for (const [index, stack] of stacks.entries()) {
-    taken.set(textAt(stack, "name") ?? "", `stacks[${index}].name`);
+    usedNames.set(textAt(stack, "name") ?? "", `stacks[${index}].name`);
   }
   return stacks.flatMap((stack, index) =>
     listAt(stack, "renamedFrom").flatMap((name, position): readonly Conflict[] => {
       if (typeof name !== "string") return [];
-      const other = taken.get(name);
+      const other = usedNames.get(name);
       if (other === undefined) {
-        taken.set(name, `stacks[${index}].renamedFrom[${position}]`);
+        usedNames.set(name, `stacks[${index}].renamedFrom[${position}]`);
         return [];
       }
       const expected = "a former stack name that is not used elsewhere";
@@ -197,15 +197,15 @@ function findWebhookSecretConflicts(webhooks: Json): readonly Conflict[] {
 }
 
 function findWebhookPortConflicts(config: Json, webhooks: Json): readonly Conflict[] {
-  const own = listenOr(textAt(webhooks, "listen"), DEFAULTS.webhooks);
+  const own = parseListenOrDefault(textAt(webhooks, "listen"), DEFAULTS.webhooks);
   // Port 0 picks a free port, so it never collides.
   if (own === undefined || own.port === 0) return [];
-  const isWritten = valueAt(webhooks, "listen") !== undefined;
+  const isExplicit = valueAt(webhooks, "listen") !== undefined;
   return Object.entries(addressesOf(config))
     .filter(([, other]) => other?.port === own.port)
     .slice(0, 1)
     .map(([key]) => ({
-      path: ["agent", "hooks", ...(isWritten ? ["listen"] : [])],
+      path: ["agent", "hooks", ...(isExplicit ? ["listen"] : [])],
       what: `agent.hooks.listen and agent.${key} have the same port`,
       expected: "different ports",
     }));
@@ -213,36 +213,38 @@ function findWebhookPortConflicts(config: Json, webhooks: Json): readonly Confli
 
 /** Finds keys of a stack's `source` that contradict each other or would be silently ignored. */
 function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
-  function present(...keys: readonly string[]): readonly string[] {
+  function definedKeys(...keys: readonly string[]): readonly string[] {
     return keys.filter((key) => valueAt(stack, "source", key) !== undefined);
   }
   function conflict(key: string, what: string, expected: string): Conflict {
     return conflictAt(["stacks", index, "source", key], what, expected);
   }
-  const found = isSshUrl(textAt(stack, "source", "url") ?? "")
-    ? present("username", "tokenFile", "tokenEnv", "caFile").map((key) =>
+  const conflicts = isSshUrl(textAt(stack, "source", "url") ?? "")
+    ? definedKeys("username", "tokenFile", "tokenEnv", "caFile").map((key) =>
         conflict(key, "has no effect with an SSH URL", "sshKeyFile and knownHostsFile instead"),
       )
-    : present("sshKeyFile", "knownHostsFile").map((key) =>
+    : definedKeys("sshKeyFile", "knownHostsFile").map((key) =>
         conflict(key, "needs an SSH URL", "git@host:path or ssh://host/path in source.url"),
       );
-  const [pin, ...others] = present("tag", "semver", "commit");
-  if (pin === undefined) return found;
+  const [pinKey, ...otherPinKeys] = definedKeys("tag", "semver", "commit");
+  if (pinKey === undefined) return conflicts;
   // `branch` is allowed with `commit`: it is searched when the server does not serve commits by
   // SHA.
-  for (const key of pin === "commit" ? others : [...others, ...present("branch")]) {
-    found.push(conflict(key, `cannot be combined with source.${pin}`, "only one of them"));
+  for (const key of pinKey === "commit"
+    ? otherPinKeys
+    : [...otherPinKeys, ...definedKeys("branch")]) {
+    conflicts.push(conflict(key, `cannot be combined with source.${pinKey}`, "only one of them"));
   }
   if (valueAt(stack, "reports", "pullRequest") !== undefined) {
-    found.push(
+    conflicts.push(
       conflict(
-        pin,
+        pinKey,
         "cannot be combined with reports.pullRequest: a merge would not change the synced commit",
         "source.branch instead, or no reports.pullRequest",
       ),
     );
   }
-  return found;
+  return conflicts;
 }
 
 /**

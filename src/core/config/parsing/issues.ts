@@ -2,13 +2,13 @@ import type { z } from "zod";
 import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { isJsonObject, type Step, textAt } from "../../model/object/json.ts";
-import { readIssueNote } from "../schema/fields.ts";
+import { decodeIssueData } from "../schema/fields.ts";
 import type { LocatedYaml } from "./locations.ts";
 
 const SECRET_KEY =
   /^(?:.*(?:token|passwor[dt]|passwd|passphrase|secret|credentials?|private[-_]?key|api[-_]?key))$/i;
 
-const TYPE_WORDS: ReadonlyMap<string, string> = new Map([
+const TYPE_NAMES: ReadonlyMap<string, string> = new Map([
   ["string", "a string"],
   ["number", "an integer"],
   ["boolean", "true or false"],
@@ -29,12 +29,16 @@ export function describeIssue(
   const path = issue.path.map((step) => (typeof step === "number" ? step : String(step)));
   const name = pathText(path, stackPrefix);
   if (issue.code === "unrecognized_keys") {
-    const known = readIssueNote(issue.message)?.split(", ") ?? [];
+    const known = decodeIssueData(issue.message)?.split(", ") ?? [];
     return issue.keys.map((key) => describeUnknownKey(key, { path, name }, known, yaml));
   }
   if (!yaml.has(path)) {
     return [
-      { where: yaml.keyLocation(path), what: `${name} is missing`, expected: expectedOf(issue) },
+      {
+        where: yaml.keyLocation(path),
+        what: `${name} is missing`,
+        expected: describeExpectedValue(issue),
+      },
     ];
   }
   const where = yaml.valueLocation(path);
@@ -44,7 +48,9 @@ export function describeIssue(
     const what = `${name} has the unsupported value ${quoteKey(suggestion.written)}`;
     return [{ where, what, ...didYouMean(suggestion.known) }];
   }
-  return [{ where, what: `${name} ${whatOf(issue)}`, expected: expectedOf(issue) }];
+  return [
+    { where, what: `${name} ${describeIssueCause(issue)}`, expected: describeExpectedValue(issue) },
+  ];
 }
 
 /** The allowed value that the written one is probably a typo of. */
@@ -83,12 +89,12 @@ function describeUnknownKey(
   return { where, what, expected };
 }
 
-function whatOf(issue: z.core.$ZodIssue): string {
+function describeIssueCause(issue: z.core.$ZodIssue): string {
   if (issue.code === "custom") return issue.message;
   return issue.code === "invalid_type" ? "has the wrong type" : "has an unsupported value";
 }
 
-function expectedOf(issue: z.core.$ZodIssue): string {
+function describeExpectedValue(issue: z.core.$ZodIssue): string {
   if (issue.code === "custom") {
     return (
       (isJsonObject(issue.params) ? textAt(issue.params, "expected") : undefined) ?? "another value"
@@ -96,7 +102,7 @@ function expectedOf(issue: z.core.$ZodIssue): string {
   }
   if (issue.code === "invalid_type") {
     return (
-      readIssueNote(issue.message) ?? TYPE_WORDS.get(issue.expected) ?? "a value of another type"
+      decodeIssueData(issue.message) ?? TYPE_NAMES.get(issue.expected) ?? "a value of another type"
     );
   }
   return issue.code === "invalid_value" ? issue.values.map(String).join(", ") : "another value";

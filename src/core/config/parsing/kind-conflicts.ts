@@ -42,10 +42,10 @@ export function checkKindEntries(
     const kind = kinds[position];
     if (kind === undefined) return [];
     const path = ["stacks", index, ...steps, position];
-    const earlier = kinds.indexOf(kind);
-    const what = `is already used by ${list}[${earlier}]`;
+    const firstIndex = kinds.indexOf(kind);
+    const what = `is already used by ${list}[${firstIndex}]`;
     const duplicate =
-      earlier < position ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
+      firstIndex < position ? [conflictAt([...path, "kind"], what, "one entry for each kind")] : [];
     return [{ entry, kind, path, errors: [...duplicate, ...findMissingGroup(kind, path)] }];
   });
 }

@@ -32,8 +32,8 @@ interface Offsets {
 }
 
 interface WalkState {
-  readonly at: (offset: number) => string;
-  readonly places: Map<string, Offsets>;
+  readonly locate: (offset: number) => string;
+  readonly offsetsByPath: Map<string, Offsets>;
   readonly problems: Problem[];
 }
 
@@ -62,9 +62,9 @@ const DEPTH_MAX = 64;
  * which may contain a secret. Aliases are rejected, so that each stack's settings are all in one
  * place.
  */
-export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
+export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
   // A lone CR ends a line in YAML, but not for the library.
-  const text = written.replaceAll(/\r(?!\n)/g, "\n");
+  const text = rawText.replaceAll(/\r(?!\n)/g, "\n");
   function rejectFile(what: string, expected: string): Parsed<never> {
     return { ok: false, problems: [{ where: `${file}:1:1`, what, expected }] };
   }
@@ -75,20 +75,20 @@ export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, schema: "core" });
   const walk: WalkState = {
-    at: (offset) => {
+    locate: (offset) => {
       const { line, col } = lines.linePos(offset);
       return `${file}:${Math.max(1, line)}:${Math.max(1, col)}`;
     },
-    places: new Map(),
+    offsetsByPath: new Map(),
     problems: [],
   };
   const syntaxErrors = [...document.errors, ...document.warnings];
-  const pasted = findPastedLines(text, document).map(({ offset, what, expected }) => ({
-    where: walk.at(offset),
+  const pasteErrors = findPastedLines(text, document).map(({ offset, what, expected }) => ({
+    where: walk.locate(offset),
     what,
     expected,
   }));
-  if (pasted.length > 0) return { ok: false, problems: pasted };
+  if (pasteErrors.length > 0) return { ok: false, problems: pasteErrors };
   const json = readNode(document.contents, { path: [], key: 0 }, walk);
   const problems = [
     ...walk.problems,
@@ -98,22 +98,22 @@ export function locateYaml(written: string, file: string): Parsed<LocatedYaml> {
     return { ok: false, problems: firstPerLine(problems.toSorted(compareLocations)) };
   }
   if (!isJsonObject(json)) return rejectFile("the file contains no keys", "a YAML mapping");
-  return { ok: true, value: located(json, walk) };
+  return { ok: true, value: toLocatedYaml(json, walk) };
 }
 
-function located(json: Json, walk: WalkState): LocatedYaml {
+function toLocatedYaml(json: Json, walk: WalkState): LocatedYaml {
   function offsetsOf(path: readonly Step[]): Offsets {
     for (let length = path.length; length > 0; length -= 1) {
-      const offsets = walk.places.get(pathKey(path.slice(0, length)));
+      const offsets = walk.offsetsByPath.get(pathKey(path.slice(0, length)));
       if (offsets !== undefined) return offsets;
     }
     return { key: 0, value: 0 };
   }
   return {
     json,
-    has: (path) => walk.places.has(pathKey(path)),
-    keyLocation: (path) => walk.at(offsetsOf(path).key),
-    valueLocation: (path) => walk.at(offsetsOf(path).value),
+    has: (path) => walk.offsetsByPath.has(pathKey(path)),
+    keyLocation: (path) => walk.locate(offsetsOf(path).key),
+    valueLocation: (path) => walk.locate(offsetsOf(path).value),
   };
 }
 
@@ -124,7 +124,7 @@ interface Position {
 }
 
 function readNode(node: unknown, position: Position, walk: WalkState): Json {
-  walk.places.set(pathKey(position.path), {
+  walk.offsetsByPath.set(pathKey(position.path), {
     key: position.key,
     value: offsetOf(node) ?? position.key,
   });
@@ -173,7 +173,7 @@ function readPair(pair: Pair, position: Position, walk: WalkState): readonly [st
 }
 
 function reportError(offset: number, what: string, expected: string, walk: WalkState): null {
-  walk.problems.push({ where: walk.at(offset), what, expected });
+  walk.problems.push({ where: walk.locate(offset), what, expected });
   return null;
 }
 
@@ -187,17 +187,17 @@ function describeSyntaxError(error: YAMLError, walk: WalkState): Problem {
     expected:
       "consistent indentation, closed quotes and brackets, and quotes around values with special characters",
   };
-  return { where: walk.at(error.pos[0]), ...message };
+  return { where: walk.locate(error.pos[0]), ...message };
 }
 
 /** Keeps the first error of each line, because one typo often causes several. */
 function firstPerLine(problems: readonly Problem[]): readonly Problem[] {
-  const seen = new Map<string, Problem>();
+  const firstByLine = new Map<string, Problem>();
   for (const problem of problems) {
     const line = problem.where.replace(/:\d+$/, "");
-    if (!seen.has(line)) seen.set(line, problem);
+    if (!firstByLine.has(line)) firstByLine.set(line, problem);
   }
-  return [...seen.values()];
+  return [...firstByLine.values()];
 }
 
 function offsetOf(node: unknown): number | undefined {
@@ -210,10 +210,10 @@ function pathKey(path: readonly Step[]): string {
 
 /** Sorts the errors of one file by line and column. */
 export function compareLocations(a: Problem, b: Problem): number {
-  return orderOf(a.where) - orderOf(b.where);
+  return sortKeyOf(a.where) - sortKeyOf(b.where);
 }
 
-function orderOf(where: string): number {
+function sortKeyOf(where: string): number {
   const [, line, column] = /:(\d+):(\d+)$/.exec(where) ?? [];
   // 2^21 exceeds any column, because the file has at most 2^20 characters.
   return Number(line ?? 0) * 2 ** 21 + Number(column ?? 0);

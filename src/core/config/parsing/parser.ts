@@ -9,9 +9,9 @@ import type {
   PullRequestConfig,
   StackConfig,
 } from "../agent-config.ts";
-import { type WrittenConfig, type WrittenStack, writtenConfig } from "../schema/schema.ts";
+import { type ConfigFile, type ConfigFileStack, configFileSchema } from "../schema/schema.ts";
 import { inferForge, isApiOfSource } from "../values/forge-address.ts";
-import { adoptBranchOf, fillBranch } from "../values/git.ts";
+import { adoptBranchOf, expandBranchPattern } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
 import { describeIssue } from "./issues.ts";
 import { compareLocations, locateYaml } from "./locations.ts";
@@ -36,7 +36,7 @@ export function parseConfig(
 ): Parsed<ParsedConfig> {
   const yaml = locateYaml(text, file);
   if (!yaml.ok) return yaml;
-  const written = writtenConfig.safeParse(yaml.value.json);
+  const written = configFileSchema.safeParse(yaml.value.json);
   const issues = written.success ? [] : written.error.issues;
   const problems = [
     ...issues.flatMap((issue) => describeIssue(issue, yaml.value, stackPrefix)),
@@ -49,7 +49,7 @@ export function parseConfig(
   };
 }
 
-function normalise(written: WrittenConfig): AgentConfig {
+function normalise(written: ConfigFile): AgentConfig {
   const { podStart, ...embedded } = written.cluster.embedded;
   return {
     cluster: { ...written.cluster, embedded: { ...embedded, podStartMs: podStart } },
@@ -58,7 +58,7 @@ function normalise(written: WrittenConfig): AgentConfig {
   };
 }
 
-function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
+function normaliseStack(written: ConfigFileStack, cluster: string): StackConfig {
   const { progressDeadline, ...gates } = written.gates;
   const { poll, ...external } = written.external;
   const { strict, ...ownership } = written.ownership;
@@ -101,7 +101,7 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
     secrets: normaliseSecrets(written.secrets),
     reports: {
       ...reports,
-      branch: fillBranch(reports.branch, { cluster, stack: written.name }),
+      branch: expandBranchPattern(reports.branch, { cluster, stack: written.name }),
       everyMs: every,
       proposalMs: offer,
       pullRequest: normalisePullRequest(written, cluster),
@@ -110,13 +110,13 @@ function normaliseStack(written: WrittenStack, cluster: string): StackConfig {
 }
 
 /** Drops `references`, which `normaliseStack` turns into associations. */
-function normaliseSecrets(written: WrittenStack["secrets"]): StackConfig["secrets"] {
-  const { window, references: _, ...rest } = written;
-  return { ...rest, windowMs: window };
+function normaliseSecrets(written: ConfigFileStack["secrets"]): StackConfig["secrets"] {
+  const { window, references: _, ...otherKeys } = written;
+  return { ...otherKeys, windowMs: window };
 }
 
-function normaliseFights({ window, ...rest }: WrittenStack["fights"]): FightRules {
-  return { ...rest, windowMs: window };
+function normaliseFights({ window, ...otherKeys }: ConfigFileStack["fights"]): FightRules {
+  return { ...otherKeys, windowMs: window };
 }
 
 /** The error for a configuration file that is missing or unreadable. `what` gives the cause. */
@@ -128,7 +128,10 @@ export function configFileError(path: string, what: string): Problem {
   };
 }
 
-function normalisePullRequest(stack: WrittenStack, cluster: string): PullRequestConfig | undefined {
+function normalisePullRequest(
+  stack: ConfigFileStack,
+  cluster: string,
+): PullRequestConfig | undefined {
   const written = stack.reports.pullRequest;
   if (written === undefined) return undefined;
   const hasToken = (written.tokenFile ?? written.tokenEnv) !== undefined;
@@ -144,14 +147,14 @@ function normalisePullRequest(stack: WrittenStack, cluster: string): PullRequest
 }
 
 /** Previews use the forge of `reports.pullRequest`, and have the same keys for a stack without that section. */
-function normalisePreviews(stack: WrittenStack, cluster: string): PullRequestConfig | undefined {
+function normalisePreviews(stack: ConfigFileStack, cluster: string): PullRequestConfig | undefined {
   if (stack.previews?.enabled !== true) return undefined;
   const { enabled: _, ...keys } = stack.previews;
   const pullRequest = stack.reports.pullRequest ?? { ...keys, labels: [], includeRights: false };
   return normalisePullRequest({ ...stack, reports: { ...stack.reports, pullRequest } }, cluster);
 }
 
-function normaliseGitHubApp(stack: WrittenStack): GitHubAppConfig | undefined {
+function normaliseGitHubApp(stack: ConfigFileStack): GitHubAppConfig | undefined {
   const { githubApp } = stack.source;
   return githubApp && { ...githubApp, ...locateForge(stack) };
 }
@@ -159,7 +162,7 @@ function normaliseGitHubApp(stack: WrittenStack): GitHubAppConfig | undefined {
 function locateForge({
   source,
   reports: { pullRequest },
-}: WrittenStack): Pick<PullRequestConfig, "forge" | "api" | "repository" | "caFile"> {
+}: ConfigFileStack): Pick<PullRequestConfig, "forge" | "api" | "repository" | "caFile"> {
   const { forge, api, repository } = inferForge(source.url, {
     ...pullRequest,
     ...(source.githubApp && { forge: "github" }),
@@ -168,6 +171,6 @@ function locateForge({
     forge !== undefined && api !== undefined && repository !== undefined,
     "a forge that cannot be inferred is a validation error",
   );
-  const inherited = isApiOfSource(source.url, { forge, api }) ? source.caFile : undefined;
-  return { forge, api, repository, caFile: pullRequest?.caFile ?? inherited };
+  const sourceCaFile = isApiOfSource(source.url, { forge, api }) ? source.caFile : undefined;
+  return { forge, api, repository, caFile: pullRequest?.caFile ?? sourceCaFile };
 }

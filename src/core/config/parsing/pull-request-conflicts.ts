@@ -12,16 +12,16 @@ export function findPullRequestConflicts(
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
   return stacks.flatMap((stack, index) => {
     const section = objectAt(stack, "reports", "pullRequest");
-    const own = branches[index];
-    if (section === undefined || own === undefined) {
+    const stackBranches = branches[index];
+    if (section === undefined || stackBranches === undefined) {
       return isPreviewed(stack)
         ? findPreviewConflicts(stack, index)
         : findAppConflicts(stack, index);
     }
     return [
-      ...findForgeConflicts(stack, { index, path: pathOf(index), action: "opening" }),
+      ...findForgeConflicts(stack, { index, path: pullRequestPath(index), action: "opening" }),
       ...(isPreviewed(stack) ? findPreviewConflicts(stack, index) : []),
-      ...findBranchConflicts(own, branches),
+      ...findBranchConflicts(stackBranches, branches),
     ];
   });
 }
@@ -81,9 +81,9 @@ function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
 
 function addressOf(stack: Json): ForgeAddress {
   const section = objectAt(stack, "reports", "pullRequest");
-  const implied = hasSourceKey(stack, "githubApp") ? "github" : undefined;
+  const impliedForge = hasSourceKey(stack, "githubApp") ? "github" : undefined;
   return inferForge(textAt(stack, "source", "url") ?? "", {
-    forge: FORGES.find((each) => each === textAt(section, "forge")) ?? implied,
+    forge: FORGES.find((each) => each === textAt(section, "forge")) ?? impliedForge,
     api: textAt(section, "api"),
     repository: textAt(section, "repository"),
   });
@@ -111,7 +111,7 @@ function findAppConflicts(stack: Json, index: number): readonly Conflict[] {
     : [];
 }
 
-const EXPECTED = {
+const EXPECTED_BY_KEY = {
   forge: "gitea, github or gitlab",
   api: "the base URL of the forge's API",
   repository: "the path on the forge, such as team/stack",
@@ -129,7 +129,7 @@ function findMissingKeys(stack: Json, path: readonly Step[]): readonly Conflict[
       path,
       subject: [...path, key],
       what: "is missing, and cannot be inferred from source.url",
-      expected: EXPECTED[key],
+      expected: EXPECTED_BY_KEY[key],
     }));
 }
 
@@ -183,26 +183,26 @@ function findRepositoryConflicts(stack: Json, path: readonly Step[]): readonly C
  * overwrites it.
  */
 function findBranchConflicts(
-  own: StackBranches,
-  all: readonly StackBranches[],
+  stackBranches: StackBranches,
+  allBranches: readonly StackBranches[],
 ): readonly Conflict[] {
-  return all
-    .filter((other) => other.url === own.url)
+  return allBranches
+    .filter((other) => other.url === stackBranches.url)
     .flatMap((other) => [
       { branch: other.source, of: `stacks[${other.index}].source.branch` },
-      { branch: other.ledger, of: `stacks[${other.index}].reports.branch` },
+      { branch: other.reportBranch, of: `stacks[${other.index}].reports.branch` },
     ])
-    .filter(({ branch }) => refsCollide(own.adopt, branch))
+    .filter(({ branch }) => refsCollide(stackBranches.pullRequestBranch, branch))
     .slice(0, 1)
     .map(({ of }) =>
       conflictAt(
-        pathOf(own.index),
+        pullRequestPath(stackBranches.index),
         `uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository`,
         "a different branch or stack name",
       ),
     );
 }
 
-function pathOf(index: number): readonly Step[] {
+function pullRequestPath(index: number): readonly Step[] {
   return ["stacks", index, "reports", "pullRequest"];
 }

@@ -6,13 +6,18 @@ import { type Conflict, conflictAt } from "./issues.ts";
 
 /** Checks `dependsOn` and `promote` against the other stacks. */
 export function findOrderConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
-  const all = stacks.map((stack, index) => ({ stack, ...findStackBranches(config, stack, index) }));
+  const stackEntries = stacks.map((stack, index) => ({
+    stack,
+    ...findStackBranches(config, stack, index),
+  }));
   return [
     ...findDependencyConflicts(stacks),
-    ...all.flatMap((own) => {
-      const found = findPromotionConflict(own, all);
-      if (found === undefined) return [];
-      return [conflictAt(["stacks", own.index, "promote"], found.what, found.expected)];
+    ...stackEntries.flatMap((stackEntry) => {
+      const conflict = findPromotionConflict(stackEntry, stackEntries);
+      if (conflict === undefined) return [];
+      return [
+        conflictAt(["stacks", stackEntry.index, "promote"], conflict.what, conflict.expected),
+      ];
     }),
   ];
 }
@@ -52,29 +57,33 @@ function findDependencyConflicts(stacks: readonly Json[]): readonly Conflict[] {
 type StackEntry = StackBranches & { readonly stack: Json };
 
 function findPromotionConflict(
-  own: StackEntry,
-  all: readonly StackEntry[],
+  stackEntry: StackEntry,
+  stackEntries: readonly StackEntry[],
 ): Omit<Conflict, "path"> | undefined {
-  const branch = textAt(own.stack, "promote", "branch");
+  const branch = textAt(stackEntry.stack, "promote", "branch");
   if (branch === undefined) return undefined;
-  if (!isRemoteUrl(textAt(own.stack, "source", "url") ?? "")) {
+  if (!isRemoteUrl(textAt(stackEntry.stack, "source", "url") ?? "")) {
     return { what: "requires a remote repository", expected: "an HTTPS or SSH URL in source.url" };
   }
-  const inSameRepository = all.filter(({ url }) => url === own.url);
-  const isPinned = PINS.some((key) => valueAt(own.stack, "source", key) !== undefined);
-  const taken = inSameRepository.flatMap(({ ledger: reportBranch, adopt }) => [
+  const inSameRepository = stackEntries.filter(({ url }) => url === stackEntry.url);
+  const isPinned = PIN_KEYS.some((key) => valueAt(stackEntry.stack, "source", key) !== undefined);
+  const reservedBranches = inSameRepository.flatMap(({ reportBranch, pullRequestBranch }) => [
     reportBranch,
-    adopt,
+    pullRequestBranch,
   ]);
-  if ([...taken, ...(isPinned ? [] : [own.source])].some((each) => refsCollide(each, branch))) {
+  if (
+    [...reservedBranches, ...(isPinned ? [] : [stackEntry.source])].some((each) =>
+      refsCollide(each, branch),
+    )
+  ) {
     return {
       what: "conflicts with the stack's source branch or with a branch for reports",
       expected: "the branch that the next cluster follows",
     };
   }
   if (
-    valueAt(own.stack, "promote", "pullRequest") === true &&
-    objectAt(own.stack, "reports", "pullRequest") === undefined
+    valueAt(stackEntry.stack, "promote", "pullRequest") === true &&
+    objectAt(stackEntry.stack, "reports", "pullRequest") === undefined
   ) {
     return {
       what: "opens pull requests, but the stack has no forge",
@@ -82,19 +91,20 @@ function findPromotionConflict(
     };
   }
   const first = inSameRepository.find(({ stack }) => textAt(stack, "promote", "branch") === branch);
-  if (first === undefined || settingsOf(first) === settingsOf(own)) return undefined;
+  if (first === undefined || promotionSettingsKey(first) === promotionSettingsKey(stackEntry))
+    return undefined;
   return {
     what: `has the same branch as stacks[${first.index}].promote, but other settings`,
     expected: "the same source ref, after and pullRequest, because they are promoted together",
   };
 }
 
-const PINS = ["tag", "semver", "commit"];
+const PIN_KEYS = ["tag", "semver", "commit"];
 
-function settingsOf({ stack, source }: StackEntry): string {
+function promotionSettingsKey({ stack, source }: StackEntry): string {
   return JSON.stringify([
     source,
-    ...PINS.map((key) => valueAt(stack, "source", key)),
+    ...PIN_KEYS.map((key) => valueAt(stack, "source", key)),
     valueAt(stack, "promote", "after"),
     valueAt(stack, "promote", "pullRequest") ?? false,
   ]);

@@ -11,7 +11,7 @@ export function section<Shape extends z.ZodRawShape>(
   return z.strictObject(shape, {
     error: (issue) =>
       issue.code === "unrecognized_keys"
-        ? writeIssueNote(Object.keys(shape).join(", "))
+        ? encodeIssueData(Object.keys(shape).join(", "))
         : undefined,
   });
 }
@@ -22,21 +22,23 @@ export function section<Shape extends z.ZodRawShape>(
  * every check rejects.
  */
 export function text<Value>(
-  check: (written: string) => Checked<Value>,
+  check: (rawValue: string) => Checked<Value>,
 ): z.ZodPipe<z.ZodString, z.ZodTransform<Awaited<Value>, string>> {
-  const empty = check("");
-  const form = empty.ok ? "text" : empty.expected;
-  return z.string({ error: () => writeIssueNote(form) }).transform((written, context): Value => {
-    const checked = check(written);
-    if (checked.ok) return checked.value;
-    context.issues.push({
-      code: "custom",
-      input: written,
-      message: checked.what,
-      params: { expected: checked.expected },
+  const emptyResult = check("");
+  const expectedFormat = emptyResult.ok ? "text" : emptyResult.expected;
+  return z
+    .string({ error: () => encodeIssueData(expectedFormat) })
+    .transform((rawValue, context): Value => {
+      const checked = check(rawValue);
+      if (checked.ok) return checked.value;
+      context.issues.push({
+        code: "custom",
+        input: rawValue,
+        message: checked.what,
+        params: { expected: checked.expected },
+      });
+      return z.NEVER;
     });
-    return z.NEVER;
-  });
 }
 
 export function wholeNumber(range: { readonly min: number; readonly max: number }): z.ZodNumber {
@@ -50,22 +52,24 @@ export function wholeNumber(range: { readonly min: number; readonly max: number 
 }
 
 /** The prefix that distinguishes our data from zod's own messages. */
-const NOTE_PREFIX = "lockstep:";
+const ISSUE_DATA_PREFIX = "lockstep:";
 
 /**
  * Encodes data for `describeIssue` in an issue's message, because zod preserves nothing else for
  * these issues.
  */
-function writeIssueNote(note: string): string {
-  return `${NOTE_PREFIX}${note}`;
+function encodeIssueData(note: string): string {
+  return `${ISSUE_DATA_PREFIX}${note}`;
 }
 
 /**
  * Decodes our data from an issue's message. Returns `undefined` for zod's own messages, which are
  * never shown to users.
  */
-export function readIssueNote(message: string): string | undefined {
-  return message.startsWith(NOTE_PREFIX) ? message.slice(NOTE_PREFIX.length) : undefined;
+export function decodeIssueData(message: string): string | undefined {
+  return message.startsWith(ISSUE_DATA_PREFIX)
+    ? message.slice(ISSUE_DATA_PREFIX.length)
+    : undefined;
 }
 
 export function boundedList<Item extends z.ZodType>(

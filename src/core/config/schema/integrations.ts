@@ -1,14 +1,16 @@
 import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
-import { checkExpression, checkFieldPath, checkMemberPath } from "../values/rules.ts";
-import { CHECK_TEXT } from "../values/text.ts";
+import { checkExpression, checkFieldPath, checkDottedPath } from "../values/rules.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 
 /**
  * Wraps a check so that it returns the original string instead of the parsed value. An entry then
  * has the same type as a catalogue entry.
  */
-function asWritten(check: (text: string) => Checked<unknown>): (text: string) => Checked<string> {
+function keepOriginalString(
+  check: (text: string) => Checked<unknown>,
+): (text: string) => Checked<string> {
   return (value) => {
     const checked = check(value);
     return checked.ok ? { ok: true, value } : checked;
@@ -21,27 +23,27 @@ function checkUrlPath(value: string): Checked<string> {
     : invalid("is not a valid URL path", "a path such as /api/status");
 }
 
-const kind = text(CHECK_TEXT.kind);
-const field = text(asWritten(checkFieldPath));
-const expression = text(asWritten(checkExpression));
+const kind = text(STRING_CHECKS.kind);
+const field = text(keepOriginalString(checkFieldPath));
+const expression = text(keepOriginalString(checkExpression));
 
 export const autoscalerConfig = section({
   kind,
-  version: text(CHECK_TEXT.label),
+  version: text(STRING_CHECKS.label),
   target: kind,
   targetName: field,
   policies: field.optional(),
-  items: text(asWritten(checkMemberPath)).optional(),
+  items: text(keepOriginalString(checkDottedPath)).optional(),
   match: section({ policy: field, item: z.array(field) }).optional(),
   fields: z.array(
-    section({ paths: z.array(text(CHECK_TEXT.pathPattern)), when: expression.optional() }),
+    section({ paths: z.array(text(STRING_CHECKS.pathPattern)), when: expression.optional() }),
   ),
 });
 
 export const recreateConfig = section({
   kind,
   unless: expression.optional(),
-  reason: text(CHECK_TEXT.plain).default("apply.neverRecreate lists its kind"),
+  reason: text(STRING_CHECKS.plain).default("apply.neverRecreate lists its kind"),
 });
 
 export const endpointConfig = section({

@@ -1,19 +1,19 @@
 import { z } from "zod";
 import { NOTIFICATION_EVENTS } from "../../report/documents/notification.ts";
 import { checkReceiverUrl } from "../values/network.ts";
-import { CHECK_TEXT } from "../values/text.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 
-const optional = text(CHECK_TEXT.plain).optional();
+const optionalString = text(STRING_CHECKS.plain).optional();
 
 /** An entry of `stacks[].notifications`. */
 export const receiverConfig = section({
   type: z.enum(["slack", "webhook"]),
   url: text(checkReceiverUrl).optional(),
-  urlFile: optional,
-  urlEnv: optional,
-  secretFile: optional,
-  secretEnv: optional,
+  urlFile: optionalString,
+  urlEnv: optionalString,
+  secretFile: optionalString,
+  secretEnv: optionalString,
   events: z.array(z.enum(NOTIFICATION_EVENTS)).default([...NOTIFICATION_EVENTS]),
 })
   .refine(({ url, urlFile, urlEnv }) => countSet(url, urlFile, urlEnv) === 1, {

@@ -26,12 +26,12 @@ import {
   checkFieldPath,
   checkIgnoredPath,
   checkManagerPattern,
-  checkMemberPath,
+  checkDottedPath,
   checkNamePattern,
   checkTime,
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
-import { CHECK_TEXT, checkFieldPattern } from "../values/text.ts";
+import { STRING_CHECKS, checkFieldPattern } from "../values/text.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";
@@ -40,14 +40,14 @@ import { substituteConfig } from "./substitution.ts";
 const serviceAccountConfig = text(checkServiceAccount);
 
 const allowConfig = section({
-  namespaces: z.array(text(CHECK_TEXT.label)).default([]),
-  kinds: z.array(text(CHECK_TEXT.kind)).default([]),
+  namespaces: z.array(text(STRING_CHECKS.label)).default([]),
+  kinds: z.array(text(STRING_CHECKS.kind)).default([]),
 });
 
-function checkServiceAccount(written: string): Checked<{ namespace?: string; name: string }> {
+function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; name: string }> {
   const [, namespace, name] =
-    /^(?:([^/]+)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/.exec(written) ?? [];
-  if (name === undefined || !CHECK_TEXT.label(namespace ?? "default").ok) {
+    /^(?:([^/]+)\/)?([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)$/.exec(rawValue) ?? [];
+  if (name === undefined || !STRING_CHECKS.label(namespace ?? "default").ok) {
     return invalid(
       "is not a valid service account",
       "name or namespace/name, such as shop/deployer",
@@ -58,20 +58,20 @@ function checkServiceAccount(written: string): Checked<{ namespace?: string; nam
 
 const HOUR_MS = 3_600_000;
 
-const label = text(CHECK_TEXT.label);
-const plain = text(CHECK_TEXT.plain);
-const kind = text(CHECK_TEXT.kind);
-const pathPattern = text(CHECK_TEXT.pathPattern);
-const listen = text(CHECK_TEXT.listen);
-const loopbackListen = text(CHECK_TEXT.loopbackListen);
+const dnsLabel = text(STRING_CHECKS.label);
+const plainString = text(STRING_CHECKS.plain);
+const kind = text(STRING_CHECKS.kind);
+const pathPattern = text(STRING_CHECKS.pathPattern);
+const listen = text(STRING_CHECKS.listen);
+const loopbackListen = text(STRING_CHECKS.loopbackListen);
 const mode = z.enum(MODES);
 const unknownVersion = z.enum(["hold", "allow"]).default("hold");
 
 const cluster = section({
-  name: label,
+  name: dnsLabel,
   connect: z.enum(["embedded", "in-cluster", "kubeconfig"]),
-  kubeconfig: plain.optional(),
-  context: plain.optional(),
+  kubeconfig: plainString.optional(),
+  context: plainString.optional(),
   embedded: section({
     listen: loopbackListen.default({ host: "127.0.0.1", port: 0 }),
     podStart: text(checkDuration("0s", "1h")).default(1600),
@@ -80,15 +80,15 @@ const cluster = section({
 
 const webhooks = section({
   listen: listen.default(DEFAULTS.webhooks),
-  secretFile: plain.optional(),
-  secretEnv: plain.optional(),
+  secretFile: plainString.optional(),
+  secretEnv: plainString.optional(),
 });
 
 const agent = section({
-  name: label.default("lockstep"),
-  renamedFrom: z.array(plain).default([]),
-  namespace: label.default("lockstep-system"),
-  workDir: plain.default(".lockstep"),
+  name: dnsLabel.default("lockstep"),
+  renamedFrom: z.array(plainString).default([]),
+  namespace: dnsLabel.default("lockstep-system"),
+  workDir: plainString.default(".lockstep"),
   page: listen.default(DEFAULTS.page),
   probes: listen.default(DEFAULTS.probes),
   hooks: webhooks.optional(),
@@ -96,19 +96,19 @@ const agent = section({
 });
 
 const credentials = section({
-  host: text(CHECK_TEXT.externalHost),
-  username: plain.optional(),
-  tokenFile: plain.optional(),
-  tokenEnv: plain.optional(),
-  caFile: plain.optional(),
+  host: text(STRING_CHECKS.externalHost),
+  username: plainString.optional(),
+  tokenFile: plainString.optional(),
+  tokenEnv: plainString.optional(),
+  caFile: plainString.optional(),
 }).refine(({ tokenFile, tokenEnv }) => tokenFile === undefined || tokenEnv === undefined, {
   message: "has both tokenFile and tokenEnv",
   params: { expected: "only one of them" },
 });
 
 const helm = section({
-  releaseName: label.optional(),
-  valuesFiles: z.array(plain).default([]),
+  releaseName: dnsLabel.optional(),
+  valuesFiles: z.array(plainString).default([]),
   values: z.record(z.string(), z.json()).default({}),
 });
 
@@ -118,29 +118,29 @@ const source = section({
   tag: text(checkTag).optional(),
   semver: text(checkSemverRange).optional(),
   commit: text(checkCommit).optional(),
-  path: text(CHECK_TEXT.folder).default(DEFAULTS.sourcePath),
+  path: text(STRING_CHECKS.folder).default(DEFAULTS.sourcePath),
   conventions: z.enum(CONVENTIONS).optional(),
-  username: plain.optional(),
-  tokenFile: plain.optional(),
-  tokenEnv: plain.optional(),
-  caFile: plain.optional(),
+  username: plainString.optional(),
+  tokenFile: plainString.optional(),
+  tokenEnv: plainString.optional(),
+  caFile: plainString.optional(),
   mirror: z.boolean().optional(),
   githubApp: section({
     appId: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
-    privateKeyFile: plain,
+    privateKeyFile: plainString,
   }).optional(),
-  sshKeyFile: plain.optional(),
-  knownHostsFile: plain.optional(),
-  verify: section({ keysFile: plain }).optional(),
-  allowHosts: z.array(text(CHECK_TEXT.externalHost)).default([]),
+  sshKeyFile: plainString.optional(),
+  knownHostsFile: plainString.optional(),
+  verify: section({ keysFile: plainString }).optional(),
+  allowHosts: z.array(text(STRING_CHECKS.externalHost)).default([]),
   credentials: z.array(credentials).default([]),
 });
 
 const association = section({
-  kind: text(CHECK_TEXT.kindPattern),
-  field: text(CHECK_TEXT.field),
+  kind: text(STRING_CHECKS.kindPattern),
+  field: text(STRING_CHECKS.field),
   target: kind,
-  gate: text(CHECK_TEXT.gate).default("lockstep"),
+  gate: text(STRING_CHECKS.gate).default("lockstep"),
   compare: z.enum(["full", "minor"]).default("full"),
   informational: z.boolean().default(false),
   optional: z.boolean().optional(),
@@ -156,7 +156,7 @@ const association = section({
 });
 
 const health = section({
-  kind: text(CHECK_TEXT.kindPattern),
+  kind: text(STRING_CHECKS.kindPattern),
   ready: text(checkExpression).optional(),
   progressing: text(checkExpression).optional(),
   failed: text(checkExpression).optional(),
@@ -165,8 +165,8 @@ const health = section({
   version: section({
     declared: text(checkFieldPath),
     running: text(checkFieldPath).optional(),
-    container: plain.optional(),
-    podLabel: text(CHECK_TEXT.skipLabel).optional(),
+    container: plainString.optional(),
+    podLabel: text(STRING_CHECKS.skipLabel).optional(),
     podField: text(checkFieldPath).optional(),
     replicas: text(checkFieldPath).optional(),
     runningReplicas: z.array(text(checkFieldPath)).optional(),
@@ -183,9 +183,9 @@ const ownership = section({
         kinds: z.array(kind).default([]),
         paths: z.array(pathPattern).default([]),
         addsOnly: z.boolean().optional(),
-        annotation: plain.optional(),
-        marker: plain.optional(),
-        reason: plain.optional(),
+        annotation: plainString.optional(),
+        marker: plainString.optional(),
+        reason: plainString.optional(),
       }),
     )
     .default([]),
@@ -215,7 +215,7 @@ const prune = section({
 
 const external = section({
   endpoints: z.array(endpointConfig).optional(),
-  allow: z.array(text(CHECK_TEXT.externalHost)).default([]),
+  allow: z.array(text(STRING_CHECKS.externalHost)).default([]),
   poll: text(checkDuration("1s", "1h")).default(30_000),
 });
 
@@ -232,15 +232,15 @@ const secrets = section({
   rollAtOnce: wholeNumber({ min: 1, max: 1_000 }).default(3),
   budget: wholeNumber({ min: 1, max: 100 }).default(10),
   duringRollout: z.enum(["restart", "wait"]).default("restart"),
-  templates: z.array(section({ kind, path: text(checkMemberPath) })).default([]),
+  templates: z.array(section({ kind, path: text(checkDottedPath) })).default([]),
   references: z
     .array(
       section({
-        kinds: z.array(text(CHECK_TEXT.kindPattern)),
+        kinds: z.array(text(STRING_CHECKS.kindPattern)),
         secrets: z.array(text(checkFieldPattern)).default([]),
         configMaps: z.array(text(checkFieldPattern)).default([]),
-        namespace: label.optional(),
-        annotation: plain.optional(),
+        namespace: dnsLabel.optional(),
+        annotation: plainString.optional(),
         uidLabel: z.boolean().default(true),
         enabled: z.boolean().default(true),
       }),
@@ -252,9 +252,9 @@ const forgeKeys = {
   forge: z.enum(FORGES).optional(),
   api: text(checkForgeApi).optional(),
   repository: text(checkForgeRepository).optional(),
-  tokenFile: plain.optional(),
-  tokenEnv: plain.optional(),
-  caFile: plain.optional(),
+  tokenFile: plainString.optional(),
+  tokenEnv: plainString.optional(),
+  caFile: plainString.optional(),
 };
 
 const pullRequest = section({
@@ -264,15 +264,15 @@ const pullRequest = section({
 });
 
 const reports = section({
-  path: text(CHECK_TEXT.reportFolder).default(DEFAULTS.reportPath),
-  branch: text(CHECK_TEXT.branchPattern).default(DEFAULTS.reportBranch),
+  path: text(STRING_CHECKS.reportFolder).default(DEFAULTS.reportPath),
+  branch: text(STRING_CHECKS.branchPattern).default(DEFAULTS.reportBranch),
   every: text(checkDuration("1s", "168h")).default(300_000),
   offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
   people: z.array(text(checkManagerPattern)).default([]),
   values: z.boolean().default(true),
   author: section({ name: text(checkPersonName), email: text(checkEmail) }).optional(),
   trailers: boundedList(text(checkTrailer), 20, "at most twenty trailers").default([]),
-  signingKeyFile: plain.optional(),
+  signingKeyFile: plainString.optional(),
   pullRequest: pullRequest.optional(),
 });
 
@@ -283,12 +283,12 @@ const promote = section({
 });
 
 const stack = section({
-  name: text(CHECK_TEXT.stackName),
-  renamedFrom: z.array(text(CHECK_TEXT.stackName)).default([]),
+  name: text(STRING_CHECKS.stackName),
+  renamedFrom: z.array(text(STRING_CHECKS.stackName)).default([]),
   source,
-  namespace: label.default("default"),
+  namespace: dnsLabel.default("default"),
   helm: helm.prefault({}),
-  decryption: section({ ageKeyFile: plain.optional() }).optional(),
+  decryption: section({ ageKeyFile: plainString.optional() }).optional(),
   substitute: substituteConfig.optional(),
   serviceAccount: serviceAccountConfig.optional(),
   allow: allowConfig.optional(),
@@ -304,7 +304,7 @@ const stack = section({
     progressDeadline: text(checkDuration("1s", "168h")).default(600_000),
     unknownVersion,
   }).prefault({}),
-  dependsOn: z.array(text(CHECK_TEXT.stackName)).optional(),
+  dependsOn: z.array(text(STRING_CHECKS.stackName)).optional(),
   promote: promote.optional(),
   associations: z.array(association).default([]),
   health: z.array(health).default([]),
@@ -313,7 +313,7 @@ const stack = section({
   ownership: ownership.prefault({}),
   ignore: z.array(ignore).default([]),
   fights: fights.prefault({}),
-  skipLabels: z.array(text(CHECK_TEXT.skipLabel)).default([]),
+  skipLabels: z.array(text(STRING_CHECKS.skipLabel)).default([]),
   secrets: secrets.prefault({}),
   reports: reports.prefault({}),
   previews: section({ enabled: z.boolean().default(false), ...forgeKeys }).optional(),
@@ -321,7 +321,7 @@ const stack = section({
 });
 
 /** The schema of the configuration file: every key, its validation and its default. */
-export const writtenConfig = section({
+export const configFileSchema = section({
   cluster,
   agent: agent.prefault({}),
   stacks: z.array(stack).refine((stacks) => stacks.length > 0, {
@@ -330,6 +330,6 @@ export const writtenConfig = section({
   }),
 });
 
-export type WrittenConfig = z.output<typeof writtenConfig>;
+export type ConfigFile = z.output<typeof configFileSchema>;
 
-export type WrittenStack = WrittenConfig["stacks"][number];
+export type ConfigFileStack = ConfigFile["stacks"][number];

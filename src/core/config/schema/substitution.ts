@@ -1,14 +1,14 @@
 import { z } from "zod";
 import { VARIABLE_NAME } from "../../manifests/inputs/variables/expansion.ts";
-import { CHECK_TEXT } from "../values/text.ts";
+import { STRING_CHECKS } from "../values/text.ts";
 import { boundedList, section, text } from "./fields.ts";
 
 const FROM_ENTRIES_MAX = 100;
 
 const fromEntry = section({
   kind: z.enum(["ConfigMap", "Secret"]),
-  name: text(CHECK_TEXT.plain),
-  namespace: text(CHECK_TEXT.label).optional(),
+  name: text(STRING_CHECKS.plain),
+  namespace: text(STRING_CHECKS.label).optional(),
   optional: z.boolean().default(false),
 });
 

@@ -11,12 +11,12 @@ const UNITS_MS = [3_600_000, 60_000, 1000, 1];
  * 2^31 - 1.
  */
 export function parseDuration(text: string): number | undefined {
-  const found = /^(?:(\d{1,10})h)?(?:(\d{1,10})m(?!s))?(?:(\d{1,10})s)?(?:(\d{1,10})ms)?$/.exec(
+  const match = /^(?:(\d{1,10})h)?(?:(\d{1,10})m(?!s))?(?:(\d{1,10})s)?(?:(\d{1,10})ms)?$/.exec(
     text,
   );
-  if (found === null || text === "") return undefined;
+  if (match === null || text === "") return undefined;
   const totalMs = UNITS_MS.reduce(
-    (sum, unitMs, index) => sum + Number(found[index + 1] ?? 0) * unitMs,
+    (sum, unitMs, index) => sum + Number(match[index + 1] ?? 0) * unitMs,
     0,
   );
   return totalMs < 2 ** 31 ? totalMs : undefined;

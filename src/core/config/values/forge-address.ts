@@ -12,7 +12,11 @@ export interface ForgeAddress {
 
 export const FORGES = ["gitea", "github", "gitlab"] as const;
 
-const HOSTED: readonly { readonly host: RegExp; readonly forge: Forge; readonly api: string }[] = [
+const HOSTED_FORGES: readonly {
+  readonly host: RegExp;
+  readonly forge: Forge;
+  readonly api: string;
+}[] = [
   { host: /^(?:ssh\.|www\.)?github\.com$/, forge: "github", api: "https://api.github.com" },
   { host: /^[\w-]+\.ghe\.com$/, forge: "github", api: "https://api.$&" },
   { host: /^(?:altssh\.)?gitlab\.com$/, forge: "gitlab", api: "https://gitlab.com/api/v4" },
@@ -25,37 +29,41 @@ const API_PATHS = { gitea: "/api/v1", github: "/api/v3", gitlab: "/api/v4" };
  * Infers the forge, API URL and repository from a repository URL. Explicit settings take
  * precedence.
  */
-export function inferForge(url: string, written: ForgeAddress): ForgeAddress {
+export function inferForge(url: string, explicit: ForgeAddress): ForgeAddress {
   const { host, origin, path } = splitUrl(url);
-  const hosted = HOSTED.find((each) => each.host.test(host));
-  const named = host.replace(/^forgejo\./, "gitea.");
+  const hostedForge = HOSTED_FORGES.find((each) => each.host.test(host));
+  const canonicalHost = host.replace(/^forgejo\./, "gitea.");
   const forge =
-    written.forge ?? hosted?.forge ?? FORGES.find((each) => named.startsWith(`${each}.`));
-  if (forge === undefined) return written;
+    explicit.forge ??
+    hostedForge?.forge ??
+    FORGES.find((each) => canonicalHost.startsWith(`${each}.`));
+  if (forge === undefined) return explicit;
   // A forge may be served under a path prefix. On GitLab a prefix looks like a group, so it is
   // taken from `api`.
   const prefix =
     forge === "gitlab"
-      ? splitUrl(written.api ?? "").path.replace(/\/api\/v4$/, "")
+      ? splitUrl(explicit.api ?? "").path.replace(/\/api\/v4$/, "")
       : path.split("/").slice(0, -2).join("/");
-  const isBelow = origin !== "" && path.startsWith(`${prefix}/`);
-  const repository = checkForgeRepository(path.slice(isBelow ? prefix.length + 1 : 1));
+  const hasPathPrefix = origin !== "" && path.startsWith(`${prefix}/`);
+  const repository = checkForgeRepository(path.slice(hasPathPrefix ? prefix.length + 1 : 1));
   // An SSH host that is not a known service yields no API URL. It may be an SSH alias, which must
   // not receive a token.
   const api = checkForgeApi(
-    hosted ? host.replace(hosted.host, hosted.api) : origin + prefix + API_PATHS[forge],
+    hostedForge
+      ? host.replace(hostedForge.host, hostedForge.api)
+      : origin + prefix + API_PATHS[forge],
   );
   return {
     forge,
-    api: written.api ?? validValue(api),
-    repository: written.repository ?? validValue(repository),
+    api: explicit.api ?? validValue(api),
+    repository: explicit.repository ?? validValue(repository),
   };
 }
 
 /** Whether the API belongs to the repository's server, so that the source's token may be sent to it. */
 export function isApiOfSource(url: string, { forge, api }: ForgeAddress): boolean {
-  const own = inferForge(url, { forge }).api;
-  return own !== undefined && splitUrl(own).origin === splitUrl(api ?? "").origin;
+  const inferredApi = inferForge(url, { forge }).api;
+  return inferredApi !== undefined && splitUrl(inferredApi).origin === splitUrl(api ?? "").origin;
 }
 
 /**
@@ -79,7 +87,7 @@ function validValue(checked: Checked<string>): string | undefined {
 const URL_LENGTH_MAX = 1024;
 
 /** `https://host:port/path`; no user, query or fragment. */
-const API =
+const API_URL =
   /^(https?):\/\/([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?(\/[\w.~/-]*)?$/i;
 
 /**
@@ -102,7 +110,7 @@ export function checkForgeApi(text: string): Checked<string> {
       "a URL without credentials; use tokenFile or tokenEnv instead",
     );
   }
-  const [, scheme = "", host = "", port = ""] = API.exec(text) ?? [];
+  const [, scheme = "", host = "", port = ""] = API_URL.exec(text) ?? [];
   if (text.length > URL_LENGTH_MAX || !checkExternalHost(`${host}${port}`).ok) {
     return invalidApiUrl("is not a valid API URL");
   }

@@ -31,7 +31,7 @@ function isValidRefSegment(part: string): boolean {
 }
 
 /** Replaces `{cluster}` and `{stack}` in a branch pattern. */
-export function fillBranch(
+export function expandBranchPattern(
   pattern: string,
   names: { readonly cluster: string; readonly stack: string },
 ): string {
@@ -43,7 +43,7 @@ export function fillBranch(
 
 /** The branch of a stack's pull request. */
 export function adoptBranchOf(names: { readonly cluster: string; readonly stack: string }): string {
-  return `${fillBranch("lockstep/{cluster}/{stack}", names)}-adopt`;
+  return `${expandBranchPattern("lockstep/{cluster}/{stack}", names)}-adopt`;
 }
 
 const LENGTH_MAX = 256;
@@ -114,14 +114,14 @@ export function checkSourceUrl(text: string): Checked<string> {
       "git@host:path or ssh://git@host:port/path, without a password",
     );
   }
-  const found = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/.exec(text);
-  if (found !== null) return checkHttpUrl(text, found);
+  const match = /^([A-Za-z][A-Za-z0-9+.-]*):\/\/([^/?#]*)(.*)$/.exec(text);
+  if (match !== null) return checkHttpUrl(text, match);
   if (isRemoteUrl(text)) return invalidSourceUrl("has an unknown scheme");
   return { ok: true, value: text };
 }
 
-function checkHttpUrl(text: string, found: RegExpExecArray): Checked<string> {
-  const [, scheme = "", authority = "", rest = ""] = found;
+function checkHttpUrl(text: string, match: RegExpExecArray): Checked<string> {
+  const [, scheme = "", authority = "", pathAndQuery = ""] = match;
   if (authority.includes("@")) {
     return invalid(
       "contains credentials",
@@ -131,7 +131,7 @@ function checkHttpUrl(text: string, found: RegExpExecArray): Checked<string> {
   const protocol = scheme.toLowerCase();
   if (protocol !== "https" && protocol !== "http") return invalidSourceUrl("has an unknown scheme");
   if (!HOST.test(authority)) return invalidSourceUrl("has no valid host");
-  if (/[?#]/.test(rest)) return invalidSourceUrl("has a query or a fragment");
+  if (/[?#]/.test(pathAndQuery)) return invalidSourceUrl("has a query or a fragment");
   const host = authority.replace(/:\d{1,5}$/, "");
   if (protocol === "http" && !isLoopback(host)) return invalidSourceUrl("does not use HTTPS");
   return { ok: true, value: text };
@@ -177,8 +177,8 @@ export interface StackBranches {
   /** The normalised repository URL, for comparing repositories. */
   readonly url: string;
   readonly source: string;
-  readonly ledger: string;
-  readonly adopt: string;
+  readonly reportBranch: string;
+  readonly pullRequestBranch: string;
 }
 
 /** Reads a stack's branches from the raw configuration. */
@@ -192,8 +192,11 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
     index,
     url: repositoryOf(url),
     source: textAt(stack, "source", "branch") ?? DEFAULTS.sourceBranch,
-    ledger: fillBranch(textAt(stack, "reports", "branch") ?? DEFAULTS.reportBranch, names),
-    adopt: adoptBranchOf(names),
+    reportBranch: expandBranchPattern(
+      textAt(stack, "reports", "branch") ?? DEFAULTS.reportBranch,
+      names,
+    ),
+    pullRequestBranch: adoptBranchOf(names),
   };
 }
 

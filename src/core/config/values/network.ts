@@ -11,8 +11,8 @@ export const LOOPBACK_HOSTS: readonly string[] = ["127.0.0.1", "::1", "localhost
 
 /** Whether the host is a loopback name or address. An IPv6 address may have brackets. */
 export function isLoopback(host: string): boolean {
-  const bare = host.replace(/^\[(.*)\]$/, "$1").toLowerCase();
-  return LOOPBACK_HOSTS.includes(bare) || /^127(?:\.\d{1,3}){3}$/.test(bare);
+  const unbracketed = host.replace(/^\[(.*)\]$/, "$1").toLowerCase();
+  return LOOPBACK_HOSTS.includes(unbracketed) || /^127(?:\.\d{1,3}){3}$/.test(unbracketed);
 }
 
 /**
@@ -21,13 +21,13 @@ export function isLoopback(host: string): boolean {
  * @returns `undefined` if the text is invalid.
  */
 export function parseListen(text: string): Listen | undefined {
-  const found =
+  const match =
     /^(?:\[([0-9A-Fa-f:.]{2,45})\]|([A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?)):(\d{1,5})$/.exec(
       text,
     );
-  const port = Number(found?.[3] ?? -1);
-  if (found === null || port > 65_535) return undefined;
-  return { host: found[1] ?? found[2] ?? "", port };
+  const port = Number(match?.[3] ?? -1);
+  if (match === null || port > 65_535) return undefined;
+  return { host: match[1] ?? match[2] ?? "", port };
 }
 
 const HOST_AND_PORT =
@@ -67,8 +67,9 @@ function checkName(name: string): string {
  * secret.
  */
 export function checkReceiverUrl(text: string): Checked<string> {
-  const form = /^(https?):\/\/([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?][!-~]{0,2048})?$/i;
-  const [, scheme, host = "", port = "0"] = form.exec(text) ?? [];
+  const urlPattern =
+    /^(https?):\/\/([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?][!-~]{0,2048})?$/i;
+  const [, scheme, host = "", port = "0"] = urlPattern.exec(text) ?? [];
   const expected = "an https:// URL without a user name (http:// only for localhost)";
   if (scheme === undefined || Number(port) > 65_535) {
     return invalid("is not a valid webhook URL", expected);

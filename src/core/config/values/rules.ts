@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Expression, ExpressionPath } from "../../catalogue/expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../catalogue/expression/parser.ts";
 import { type Checked, invalid } from "./checked.ts";
-import { CHECK_TEXT } from "./text.ts";
+import { STRING_CHECKS } from "./text.ts";
 
 /** Fields that every object needs or that only the server writes, so `ignore` may not name them. */
 const UNIGNORABLE_FIELDS = ["apiVersion", "kind", "status"];
@@ -13,7 +13,7 @@ const UNIGNORABLE_METADATA = ["", "name", "namespace"];
  * metadata.
  */
 export function checkIgnoredPath(text: string): Checked<string> {
-  const checked = CHECK_TEXT.pathPattern(text);
+  const checked = STRING_CHECKS.pathPattern(text);
   if (!checked.ok) return checked;
   const [, first = "", second = ""] = text.split("/");
   const isTooWide = first === "" || first.includes("*") || UNIGNORABLE_FIELDS.includes(first);
@@ -32,11 +32,11 @@ export function checkNamePattern(text: string): Checked<string> {
   return invalid("is not a valid object name", "an object name, with * as a wildcard");
 }
 
-const time = z.iso.datetime({ offset: true });
+const timestampSchema = z.iso.datetime({ offset: true });
 
 /** @see https://www.rfc-editor.org/rfc/rfc3339 */
 export function checkTime(text: string): Checked<string> {
-  if (time.safeParse(text).success) return { ok: true, value: text };
+  if (timestampSchema.safeParse(text).success) return { ok: true, value: text };
   return invalid(
     "is not a valid timestamp",
     "a timestamp with a time zone, such as 2030-01-31T18:00:00Z",
@@ -51,7 +51,7 @@ interface RegexState {
    * What a quantifier would apply to here. `repeating` is a group that already contains a
    * quantifier.
    */
-  readonly before: "nothing" | "atom" | "repeating";
+  readonly previousToken: "nothing" | "atom" | "repeating";
 }
 
 /** One character or range in `[…]`. A literal hyphen must be escaped, first or last. */
@@ -101,7 +101,7 @@ function findPatternError(text: string): string | undefined {
 function findRegexError(source: string): string | undefined {
   const tokens = tokensOf(source);
   if (tokens === undefined) return "uses unsupported regular expression syntax";
-  let state: RegexState = { groups: [false], before: "nothing" };
+  let state: RegexState = { groups: [false], previousToken: "nothing" };
   for (const token of tokens) {
     const next = readToken(token, state);
     if (typeof next === "string") return next;
@@ -111,27 +111,27 @@ function findRegexError(source: string): string | undefined {
 }
 
 /** Returns the state after the token, or an error message. */
-function readToken(token: string, { groups, before }: RegexState): RegexState | string {
+function readToken(token: string, { groups, previousToken }: RegexState): RegexState | string {
   if (token === ")") {
     return groups.length === 1 ? "has an unmatched closing parenthesis" : closeGroup(groups);
   }
   if (/^[*+?{]/.test(token)) {
-    if (before === "nothing") return "has a quantifier with nothing to repeat";
-    if (before === "repeating") return "has nested quantifiers";
+    if (previousToken === "nothing") return "has a quantifier with nothing to repeat";
+    if (previousToken === "repeating") return "has nested quantifiers";
     if (hasReversedBounds(token)) return "has a quantifier whose minimum exceeds its maximum";
-    return { groups: [...groups.slice(0, -1), true], before: "nothing" };
+    return { groups: [...groups.slice(0, -1), true], previousToken: "nothing" };
   }
   if (hasReversedRange(token)) return "has a character range that is out of order";
   return {
     groups: token.startsWith("(") ? [...groups, false] : groups,
-    before: /^[(|^$]/.test(token) ? "nothing" : "atom",
+    previousToken: /^[(|^$]/.test(token) ? "nothing" : "atom",
   };
 }
 
 function closeGroup(groups: readonly boolean[]): RegexState {
   const outer = groups.slice(0, -1);
-  if (groups.at(-1) !== true) return { groups: outer, before: "atom" };
-  return { groups: [...outer.slice(0, -1), true], before: "repeating" };
+  if (groups.at(-1) !== true) return { groups: outer, previousToken: "atom" };
+  return { groups: [...outer.slice(0, -1), true], previousToken: "repeating" };
 }
 
 function tokensOf(source: string): readonly string[] | undefined {
@@ -141,8 +141,8 @@ function tokensOf(source: string): readonly string[] | undefined {
 
 /** Detects a quantifier such as `{3,1}`. */
 function hasReversedBounds(quantifier: string): boolean {
-  const [, least, most] = /^\{(\d+),(\d+)\}/.exec(quantifier) ?? [];
-  return least !== undefined && most !== undefined && Number(least) > Number(most);
+  const [, min, max] = /^\{(\d+),(\d+)\}/.exec(quantifier) ?? [];
+  return min !== undefined && max !== undefined && Number(min) > Number(max);
 }
 
 /** Detects a character class such as `[z-a]`. */
@@ -162,7 +162,7 @@ function codePointOf(character: string): number {
 }
 
 /** Splits a dotted path such as `spec.template` into its field names. */
-export function checkMemberPath(text: string): Checked<readonly string[]> {
+export function checkDottedPath(text: string): Checked<readonly string[]> {
   if (text.length <= 256 && /^[A-Za-z][A-Za-z0-9]*(?:\.[A-Za-z][A-Za-z0-9]*)*$/.test(text)) {
     return { ok: true, value: text.split(".") };
   }

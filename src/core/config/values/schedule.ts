@@ -7,7 +7,7 @@ interface Field {
   /**
    * Lower-case names for the values, starting at `min`. Their first three letters are accepted too.
    */
-  readonly words: readonly string[];
+  readonly valueNames: readonly string[];
 }
 
 const MONTHS =
@@ -19,12 +19,12 @@ const DAYS = "sunday monday tuesday wednesday thursday friday saturday".split(" 
 const MONTH_DAYS = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
 const FIELDS: readonly Field[] = [
-  { name: "second", min: 0, max: 59, words: [] },
-  { name: "minute", min: 0, max: 59, words: [] },
-  { name: "hour", min: 0, max: 23, words: [] },
-  { name: "day of month", min: 1, max: 31, words: [] },
-  { name: "month", min: 1, max: 12, words: MONTHS },
-  { name: "day of week", min: 0, max: 7, words: DAYS },
+  { name: "second", min: 0, max: 59, valueNames: [] },
+  { name: "minute", min: 0, max: 59, valueNames: [] },
+  { name: "hour", min: 0, max: 23, valueNames: [] },
+  { name: "day of month", min: 1, max: 31, valueNames: [] },
+  { name: "month", min: 1, max: 12, valueNames: MONTHS },
+  { name: "day of week", min: 0, max: 7, valueNames: DAYS },
 ];
 
 const EXPECTED =
@@ -35,19 +35,22 @@ const EXPECTED =
  * whatever passes.
  */
 export function checkSchedule(text: string): Checked<string> {
-  const written = text.trim().split(/\s+/);
-  if (written.length !== 5 && written.length !== 6) {
+  const fieldTexts = text.trim().split(/\s+/);
+  if (fieldTexts.length !== 5 && fieldTexts.length !== 6) {
     return invalid("is not a valid cron expression", EXPECTED);
   }
-  const fields = FIELDS.slice(FIELDS.length - written.length);
-  const values = fields.map((field, index) => valuesOf(written[index] ?? "", field));
-  const wrong = fields.find((_, index) => values[index] === undefined);
-  if (wrong !== undefined) {
-    return invalid(`has an invalid ${wrong.name} (${wrong.min} to ${wrong.max})`, EXPECTED);
+  const fields = FIELDS.slice(FIELDS.length - fieldTexts.length);
+  const values = fields.map((field, index) => valuesOf(fieldTexts[index] ?? "", field));
+  const invalidField = fields.find((_, index) => values[index] === undefined);
+  if (invalidField !== undefined) {
+    return invalid(
+      `has an invalid ${invalidField.name} (${invalidField.min} to ${invalidField.max})`,
+      EXPECTED,
+    );
   }
   const [days = [], months = []] = values.slice(-3);
   return months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0))
-    ? { ok: true, value: written.join(" ") }
+    ? { ok: true, value: fieldTexts.join(" ") }
     : invalid("never runs", "a day that exists in one of its months");
 }
 
@@ -58,13 +61,13 @@ function valuesOf(text: string, field: Field): readonly number[] | undefined {
 }
 
 function valuesOfItem(item: string, field: Field): readonly number[] | undefined {
-  const [range = "", step, ...more] = item.split("/");
-  if (more.length > 0 || (step !== undefined && !/^[1-9]\d?$/.test(step))) return undefined;
-  const ends =
+  const [range = "", step, ...extraParts] = item.split("/");
+  if (extraParts.length > 0 || (step !== undefined && !/^[1-9]\d?$/.test(step))) return undefined;
+  const bounds =
     range === "*" ? [field.min, field.max] : range.split("-").map((end) => numberOf(end, field));
   // A step needs a range: node-cron rejects `5/10`.
-  if (ends.length > 2 || (ends.length === 1 && step !== undefined)) return undefined;
-  const [from, to] = [ends[0], ends.at(-1)];
+  if (bounds.length > 2 || (bounds.length === 1 && step !== undefined)) return undefined;
+  const [from, to] = [bounds[0], bounds.at(-1)];
   if (from === undefined || to === undefined || from > to) return undefined;
   const stride = Number(step ?? 1);
   return Array.from(
@@ -75,7 +78,7 @@ function valuesOfItem(item: string, field: Field): readonly number[] | undefined
 
 function numberOf(text: string, field: Field): number | undefined {
   const word = text.toLowerCase();
-  const index = field.words.findIndex((name) => name === word || name.slice(0, 3) === word);
+  const index = field.valueNames.findIndex((name) => name === word || name.slice(0, 3) === word);
   if (index >= 0) return index + field.min;
   if (!/^\d{1,2}$/.test(text)) return undefined;
   const value = Number(text);

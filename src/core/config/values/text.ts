@@ -6,10 +6,10 @@ import type { Listen } from "./network.ts";
 import { checkExternalHost, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
 /** Checks for string values, by the type of value. */
-export const CHECK_TEXT = {
-  label: (text: string) => checkLabel(text, 63),
-  stackName: (text: string) => checkLabel(text, 40),
-  plain: checkPlain,
+export const STRING_CHECKS = {
+  label: (text: string) => checkDnsLabel(text, 63),
+  stackName: (text: string) => checkDnsLabel(text, 40),
+  plain: checkPlainString,
   folder: checkFolder,
   reportFolder: checkReportFolder,
   listen: checkListen,
@@ -25,7 +25,7 @@ export const CHECK_TEXT = {
 } as const;
 
 /** @see https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#dns-label-names */
-function checkLabel(text: string, lengthMax: number): Checked<string> {
+function checkDnsLabel(text: string, lengthMax: number): Checked<string> {
   if (text.length <= lengthMax && /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(text)) {
     return { ok: true, value: text };
   }
@@ -35,7 +35,7 @@ function checkLabel(text: string, lengthMax: number): Checked<string> {
   );
 }
 
-function checkPlain(text: string): Checked<string> {
+function checkPlainString(text: string): Checked<string> {
   if (text !== "" && text.length <= 1024 && !/\p{C}/u.test(text)) return { ok: true, value: text };
   return invalid("is empty, too long or unprintable", "a string of 1 to 1024 characters");
 }
@@ -131,11 +131,11 @@ function checkPathPattern(text: string): Checked<string> {
 
 /** Validates a branch name that may contain `{cluster}` and `{stack}`. */
 function checkBranchPattern(text: string): Checked<string> {
-  const filled = text.replaceAll("{cluster}", "c").replaceAll("{stack}", "s");
-  if (/[{}]/.test(filled)) {
+  const expanded = text.replaceAll("{cluster}", "c").replaceAll("{stack}", "s");
+  if (/[{}]/.test(expanded)) {
     return invalid("has an unknown placeholder", "only {cluster} and {stack} in braces");
   }
-  const checked = checkBranch(filled);
+  const checked = checkBranch(expanded);
   return checked.ok ? { ok: true, value: text } : checked;
 }
 

@@ -1,16 +1,16 @@
 import { isMap, isScalar, isSeq } from "yaml";
 import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
-import { type DocumentEdit, findChange, withoutBaseline } from "./changes.ts";
+import { type DocumentEdit, findChange, withoutGitCheck } from "./changes.ts";
 import {
   haveSameIds,
-  openWithBudget,
+  parseWithBudget,
   type ParseBudget,
   type ParsedSource,
   readManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
-import type { OpenDocument, OpenText } from "./text/document.ts";
+import type { EditableDocument, EditableText } from "./text/document.ts";
 import { findDisjointSplices } from "./text/edits.ts";
 import { spanOf, traceNode } from "./text/nodes.ts";
 import { splitChange, type TextChange, withChanges } from "./text/text-change.ts";
@@ -26,19 +26,21 @@ import { applySplices, type Splice } from "./text/text-lines.ts";
 export function editInBatch(
   state: ParsedSource,
   edits: readonly DocumentEdit[],
-  progress: { readonly fulfilled: Set<DocumentEdit>; readonly budget: ParseBudget },
+  progress: { readonly appliedEdits: Set<DocumentEdit>; readonly budget: ParseBudget },
 ): ParsedSource {
-  const changes = withoutOverlaps(edits.flatMap((edit) => splicedEditOf(state.open, edit) ?? []));
+  const changes = withoutOverlaps(
+    edits.flatMap((edit) => splicedEditOf(state.editable, edit) ?? []),
+  );
   if (changes.length < 2 || progress.budget.remaining < 0) return state;
-  const made = tryBatch(state, changes, progress.budget);
-  if (made !== undefined) {
-    for (const { edit } of changes) progress.fulfilled.add(edit);
-    return made;
+  const edited = tryBatch(state, changes, progress.budget);
+  if (edited !== undefined) {
+    for (const { edit } of changes) progress.appliedEdits.add(edit);
+    return edited;
   }
   const middle = changes.length >> 1;
-  const tried = changes.map(({ edit }) => edit);
-  const half = editInBatch(state, tried.slice(0, middle), progress);
-  return editInBatch(half, tried.slice(middle), progress);
+  const batch = changes.map(({ edit }) => edit);
+  const afterFirstHalf = editInBatch(state, batch.slice(0, middle), progress);
+  return editInBatch(afterFirstHalf, batch.slice(middle), progress);
 }
 
 interface SplicedEdit {
@@ -51,18 +53,22 @@ interface SplicedEdit {
  * Computes the text replacements for an edit. Returns `undefined` if they overlap, or touch text
  * that a YAML anchor shares.
  */
-function splicedEditOf(open: OpenText, edit: DocumentEdit): SplicedEdit | undefined {
-  const document = open.documents[edit.document];
+function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit | undefined {
+  const document = editable.documents[edit.document];
   if (document === undefined) return undefined;
-  const found = findChange(document.value, edit.at, withoutBaseline(edit));
-  if (typeof found === "string" || isNearAnchor(open, document, found)) return undefined;
-  const changes = splitChange(document.value, found);
-  const splices = findDisjointSplices(open, document, changes);
+  const change = findChange(document.value, edit.manifestSteps, withoutGitCheck(edit));
+  if (typeof change === "string" || isNearAnchor(editable, document, change)) return undefined;
+  const changes = splitChange(document.value, change);
+  const splices = findDisjointSplices(editable, document, changes);
   return splices === undefined ? undefined : { edit, changes, splices };
 }
 
 /** Whether there is an anchor, alias or merge key above or below the changed node. */
-function isNearAnchor(open: OpenText, { root }: OpenDocument, { steps }: TextChange): boolean {
+function isNearAnchor(
+  editable: EditableText,
+  { root }: EditableDocument,
+  { steps }: TextChange,
+): boolean {
   const ancestors = [...steps.keys(), steps.length].map((depth) =>
     traceNode(root, steps.slice(0, depth)),
   );
@@ -70,8 +76,8 @@ function isNearAnchor(open: OpenText, { root }: OpenDocument, { steps }: TextCha
     ({ kind, node }) => kind === "alias" || kind === "merged" || isAnchored(node),
   );
   const last = ancestors.at(-1);
-  const span = last?.kind === "node" ? spanOf(open.text, last.node) : undefined;
-  return isShared || (span !== undefined && /[&*]/.test(open.text.slice(span.start, span.end)));
+  const span = last?.kind === "node" ? spanOf(editable.text, last.node) : undefined;
+  return isShared || (span !== undefined && /[&*]/.test(editable.text.slice(span.start, span.end)));
 }
 
 function isAnchored(node: unknown): boolean {
@@ -97,28 +103,28 @@ function withoutOverlaps(changes: readonly SplicedEdit[]): readonly SplicedEdit[
 }
 
 function tryBatch(
-  { path, open, manifests }: ParsedSource,
+  { path, editable, manifests }: ParsedSource,
   changes: readonly SplicedEdit[],
   budget: ParseBudget,
 ): ParsedSource | undefined {
   const text = applySplices(
-    open.text,
+    editable.text,
     changes.flatMap(({ splices }) => splices),
   );
-  const made = openWithBudget(text, budget);
-  if (made === undefined) return undefined;
+  const edited = parseWithBudget(text, budget);
+  if (edited === undefined) return undefined;
   const byDocument = groupBy(changes, ({ edit }) => edit.document);
-  const expected = open.documents.map(({ value }, document) =>
+  const expected = editable.documents.map(({ value }, document) =>
     withChanges(
       value,
       (byDocument.get(document) ?? []).flatMap((each) => each.changes),
     ),
   );
-  const actual = made.documents.map(({ value }) => value);
+  const actual = edited.documents.map(({ value }) => value);
   if (!isJsonEqual(expected, actual)) return undefined;
-  const read = readManifests(path, text, budget);
-  const isValid = read !== undefined && hasLiveValues(manifests, read, changes);
-  return isValid ? { path, open: made, manifests: read } : undefined;
+  const after = readManifests(path, text, budget);
+  const isValid = after !== undefined && hasLiveValues(manifests, after, changes);
+  return isValid ? { path, editable: edited, manifests: after } : undefined;
 }
 
 /**
@@ -126,16 +132,20 @@ function tryBatch(
  * live values.
  */
 function hasLiveValues(
-  old: ParsedSource["manifests"],
-  read: ParsedSource["manifests"],
+  before: ParsedSource["manifests"],
+  after: ParsedSource["manifests"],
   changes: readonly SplicedEdit[],
 ): boolean {
-  const changed = read.filter(({ body }, index) => !isJsonEqual(body, old[index]?.body ?? null));
+  const changed = after.filter(
+    ({ body }, index) => !isJsonEqual(body, before[index]?.body ?? null),
+  );
   const targets = new Set(
-    changes.map(({ edit: { document, at } }) => JSON.stringify([document, at])),
+    changes.map(({ edit: { document, manifestSteps } }) =>
+      JSON.stringify([document, manifestSteps]),
+    ),
   );
   return (
-    haveSameIds(old, read) &&
+    haveSameIds(before, after) &&
     changed.length === targets.size &&
     changes.every(({ edit }) => changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)))
   );

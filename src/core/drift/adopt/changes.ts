@@ -27,14 +27,14 @@ export interface DocumentEdit extends FieldEdit {
   /** The 0-based index of the YAML document in the file. */
   readonly document: number;
   /** The path of the manifest within the document. It is not empty for an item of a `List`. */
-  readonly at: readonly Step[];
+  readonly manifestSteps: readonly Step[];
 }
 
 /**
  * Drops the edit's check against the old value in Git. That check is valid only before other edits
  * have changed the text.
  */
-export function withoutBaseline<Each extends FieldEdit>(edit: Each): Each {
+export function withoutGitCheck<Each extends FieldEdit>(edit: Each): Each {
   return { ...edit, desired: undefined, isAddition: false };
 }
 
@@ -47,13 +47,13 @@ export function findChange(
   at: readonly Step[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
-  const found = followPath(valueAt(document, ...at) ?? null, edit.path);
-  const [next] = found.unresolved;
-  if (next !== undefined && !canContain(found.value, next)) return "unclear-path";
-  const steps = [...at, ...found.steps];
-  return found.unresolved.length === 0
-    ? changeExisting(found.value, steps, edit)
-    : changeMissing(found, steps, edit);
+  const resolved = followPath(valueAt(document, ...at) ?? null, edit.path);
+  const [next] = resolved.unresolved;
+  if (next !== undefined && !canContain(resolved.value, next)) return "unclear-path";
+  const steps = [...at, ...resolved.steps];
+  return resolved.unresolved.length === 0
+    ? changeExisting(resolved.value, steps, edit)
+    : changeMissing(resolved, steps, edit);
 }
 
 /**
@@ -78,7 +78,7 @@ function changeExisting(
   if (live === undefined) {
     return isByIndex(edit.path, steps) ? "unclear-path" : { kind: "remove", steps };
   }
-  const order = findOrder(value, live);
+  const order = findReordering(value, live);
   return order === undefined
     ? { kind: "set", steps, value: live }
     : { kind: "reorder", steps, order };
@@ -104,26 +104,26 @@ function changeMissing(
 ): TextChange | UnadoptedReason {
   const { live } = edit;
   if (live === undefined) return "not-in-file";
-  const [element, ...rest] = unresolved;
+  const [element, ...remainingPath] = unresolved;
   if (element === undefined) return "unclear-path";
-  const whole = nest(unresolved, live);
-  if (whole === undefined) return "unclear-path";
-  if (value === null) return { kind: "set", steps, value: whole };
-  if (isJsonList(whole) && isJsonList(value)) {
-    const [item = null] = whole;
+  const container = wrapInPath(unresolved, live);
+  if (container === undefined) return "unclear-path";
+  if (value === null) return { kind: "set", steps, value: container };
+  if (isJsonList(container) && isJsonList(value)) {
+    const [item = null] = container;
     return { kind: "set", steps: [...steps, value.length], value: item };
   }
-  const member = nest(rest, live);
+  const member = wrapInPath(remainingPath, live);
   return element.kind !== "field" || member === undefined
     ? "unclear-path"
     : { kind: "set", steps: [...steps, element.name], value: member };
 }
 
 /** Wraps a value in the maps and lists of its path: `/a/b` gives `{a: {b: value}}`. */
-export function nest(path: FieldPath, live: Json): Json | undefined {
-  const [element, ...rest] = path;
+export function wrapInPath(path: FieldPath, live: Json): Json | undefined {
+  const [element, ...remainingPath] = path;
   if (element === undefined) return live;
-  const inner = nest(rest, live);
+  const inner = wrapInPath(remainingPath, live);
   if (inner === undefined) return undefined;
   switch (element.kind) {
     case "field":
@@ -133,7 +133,7 @@ export function nest(path: FieldPath, live: Json): Json | undefined {
     case "index":
       return undefined;
     case "key": {
-      if (rest.length === 0) return [inner];
+      if (remainingPath.length === 0) return [inner];
       return isJsonObject(inner) ? [{ ...Object.fromEntries(element.keys), ...inner }] : undefined;
     }
   }
@@ -146,7 +146,7 @@ const ITEMS_MAX = 200;
  * If the live list is a reordering of the list in Git, returns the Git index of each live item.
  * Live items may have extra fields, such as defaults. Returns `undefined` for any other difference.
  */
-function findOrder(git: Json, live: Json): readonly number[] | undefined {
+function findReordering(git: Json, live: Json): readonly number[] | undefined {
   if (!isJsonList(git) || !isJsonList(live)) return undefined;
   if (git.length !== live.length || git.length > ITEMS_MAX) return undefined;
   const unresolved = new Set(git.keys());
@@ -163,19 +163,19 @@ function findOrder(git: Json, live: Json): readonly number[] | undefined {
 }
 
 /** Whether `whole` has every value that `part` has. */
-function isSubset(part: Json, whole: Json): boolean {
-  if (isJsonObject(part) && isJsonObject(whole)) {
+function isSubset(part: Json, container: Json): boolean {
+  if (isJsonObject(part) && isJsonObject(container)) {
     return Object.entries(part).every(
-      ([key, value]) => Object.hasOwn(whole, key) && isSubset(value, whole[key] ?? null),
+      ([key, value]) => Object.hasOwn(container, key) && isSubset(value, container[key] ?? null),
     );
   }
-  if (isJsonList(part) && isJsonList(whole)) {
+  if (isJsonList(part) && isJsonList(container)) {
     return (
-      part.length === whole.length &&
-      part.every((item, index) => isSubset(item, whole[index] ?? null))
+      part.length === container.length &&
+      part.every((item, index) => isSubset(item, container[index] ?? null))
     );
   }
-  return isJsonEqual(part, whole);
+  return isJsonEqual(part, container);
 }
 
 /** An edit that sets a value regardless of what Git had before. */

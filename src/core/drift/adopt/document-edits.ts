@@ -5,9 +5,14 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual, type Step, valueAt } from "../../model/object/json.ts";
 import type { DocumentEdit, FieldEdit } from "./changes.ts";
 import { type EditedFile, editFile } from "./file-edits.ts";
-import { haveSameIds, openWithBudget, type ParseBudget, readManifests } from "./parse-budget.ts";
+import { haveSameIds, parseWithBudget, type ParseBudget, readManifests } from "./parse-budget.ts";
 import { followPath } from "./paths.ts";
-import { countLineBreaks, type OpenText, splitDocuments, type TextPart } from "./text/document.ts";
+import {
+  countLineBreaks,
+  type EditableText,
+  splitDocuments,
+  type TextPart,
+} from "./text/document.ts";
 
 /** A file with its parsed manifests. The text may differ from the commit's in formatting. */
 export interface ParsedTextFile {
@@ -43,16 +48,16 @@ export function editParts(
   file: ParsedTextFile,
   { edits, budget }: FileEditRequest,
 ): EditedParts {
-  const parts = editEach(path, file, { edits, budget });
+  const parts = editEachPart(path, file, { edits, budget });
   const text = parts.map((part) => part.text).join("");
   const byEdit = new Map(parts.flatMap(({ outcomes }) => [...outcomes]));
   const outcomes = edits.map(
     (edit): FileOutcome => byEdit.get(edit) ?? { outcome: "no-manifest", line: edit.location.line },
   );
   if (text === file.text || parts.length === 1) return { text, outcomes };
-  const touched = edits.filter((_, index) => outcomes[index]?.outcome === "edited");
-  const touchedLocations = new Set(touched.map(({ location: place }) => place));
-  return areOthersUnchanged(file.manifests, readManifests(path, text, budget), touchedLocations)
+  const appliedEdits = edits.filter((_, index) => outcomes[index]?.outcome === "edited");
+  const editedLocations = new Set(appliedEdits.map(({ location }) => location));
+  return areOthersUnchanged(file.manifests, readManifests(path, text, budget), editedLocations)
     ? { text, outcomes }
     : { text: file.text, outcomes: outcomes.map(asRolledBack) };
 }
@@ -67,20 +72,20 @@ interface EditedPart {
   readonly outcomes: ReadonlyMap<LocatedEdit, FileOutcome>;
 }
 
-function editEach(
+function editEachPart(
   path: string,
   file: ParsedTextFile,
   { edits, budget }: FileEditRequest,
 ): readonly EditedPart[] {
   const parts = splitDocuments(file.text);
-  const byPart = groupBy(edits, ({ location: place }) =>
-    parts.findLast(({ linesBefore }) => linesBefore < place.line),
+  const byPart = groupBy(edits, ({ location }) =>
+    parts.findLast(({ linesBefore }) => linesBefore < location.line),
   );
   let linesBefore = 0;
   return parts.map((part) => {
-    const own = byPart.get(part) ?? [];
+    const partEdits = byPart.get(part) ?? [];
     const manifests = parts.length === 1 ? file.manifests : undefined;
-    const edited = editPart(path, { ...part, manifests }, { edits: own, budget });
+    const edited = editPart(path, { ...part, manifests }, { edits: partEdits, budget });
     const before = linesBefore;
     linesBefore += countLineBreaks(edited.text);
     const outcomes = [...edited.outcomes].map(
@@ -98,25 +103,25 @@ function editPart(
 ): EditedPart {
   const { text, linesBefore } = part;
   if (edits.length === 0) return { text, outcomes: new Map() };
-  const open = openWithBudget(text, budget);
+  const editable = parseWithBudget(text, budget);
   const manifests = part.manifests ?? readManifests(path, text, budget);
-  if (open === undefined || manifests === undefined) {
+  if (editable === undefined || manifests === undefined) {
     return { text, outcomes: new Map(edits.map((edit) => [edit, UNSAFE])) };
   }
   const located = edits.flatMap((request) => {
     const { line, column } = request.location;
-    const position = locateManifest(open, { line: line - linesBefore, column });
+    const position = locateManifest(editable, { line: line - linesBefore, column });
     return position === undefined ? [] : [{ ...request.edit, ...position, request }];
   });
-  const edited = editFile({ path, open, manifests }, located, budget);
+  const edited = editFile({ path, editable, manifests }, located, budget);
   const outcomes = located.map((edit, index): [LocatedEdit, FileOutcome] => [
     edit.request,
     {
       outcome: edited.outcomes[index] ?? "no-safe-edit",
-      line: edited.open.lineAt(offsetOfEdit(edited.open, edit)),
+      line: edited.editable.lineAt(offsetOfEdit(edited.editable, edit)),
     },
   ]);
-  return { text: edited.open.text, outcomes: new Map(outcomes) };
+  return { text: edited.editable.text, outcomes: new Map(outcomes) };
 }
 
 const UNSAFE: FileOutcome = { outcome: "no-safe-edit", line: 1 };
@@ -128,16 +133,16 @@ function asRolledBack(result: FileOutcome): FileOutcome {
 
 /** Whether the file still has the same objects, and all but the edited ones are unchanged. */
 function areOthersUnchanged(
-  old: readonly ParsedManifest[],
-  read: readonly ParsedManifest[] | undefined,
-  touched: ReadonlySet<ManifestLocation>,
+  before: readonly ParsedManifest[],
+  after: readonly ParsedManifest[] | undefined,
+  appliedEdits: ReadonlySet<ManifestLocation>,
 ): boolean {
   return (
-    read !== undefined &&
-    haveSameIds(old, read) &&
-    old.every(
-      ({ body, location: place }, index) =>
-        touched.has(place) || isJsonEqual(read[index]?.body, body),
+    after !== undefined &&
+    haveSameIds(before, after) &&
+    before.every(
+      ({ body, location }, index) =>
+        appliedEdits.has(location) || isJsonEqual(after[index]?.body, body),
     )
   );
 }
@@ -147,13 +152,13 @@ function areOthersUnchanged(
  * there.
  */
 function locateManifest(
-  open: OpenText,
-  place: Pick<ManifestLocation, "line" | "column">,
-): Pick<DocumentEdit, "document" | "at"> | undefined {
-  const offset = open.offsetOf(place.line) + place.column - 1;
-  for (const [document, { root }] of open.documents.entries()) {
-    const at = stepsToOffset(root, offset);
-    if (at !== undefined) return { document, at };
+  editable: EditableText,
+  location: Pick<ManifestLocation, "line" | "column">,
+): Pick<DocumentEdit, "document" | "manifestSteps"> | undefined {
+  const offset = editable.offsetOf(location.line) + location.column - 1;
+  for (const [document, { root }] of editable.documents.entries()) {
+    const manifestSteps = stepsToOffset(root, offset);
+    if (manifestSteps !== undefined) return { document, manifestSteps };
   }
   return undefined;
 }
@@ -165,8 +170,8 @@ function stepsToOffset(node: unknown, offset: number): readonly Step[] | undefin
   const items = node.items.find(({ key }) => isScalar(key) && key.value === "items")?.value;
   if (!isSeq(items)) return undefined;
   for (const [index, item] of items.items.entries()) {
-    const below = stepsToOffset(item, offset);
-    if (below !== undefined) return ["items", index, ...below];
+    const itemSteps = stepsToOffset(item, offset);
+    if (itemSteps !== undefined) return ["items", index, ...itemSteps];
   }
   return undefined;
 }
@@ -177,9 +182,12 @@ function containsOffset(range: readonly number[] | null | undefined, offset: num
 }
 
 /** The offset of the edited field in the text, or of its nearest parent that is written there. */
-function offsetOfEdit({ documents }: OpenText, { document, at, path }: DocumentEdit): number {
+function offsetOfEdit(
+  { documents }: EditableText,
+  { document, manifestSteps, path }: DocumentEdit,
+): number {
   const found = documents[document];
   if (found === undefined) return 0;
-  const followed = followPath(valueAt(found.value, ...at) ?? null, path);
-  return locateNode(found.root, [...at, ...followed.steps]);
+  const resolved = followPath(valueAt(found.value, ...manifestSteps) ?? null, path);
+  return locateNode(found.root, [...manifestSteps, ...resolved.steps]);
 }

@@ -15,7 +15,7 @@ import type { AdoptableDrift, UnadoptedDrift, UnadoptedReason } from "./adoption
 import { changesControlKeys, followPath, hasValueAt, pathHasControlKey } from "./paths.ts";
 
 /** The largest live value that is adopted, in characters of JSON. */
-const VALUE_MAX = 64 * 1024;
+const VALUE_LENGTH_MAX = 64 * 1024;
 /** API groups whose kinds grant or restrict permissions. */
 const PERMISSION_GROUPS: ReadonlySet<string> = new Set([
   "rbac.authorization.k8s.io",
@@ -34,7 +34,7 @@ interface UnadoptableInput {
  * Why a drift cannot be adopted, without reading any file. `undefined` means that the answer
  * depends on the files.
  */
-export function findUnadoptable(
+export function findUnadoptableReason(
   drift: AdoptableDrift,
   { manifest, includesRights }: UnadoptableInput,
 ): UnadoptedReason | undefined {
@@ -43,20 +43,20 @@ export function findUnadoptable(
   if (manifest === undefined) return "no-manifest";
   if (drift.isSensitive === true || manifest.rendering?.isSensitive === true) return "encrypted";
   if (!isBuilt(manifest) && manifest.rendering !== undefined) return "rendered";
-  const computed = findComputed(manifest, drift.path);
-  return computed ?? (holdsCredential(drift.path, drift.live) ? "credential" : undefined);
+  const computedReason = findComputedReason(manifest, drift.path);
+  return computedReason ?? (holdsCredential(drift.path, drift.live) ? "credential" : undefined);
 }
 
 /** Whether kustomize or Helm produced a manifest. */
-export function isBuilt({ location: place, rendering }: Manifest): boolean {
-  return KUSTOMIZATION_FILE.test(place.file) || rendering?.isBuilt === true;
+export function isBuilt({ location, rendering }: Manifest): boolean {
+  return KUSTOMIZATION_FILE.test(location.file) || rendering?.isBuilt === true;
 }
 
 /**
  * Returns a reason if the field overlaps a field that is substituted from a variable (`rendered`)
  * or that a template generates.
  */
-export function findComputed(
+export function findComputedReason(
   { body, rendering }: Manifest,
   pointer: string,
 ): "rendered" | "generated" | undefined {
@@ -92,10 +92,10 @@ export function classifyDrifts<D extends AdoptableDrift>(
   manifests: readonly Manifest[],
   {
     includesRights,
-    findPrivate,
+    findPrivateReason,
   }: {
     readonly includesRights: boolean;
-    readonly findPrivate: (drift: D) => UnadoptedReason | undefined;
+    readonly findPrivateReason: (drift: D) => UnadoptedReason | undefined;
   },
 ): ClassifiedDrifts<D> {
   const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
@@ -107,7 +107,8 @@ export function classifyDrifts<D extends AdoptableDrift>(
       continue;
     }
     const { file, line } = manifest.location;
-    const reason = findUnadoptable(drift, { manifest, includesRights }) ?? findPrivate(drift);
+    const reason =
+      findUnadoptableReason(drift, { manifest, includesRights }) ?? findPrivateReason(drift);
     if (reason === undefined) {
       classified[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
     } else classified.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
@@ -124,8 +125,10 @@ function findExclusion(
   if (id.kind === "Secret" && id.group === "") return "secret";
   if (PERMISSION_GROUPS.has(id.group) && !includesRights) return "rights";
   const size = live === undefined ? 0 : canonicalText(live).length;
-  const byClass = BY_CLASS.get(drift.class);
-  return byClass ?? (size > VALUE_MAX ? "too-large" : reasonOfPath(parsePath(drift.path), drift));
+  const byClass = REASON_BY_CLASS.get(drift.class);
+  return (
+    byClass ?? (size > VALUE_LENGTH_MAX ? "too-large" : reasonOfPath(parsePath(drift.path), drift))
+  );
 }
 
 function reasonOfPath(
@@ -145,7 +148,7 @@ function mayLosePrecision(value: Json): boolean {
 }
 
 /** Drift classes that have no field value to adopt. */
-const BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
+const REASON_BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
   ["missing", "missing-object"],
   ["coowned", "ownership"],
   ["legacy", "ownership"],

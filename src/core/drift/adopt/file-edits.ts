@@ -2,23 +2,23 @@ import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { canonicalText, isJsonEqual, type Json, valueAt } from "../../model/object/json.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { editInBatch } from "./batch-edits.ts";
-import { type DocumentEdit, findChange, withoutBaseline } from "./changes.ts";
+import { type DocumentEdit, findChange, withoutGitCheck } from "./changes.ts";
 import {
   haveSameIds,
-  openWithBudget,
+  parseWithBudget,
   type ParseBudget,
   type ParsedSource,
   readManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
-import { hasAnchor, type OpenText } from "./text/document.ts";
+import { hasAnchor, type EditableText } from "./text/document.ts";
 import { editText, findDisjointSplices } from "./text/edits.ts";
 import { splitChange, type TextChange, withChange } from "./text/text-change.ts";
 import { applySplices } from "./text/text-lines.ts";
 
 /** The text with all possible edits applied, and the outcome of each edit in order. */
 export interface EditedFile {
-  readonly open: OpenText;
+  readonly editable: EditableText;
   readonly outcomes: readonly ("edited" | UnadoptedReason)[];
 }
 
@@ -27,35 +27,38 @@ export interface EditedFile {
  * field, or at fields of other edits that share its anchor.
  */
 export function editFile(
-  first: ParsedSource,
+  original: ParsedSource,
   edits: readonly DocumentEdit[],
   budget: ParseBudget,
 ): EditedFile {
-  const outcomes = edits.map((edit) => findInitialObstacle(first.open, edit));
-  let state = editIndependent(first, { edits, outcomes, budget });
+  const outcomes = edits.map((edit) => findInitialObstacle(original.editable, edit));
+  let state = editIndependent(original, { edits, outcomes, budget });
   // One edit can unblock another, for example by replacing the last other alias of an anchor.
   for (let hasChanged = true; hasChanged; ) {
     hasChanged = false;
     for (const [index, edit] of edits.entries()) {
       if (!isRetryable(outcomes[index])) continue;
       const others = edits.filter((_, other) => other !== index && isRetryable(outcomes[other]));
-      const tried =
+      const result =
         budget.remaining < 0
           ? "too-large"
-          : applyEdit(state, { edit: withoutBaseline(edit), others, budget });
-      if (typeof tried === "string") {
-        outcomes[index] = tried;
+          : applyEdit(state, { edit: withoutGitCheck(edit), others, budget });
+      if (typeof result === "string") {
+        outcomes[index] = result;
         continue;
       }
-      for (const other of newlyApplied(state.open, tried.open, others)) {
+      for (const other of newlyApplied(state.editable, result.editable, others)) {
         outcomes[edits.indexOf(other)] = "edited";
       }
-      state = tried;
+      state = result;
       hasChanged = true;
       outcomes[index] = "edited";
     }
   }
-  return { open: state.open, outcomes: outcomes.map((outcome) => outcome ?? "no-safe-edit") };
+  return {
+    editable: state.editable,
+    outcomes: outcomes.map((outcome) => outcome ?? "no-safe-edit"),
+  };
 }
 
 /**
@@ -71,11 +74,12 @@ function editIndependent(
   },
 ): ParsedSource {
   const { edits, outcomes, budget } = request;
-  const fulfilled = new Set<DocumentEdit>();
-  const possible = edits.filter((_, index) => isRetryable(outcomes[index]));
-  const made = editInBatch(state, possible, { fulfilled, budget });
-  for (const [index, edit] of edits.entries()) if (fulfilled.has(edit)) outcomes[index] = "edited";
-  return made;
+  const appliedEdits = new Set<DocumentEdit>();
+  const pendingEdits = edits.filter((_, index) => isRetryable(outcomes[index]));
+  const edited = editInBatch(state, pendingEdits, { appliedEdits, budget });
+  for (const [index, edit] of edits.entries())
+    if (appliedEdits.has(edit)) outcomes[index] = "edited";
+  return edited;
 }
 
 type Outcome = EditedFile["outcomes"][number];
@@ -93,24 +97,24 @@ function isRetryable(outcome: Outcome | undefined): boolean {
 }
 
 /** Why an edit cannot be applied to the original text, or `undefined` if it can be tried. */
-function findInitialObstacle(open: OpenText, edit: DocumentEdit): Outcome | undefined {
-  const value = open.documents[edit.document]?.value;
-  const change = value === undefined ? "no-manifest" : findChange(value, edit.at, edit);
+function findInitialObstacle(editable: EditableText, edit: DocumentEdit): Outcome | undefined {
+  const value = editable.documents[edit.document]?.value;
+  const change = value === undefined ? "no-manifest" : findChange(value, edit.manifestSteps, edit);
   return typeof change === "string" ? change : undefined;
 }
 
 function newlyApplied(
-  before: OpenText,
-  after: OpenText,
+  before: EditableText,
+  after: EditableText,
   edits: readonly DocumentEdit[],
 ): readonly DocumentEdit[] {
   return edits.filter((edit) => !isApplied(before, edit) && isApplied(after, edit));
 }
 
-function isApplied(open: OpenText, edit: DocumentEdit): boolean {
-  const value = open.documents[edit.document]?.value ?? null;
+function isApplied(editable: EditableText, edit: DocumentEdit): boolean {
+  const value = editable.documents[edit.document]?.value ?? null;
   return (
-    findChange(value, edit.at, withoutBaseline(edit)) ===
+    findChange(value, edit.manifestSteps, withoutGitCheck(edit)) ===
     (edit.live === undefined ? "not-in-file" : "already")
   );
 }
@@ -123,25 +127,25 @@ interface EditAttempt {
 
 function applyEdit(state: ParsedSource, request: EditAttempt): ParsedSource | UnadoptedReason {
   const { edit, budget } = request;
-  const document = state.open.documents[edit.document];
+  const document = state.editable.documents[edit.document];
   if (document === undefined) return "no-manifest";
-  const change = findChange(document.value, edit.at, edit);
+  const change = findChange(document.value, edit.manifestSteps, edit);
   if (typeof change === "string") return change;
   let reason: UnadoptedReason = "no-safe-edit";
-  for (const { changes, open } of strategiesFor(state.open, document.value, change)) {
-    const made = applyChanges(open, { index: edit.document, changes, budget });
-    if (typeof made === "string") reason = made;
+  for (const { changes, editable } of strategiesFor(state.editable, document.value, change)) {
+    const edited = applyChanges(editable, { index: edit.document, changes, budget });
+    if (typeof edited === "string") reason = edited;
     else {
-      const checked = verifyEdit(state, made, { ...request, change });
-      if (typeof checked !== "string") return checked;
-      reason = checked;
+      const verified = verifyEdit(state, edited, { ...request, change });
+      if (typeof verified !== "string") return verified;
+      reason = verified;
     }
   }
   return reason;
 }
 
 interface EditStrategy {
-  readonly open: OpenText;
+  readonly editable: EditableText;
   readonly changes: readonly TextChange[];
 }
 
@@ -150,7 +154,7 @@ interface EditStrategy {
  * replacing it without block scalars, which would absorb any blank lines that follow.
  */
 function strategiesFor(
-  open: OpenText,
+  editable: EditableText,
   document: Json,
   change: TextChange,
 ): readonly EditStrategy[] {
@@ -159,54 +163,58 @@ function strategiesFor(
     const { steps } = change;
     const value = valueAt(withChange(document, change), ...steps) ?? null;
     return [
-      { open, changes: [change] },
-      ...strategiesFor(open, document, { kind: "set", steps, value }),
+      { editable, changes: [change] },
+      ...strategiesFor(editable, document, { kind: "set", steps, value }),
     ];
   }
-  const small = splitChange(document, change);
-  const whole = small.includes(change) ? [] : [{ open, changes: [change] }];
-  const oneLine = { ...open, style: { ...open.style, hasBlockTexts: false } };
+  const minimalChanges = splitChange(document, change);
+  const wholeValueStrategy = minimalChanges.includes(change)
+    ? []
+    : [{ editable, changes: [change] }];
+  const oneLine = { ...editable, style: { ...editable.style, usesBlockScalars: false } };
   const isMultiline = "value" in change && canonicalText(change.value).includes("\\n");
-  const flat = isMultiline ? [{ open: oneLine, changes: [change] }] : [];
-  return [{ open, changes: small }, ...whole, ...flat];
+  const oneLineStrategy = isMultiline ? [{ editable: oneLine, changes: [change] }] : [];
+  return [{ editable, changes: minimalChanges }, ...wholeValueStrategy, ...oneLineStrategy];
 }
 
 function verifyEdit(
   state: ParsedSource,
-  made: OpenText,
+  edited: EditableText,
   attempt: EditAttempt & { readonly change: TextChange },
 ): ParsedSource | UnadoptedReason {
   const { edit, change, budget } = attempt;
-  const before = state.open.documents.map(({ value }) => value);
-  const after = made.documents.map(({ value }) => value);
-  const first = before.map((value, index) =>
+  const before = state.editable.documents.map(({ value }) => value);
+  const after = edited.documents.map(({ value }) => value);
+  const original = before.map((value, index) =>
     index === edit.document ? withChange(value, change) : value,
   );
-  const expected = isJsonEqual(first, after) ? first : withOthers(first, made, attempt.others);
-  if (!isJsonEqual(expected, after)) return hasAnchor(made) ? "shared-anchor" : "no-safe-edit";
-  const manifests = readManifests(state.path, made.text, budget);
+  const expected = isJsonEqual(original, after)
+    ? original
+    : withSharedAnchorEdits(original, edited, attempt.others);
+  if (!isJsonEqual(expected, after)) return hasAnchor(edited) ? "shared-anchor" : "no-safe-edit";
+  const manifests = readManifests(state.path, edited.text, budget);
   if (manifests === undefined) return "no-safe-edit";
   const checksValue = change.kind !== "reorder";
   const error = findManifestError(state.manifests, manifests, checksValue ? edit : undefined);
-  return error ?? { path: state.path, open: made, manifests };
+  return error ?? { path: state.path, editable: edited, manifests };
 }
 
 /**
  * Updates the expected documents with other edits that the new text also performs, because they
  * share an anchor.
  */
-function withOthers(
-  first: readonly Json[],
-  made: OpenText,
+function withSharedAnchorEdits(
+  original: readonly Json[],
+  edited: EditableText,
   others: readonly DocumentEdit[],
 ): readonly Json[] {
   return others.reduce((expected, other) => {
     const value = expected[other.document] ?? null;
-    const change = findChange(value, other.at, withoutBaseline(other));
-    return typeof change === "string" || !isApplied(made, other)
+    const change = findChange(value, other.manifestSteps, withoutGitCheck(other));
+    return typeof change === "string" || !isApplied(edited, other)
       ? expected
       : expected.with(other.document, withChange(value, change));
-  }, first);
+  }, original);
 }
 
 /**
@@ -214,12 +222,12 @@ function withOthers(
  * value.
  */
 function findManifestError(
-  old: readonly ParsedManifest[],
-  read: readonly ParsedManifest[],
+  before: readonly ParsedManifest[],
+  after: readonly ParsedManifest[],
   appliedEdit: DocumentEdit | undefined,
 ): UnadoptedReason | undefined {
-  if (!haveSameIds(old, read)) return "no-safe-edit";
-  const changed = read.filter(({ body }, index) => !isJsonEqual(body, old[index]?.body));
+  if (!haveSameIds(before, after)) return "no-safe-edit";
+  const changed = after.filter(({ body }, index) => !isJsonEqual(body, before[index]?.body));
   // The parser strips some fields from manifests, so editing them would not reach the cluster.
   if (changed.length === 0) return "control-key";
   const hasValue =
@@ -229,7 +237,7 @@ function findManifestError(
 }
 
 /** The most characters to parse for changes that must be applied one at a time. */
-const ONE_BY_ONE_MAX = 1024 * 1024;
+const ONE_BY_ONE_LENGTH_MAX = 1024 * 1024;
 
 /** Changes to one document of a text. */
 interface ChangeBatch {
@@ -242,40 +250,40 @@ interface ChangeBatch {
 /**
  * Applies the changes all at once if possible, because parsing a large text after each one is slow.
  */
-function applyChanges(first: OpenText, batch: ChangeBatch): OpenText | UnadoptedReason {
+function applyChanges(original: EditableText, batch: ChangeBatch): EditableText | UnadoptedReason {
   const { length } = batch.changes;
-  const isFew = length === 1 || length * first.text.length <= ONE_BY_ONE_MAX;
-  const made = length === 1 ? undefined : applyAtOnce(first, batch);
-  return made ?? (isFew ? applyOneByOne(first, batch) : "too-large");
+  const isAffordable = length === 1 || length * original.text.length <= ONE_BY_ONE_LENGTH_MAX;
+  const edited = length === 1 ? undefined : applyAtOnce(original, batch);
+  return edited ?? (isAffordable ? applyOneByOne(original, batch) : "too-large");
 }
 
 function applyAtOnce(
-  first: OpenText,
+  original: EditableText,
   { index, changes, budget }: ChangeBatch,
-): OpenText | undefined {
-  const document = first.documents[index];
+): EditableText | undefined {
+  const document = original.documents[index];
   if (document === undefined) return undefined;
-  const splices = findDisjointSplices(first, document, changes);
+  const splices = findDisjointSplices(original, document, changes);
   if (splices === undefined) return undefined;
-  const made = openWithBudget(applySplices(first.text, splices), budget);
-  const wanted = changes.reduce(withChange, document.value);
-  return isJsonEqual(made?.documents[index]?.value, wanted) ? made : undefined;
+  const edited = parseWithBudget(applySplices(original.text, splices), budget);
+  const expected = changes.reduce(withChange, document.value);
+  return isJsonEqual(edited?.documents[index]?.value, expected) ? edited : undefined;
 }
 
 function applyOneByOne(
-  first: OpenText,
+  original: EditableText,
   { index, changes, budget }: ChangeBatch,
-): OpenText | UnadoptedReason {
-  let open = first;
+): EditableText | UnadoptedReason {
+  let editable = original;
   for (const change of changes) {
-    const document = open.documents[index];
+    const document = editable.documents[index];
     if (document === undefined) return "no-safe-edit";
-    const edited = editText(open, document, change);
+    const edited = editText(editable, document, change);
     if (typeof edited === "string") return edited;
-    const read = openWithBudget(edited.text, budget);
+    const after = parseWithBudget(edited.text, budget);
     // An alias whose anchor was removed no longer parses.
-    if (read === undefined) return hasAnchor(open) ? "shared-anchor" : "no-safe-edit";
-    open = read;
+    if (after === undefined) return hasAnchor(editable) ? "shared-anchor" : "no-safe-edit";
+    editable = after;
   }
-  return open;
+  return editable;
 }

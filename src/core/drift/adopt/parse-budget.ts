@@ -2,7 +2,7 @@ import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { parseFile } from "../../manifests/parsing/file.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { type OpenText, openText } from "./text/document.ts";
+import { type EditableText, parseEditableText } from "./text/document.ts";
 
 /**
  * How many more characters may be parsed. Parsing to verify edits takes most of an adoption's time.
@@ -17,14 +17,14 @@ export const PARSE_BUDGET_MAX = 8 * 1024 * 1024;
 /** A text with its YAML documents and manifests. */
 export interface ParsedSource {
   readonly path: string;
-  readonly open: OpenText;
+  readonly editable: EditableText;
   readonly manifests: readonly ParsedManifest[];
 }
 
 /** Calls `parseEditableText`, and subtracts the text's length from the budget. */
-export function openWithBudget(text: string, budget: ParseBudget): OpenText | undefined {
+export function parseWithBudget(text: string, budget: ParseBudget): EditableText | undefined {
   budget.remaining -= text.length;
-  return openText(text);
+  return parseEditableText(text);
 }
 
 /**
@@ -43,11 +43,11 @@ export function readManifests(
 
 /** Whether two versions of a file have the same objects in the same order. */
 export function haveSameIds(
-  old: readonly ParsedManifest[],
-  read: readonly ParsedManifest[],
+  before: readonly ParsedManifest[],
+  after: readonly ParsedManifest[],
 ): boolean {
   return haveSameItems(
-    old.map(({ id }) => objectKey(id)),
-    read.map(({ id }) => objectKey(id)),
+    before.map(({ id }) => objectKey(id)),
+    after.map(({ id }) => objectKey(id)),
   );
 }

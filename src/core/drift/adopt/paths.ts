@@ -48,13 +48,15 @@ function stepOf(container: Json, element: PathElement): Step | undefined {
  */
 function indexOf(list: readonly Json[], element: PathElement): number | undefined {
   const isNumber = element.kind === "field" && /^\d{1,9}$/.test(element.name);
-  const read = isNumber ? ({ kind: "index", index: Number(element.name) } as const) : element;
-  const found = resolvePath(list, [read]);
+  const listElement = isNumber
+    ? ({ kind: "index", index: Number(element.name) } as const)
+    : element;
+  const found = resolvePath(list, [listElement]);
   if (found.kind === "missing") return undefined;
-  return read.kind === "index" ? read.index : list.indexOf(found.value);
+  return listElement.kind === "index" ? listElement.index : list.indexOf(found.value);
 }
 
-const OWN_KEYS: ReadonlySet<string> = new Set([
+const LIVE_CONTROL_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.stack,
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
@@ -64,11 +66,13 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.skipUntil,
   CONTROL_KEYS.revert,
 ]);
-const OWN_PREFIXES: readonly string[] = Object.values(CONTROL_PREFIXES);
+const LIVE_CONTROL_PREFIXES: readonly string[] = Object.values(CONTROL_PREFIXES);
 
 /** Whether Lockstep writes this label or annotation, or reads it only from the live object. */
 function isControlKey(name: string): boolean {
-  return OWN_KEYS.has(name) || OWN_PREFIXES.some((prefix) => name.startsWith(prefix));
+  return (
+    LIVE_CONTROL_KEYS.has(name) || LIVE_CONTROL_PREFIXES.some((prefix) => name.startsWith(prefix))
+  );
 }
 
 /**

@@ -13,11 +13,11 @@ import type {
 } from "./adoption.ts";
 import type { FieldEdit } from "./changes.ts";
 import { editParts, type ParsedTextFile } from "./document-edits.ts";
-import { findUnadoptable, isBuilt } from "./eligibility.ts";
+import { findUnadoptableReason, isBuilt } from "./eligibility.ts";
 import { PARSE_BUDGET_MAX, type ParseBudget } from "./parse-budget.ts";
 
 /** The largest file that is edited, in characters. */
-const TEXT_MAX = 1024 * 1024;
+const FILE_LENGTH_MAX = 1024 * 1024;
 
 /**
  * Plans the smallest file edits that make Git match the live values of drifts. Each edited text is
@@ -32,7 +32,7 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
   const edited = new Map<D, AdoptedDrift<D>>();
   const refused = new Map<D, UnadoptedDrift<D>>();
   for (const [file, fileEdits] of byFile) {
-    const original = readFile(file, request.files.get(file));
+    const original = parseOriginalFile(file, request.files.get(file));
     if (typeof original === "string") {
       for (const each of fileEdits) refused.set(each.drift, refuse(each, original));
       continue;
@@ -57,9 +57,11 @@ export function joinAdoptions<D extends AdoptableDrift>(
   parts: readonly Partial<Adoption<D>>[],
   drifts: readonly D[],
 ): Adoption<D> {
-  const place = new Map(drifts.map((drift, index) => [drift, index]));
+  const indexByDrift = new Map(drifts.map((drift, index) => [drift, index]));
   function inOrder<Each extends { readonly drift: D }>(all: readonly Each[]): Each[] {
-    return all.toSorted((a, b) => (place.get(a.drift) ?? 0) - (place.get(b.drift) ?? 0));
+    return all.toSorted(
+      (a, b) => (indexByDrift.get(a.drift) ?? 0) - (indexByDrift.get(b.drift) ?? 0),
+    );
   }
   return {
     files: new Map(parts.flatMap(({ files }) => [...(files ?? [])])),
@@ -81,7 +83,7 @@ function driftEditOf<D extends AdoptableDrift>(
 ): DriftEdit<D> | UnadoptedDrift<D> {
   const manifest = manifests.get(objectKey(drift.id));
   const includesRights = request.includesRights === true;
-  const reason = findUnadoptable(drift, { manifest, includesRights });
+  const reason = findUnadoptableReason(drift, { manifest, includesRights });
   if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
   if (reason !== undefined) return refuse({ drift, manifest }, reason);
   // Edits of built manifests need a trial render, which `adoptRenderedDrift` does.
@@ -99,9 +101,12 @@ function refuse<D extends AdoptableDrift>(
   return { drift, reason, file: manifest.location.file, line: manifest.location.line };
 }
 
-function readFile(path: string, text: string | undefined): ParsedTextFile | UnadoptedReason {
+function parseOriginalFile(
+  path: string,
+  text: string | undefined,
+): ParsedTextFile | UnadoptedReason {
   if (text === undefined) return "no-file";
-  if (text.length > TEXT_MAX) return "too-large";
+  if (text.length > FILE_LENGTH_MAX) return "too-large";
   const parsed = parseFile({ path, text });
   return parsed.ok ? { text, manifests: parsed.value.manifests } : "no-safe-edit";
 }
@@ -110,9 +115,9 @@ function editDriftsInFile<D extends AdoptableDrift>(
   file: string,
   original: ParsedTextFile,
   driftEdits: readonly DriftEdit<D>[],
-  shared: ParseBudget | undefined,
+  sharedBudget: ParseBudget | undefined,
 ): { readonly text: string; readonly results: readonly (AdoptedDrift<D> | UnadoptedDrift<D>)[] } {
-  const byName = groupBy(original.manifests, ({ id }) => nameOf(id));
+  const byName = groupBy(original.manifests, ({ id }) => keyWithoutNamespace(id));
   const located = driftEdits.map((each) => ({
     ...each,
     location: locationOf(each.manifest.id, byName),
@@ -120,13 +125,13 @@ function editDriftsInFile<D extends AdoptableDrift>(
   const edits = located.flatMap(({ edit, location }) =>
     location === undefined ? [] : [{ edit, location }],
   );
-  const allowance = Math.min(PARSE_BUDGET_MAX, shared?.remaining ?? PARSE_BUDGET_MAX);
+  const allowance = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
   const budget = { remaining: allowance };
   const { text, outcomes } = editParts(file, original, { edits, budget });
-  if (shared !== undefined) shared.remaining -= allowance - budget.remaining;
-  const unresolved = [...outcomes];
+  if (sharedBudget !== undefined) sharedBudget.remaining -= allowance - budget.remaining;
+  const remainingOutcomes = [...outcomes];
   const results = located.map((each) => {
-    const result = each.location === undefined ? undefined : unresolved.shift();
+    const result = each.location === undefined ? undefined : remainingOutcomes.shift();
     if (result === undefined) return refuse(each, "no-manifest");
     const { outcome, line } = result;
     return outcome === "edited"
@@ -144,16 +149,18 @@ function locationOf(
   id: ObjectId,
   byName: ReadonlyMap<ObjectKey, readonly ParsedManifest[]>,
 ): ParsedManifest["location"] | undefined {
-  const found = (byName.get(nameOf(id)) ?? []).filter((each) => matchesId(each.id, id));
+  const found = (byName.get(keyWithoutNamespace(id)) ?? []).filter((each) =>
+    matchesId(each.id, id),
+  );
   return found.length === 1 ? found[0]?.location : undefined;
 }
 
-function nameOf(id: ObjectId): ObjectKey {
+function keyWithoutNamespace(id: ObjectId): ObjectKey {
   return objectKey({ ...id, namespace: "" });
 }
 
 /** Whether a manifest's id matches an object's. The manifest may omit its namespace. */
-function matchesId(written: ObjectId, id: ObjectId): boolean {
-  const namespace = written.namespace === "" ? id.namespace : written.namespace;
-  return objectKey({ ...written, namespace }) === objectKey(id);
+function matchesId(manifestId: ObjectId, id: ObjectId): boolean {
+  const namespace = manifestId.namespace === "" ? id.namespace : manifestId.namespace;
+  return objectKey({ ...manifestId, namespace }) === objectKey(id);
 }

@@ -35,17 +35,17 @@ export interface Fight {
   /** The times of the reverts that count against the budget. */
   readonly recentMs: readonly number[];
   /** The number of reverts since the budget ran out, or `undefined` while some budget remains. */
-  readonly slowed: number | undefined;
+  readonly delayedCount: number | undefined;
   /** The budget has run out at least once. */
-  readonly hasSpent: boolean;
+  readonly hasExhaustedBudget: boolean;
   /** Reverts continue after the budget runs out, regardless of `onBudget`. */
   readonly isNeverStopped: boolean;
   /** The path differed from Git at the last check. */
-  readonly isTaken: boolean;
+  readonly isDrifted: boolean;
   /**
    * The time of the last revert or the last check that found the path changed, whichever is later.
    */
-  readonly seenMs: number;
+  readonly lastActivityMs: number;
 }
 
 /** The fights of one object. */
@@ -61,21 +61,21 @@ export interface ObjectFights {
 export const NO_FIGHTS: ObjectFights = { whole: undefined, paths: new Map() };
 
 /** The budget of a whole object, as a multiple of the budget of one path. */
-const PATHS_PER_OBJECT = 4;
+const OBJECT_BUDGET_FACTOR = 4;
 
 /**
  * The rules for a whole object. They slow reverts down but never stop them, because that would also
  * stop reverts of uncontested paths.
  */
 export function objectRules(rules: FightRules): FightRules {
-  return { ...rules, budget: rules.budget * PATHS_PER_OBJECT, onBudget: "slow" };
+  return { ...rules, budget: rules.budget * OBJECT_BUDGET_FACTOR, onBudget: "slow" };
 }
 
 /**
  * The map key for a path. The path of a set item contains its value and may be long, so the key is
  * truncated.
  */
-export function fightPath(path: string): string {
+export function fightKeyOf(path: string): string {
   return path.length > PATH_LENGTH_MAX ? path.slice(0, PATH_LENGTH_MAX) : path;
 }
 
@@ -92,23 +92,26 @@ const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
  */
 export function isContested(
   fight: Fight | undefined,
-  at: FightClock,
-): fight is Fight & { readonly slowed: number } {
-  return fight?.slowed !== undefined && !isQuiet(fight, at);
+  clock: FightClock,
+): fight is Fight & { readonly delayedCount: number } {
+  return fight?.delayedCount !== undefined && !isQuiet(fight, clock);
 }
 
 /** Whether the path has stayed unchanged for a whole window. */
-export function isQuiet({ isTaken, seenMs }: Fight, { rules, nowMs }: FightClock): boolean {
-  return !isTaken && nowMs - seenMs >= rules.windowMs;
+export function isQuiet(
+  { isDrifted, lastActivityMs }: Fight,
+  { rules, nowMs }: FightClock,
+): boolean {
+  return !isDrifted && nowMs - lastActivityMs >= rules.windowMs;
 }
 
 /** When a contested path may next be reverted, in epoch milliseconds. */
 export function nextRevertMs(
-  fight: Fight & { readonly slowed: number },
+  fight: Fight & { readonly delayedCount: number },
   { windowMs }: Pick<FightRules, "windowMs">,
 ): number {
   const fraction =
-    SLOWDOWN_FRACTIONS[Math.min(fight.slowed, SLOWDOWN_FRACTIONS.length - 1)] ??
+    SLOWDOWN_FRACTIONS[Math.min(fight.delayedCount, SLOWDOWN_FRACTIONS.length - 1)] ??
     SLOWDOWN_FRACTIONS[2];
   return fight.lastMs + Math.round(windowMs * fraction);
 }
@@ -136,23 +139,23 @@ export interface RevertTime {
 export function chooseRevertTime(
   fights: ObjectFights,
   foreignChanges: readonly ForeignChange[],
-  at: FightClock,
+  clock: FightClock,
 ): RevertTime {
-  const objectDueMs = dueTimeOf(fights.whole, { ...at, rules: objectRules(at.rules) });
+  const objectDueMs = dueTimeOf(fights.whole, { ...clock, rules: objectRules(clock.rules) });
   const contested = new Set<string>();
   const stopped = new Set<string>();
   const times: number[] = [];
   for (const { path, isNeverStopped } of foreignChanges) {
-    const pathDueMs = dueTimeOf(fights.paths.get(fightPath(path)), at);
+    const pathDueMs = dueTimeOf(fights.paths.get(fightKeyOf(path)), clock);
     if (pathDueMs !== undefined || objectDueMs !== undefined) contested.add(path);
-    const isStopped = pathDueMs !== undefined && at.rules.onBudget === "stop" && !isNeverStopped;
+    const isStopped = pathDueMs !== undefined && clock.rules.onBudget === "stop" && !isNeverStopped;
     if (isStopped) stopped.add(path);
-    else times.push(Math.max(pathDueMs ?? at.nowMs, objectDueMs ?? at.nowMs));
+    else times.push(Math.max(pathDueMs ?? clock.nowMs, objectDueMs ?? clock.nowMs));
   }
   return { contested, stopped, atMs: times.length === 0 ? undefined : Math.min(...times) };
 }
 
 /** When a contested path is due for a revert. Returns `undefined` if it is not contested. */
-function dueTimeOf(fight: Fight | undefined, at: FightClock): number | undefined {
-  return isContested(fight, at) ? nextRevertMs(fight, at.rules) : undefined;
+function dueTimeOf(fight: Fight | undefined, clock: FightClock): number | undefined {
+  return isContested(fight, clock) ? nextRevertMs(fight, clock.rules) : undefined;
 }

@@ -2,7 +2,7 @@ import {
   type Fight,
   type FightClock,
   type ForeignChange,
-  fightPath,
+  fightKeyOf,
   isQuiet,
   type ObjectFights,
   objectRules,
@@ -20,21 +20,21 @@ const PATHS_MAX = 100;
 export function recordForeignChanges(
   fights: ObjectFights,
   foreignChanges: readonly ForeignChange[],
-  at: FightClock,
+  clock: FightClock,
 ): ObjectFights {
-  const changed = new Map(
-    foreignChanges.map((each) => [fightPath(each.path), each.managers] as const),
+  const managersByPath = new Map(
+    foreignChanges.map((each) => [fightKeyOf(each.path), each.managers] as const),
   );
   const paths = new Map<string, Fight>();
   let isSame = true;
   for (const [path, before] of fights.paths) {
-    const after = observeFight(before, changed.get(path), at);
+    const after = observeFight(before, managersByPath.get(path), clock);
     isSame = isSame && after === before;
     paths.set(path, after);
   }
   const managers = foreignChanges.flatMap((each) => each.managers);
   const currentManagers = foreignChanges.length === 0 ? undefined : managers;
-  const whole = fights.whole && observeFight(fights.whole, currentManagers, at);
+  const whole = fights.whole && observeFight(fights.whole, currentManagers, clock);
   return isSame && whole === fights.whole ? fights : { whole, paths };
 }
 
@@ -43,11 +43,11 @@ export function recordForeignChanges(
  * revert.
  */
 function clampToNow(fight: Fight, nowMs: number): Fight {
-  if (Math.max(fight.lastMs, fight.seenMs) <= nowMs) return fight;
+  if (Math.max(fight.lastMs, fight.lastActivityMs) <= nowMs) return fight;
   return {
     ...fight,
     lastMs: Math.min(fight.lastMs, nowMs),
-    seenMs: Math.min(fight.seenMs, nowMs),
+    lastActivityMs: Math.min(fight.lastActivityMs, nowMs),
   };
 }
 
@@ -57,45 +57,45 @@ function clampToNow(fight: Fight, nowMs: number): Fight {
  * @param managers The managers that changed the path, or `undefined` if it matches Git.
  */
 function observeFight(
-  known: Fight,
+  previous: Fight,
   managers: readonly string[] | undefined,
-  at: FightClock,
+  clock: FightClock,
 ): Fight {
-  const fight = clampToNow(known, at.nowMs);
-  if (managers === undefined) return fight.isTaken ? { ...fight, isTaken: false } : fight;
+  const fight = clampToNow(previous, clock.nowMs);
+  if (managers === undefined) return fight.isDrifted ? { ...fight, isDrifted: false } : fight;
   return {
     ...fight,
-    ...(isQuiet(fight, at) ? FULL_BUDGET : {}),
+    ...(isQuiet(fight, clock) ? FULL_BUDGET : {}),
     managers: joinManagers(fight.managers, managers),
-    isTaken: true,
-    seenMs: at.nowMs,
+    isDrifted: true,
+    lastActivityMs: clock.nowMs,
   };
 }
 
-const FULL_BUDGET = { recentMs: [], slowed: undefined } as const;
+const FULL_BUDGET = { recentMs: [], delayedCount: undefined } as const;
 
 /** Records a write that reverted these changes. */
 export function recordReverts(
   fights: ObjectFights,
   foreignChanges: readonly ForeignChange[],
-  at: FightClock,
+  clock: FightClock,
 ): ObjectFights {
   if (foreignChanges.length === 0) return fights;
-  const paths = new Map([...fights.paths].filter(([, fight]) => isWorthKeeping(fight, at)));
+  const paths = new Map([...fights.paths].filter(([, fight]) => isWorthKeeping(fight, clock)));
   for (const change of foreignChanges) {
-    const key = fightPath(change.path);
-    const after = countRevert(paths.get(key), change, at);
+    const key = fightKeyOf(change.path);
+    const after = countRevert(paths.get(key), change, clock);
     // Move the path to the end, because the oldest paths are dropped first.
     paths.delete(key);
     paths.set(key, after);
   }
   const managers = foreignChanges.flatMap((each) => each.managers);
-  const known =
-    fights.whole !== undefined && isWorthKeeping(fights.whole, at) ? fights.whole : undefined;
+  const previous =
+    fights.whole !== undefined && isWorthKeeping(fights.whole, clock) ? fights.whole : undefined;
   const whole = countRevert(
-    known,
+    previous,
     { managers, isNeverStopped: true },
-    { ...at, rules: objectRules(at.rules) },
+    { ...clock, rules: objectRules(clock.rules) },
   );
   return { whole, paths: new Map([...paths].slice(-PATHS_MAX)) };
 }
@@ -104,56 +104,60 @@ export function recordReverts(
  * Whether to keep a path's history. A single revert followed by a window without changes is
  * dropped.
  */
-function isWorthKeeping(fight: Fight, at: FightClock): boolean {
-  return fight.count > 1 || !isQuiet(fight, at);
+function isWorthKeeping(fight: Fight, clock: FightClock): boolean {
+  return fight.count > 1 || !isQuiet(fight, clock);
 }
 
 function countRevert(
   before: Fight | undefined,
   change: Omit<ForeignChange, "path">,
-  at: FightClock,
+  clock: FightClock,
 ): Fight {
-  const { nowMs } = at;
-  const spent = spendBudget(before, at);
+  const { nowMs } = clock;
+  const budgetState = spendBudget(before, clock);
   return {
-    ...spent,
+    ...budgetState,
     managers: joinManagers(before?.managers ?? [], change.managers),
     count: (before?.count ?? 0) + 1,
     firstMs: before?.firstMs ?? nowMs,
     lastMs: nowMs,
-    hasSpent: before?.hasSpent === true || spent.slowed !== undefined,
+    hasExhaustedBudget:
+      before?.hasExhaustedBudget === true || budgetState.delayedCount !== undefined,
     isNeverStopped: change.isNeverStopped,
-    isTaken: false,
-    seenMs: nowMs,
+    isDrifted: false,
+    lastActivityMs: nowMs,
   };
 }
 
 /** Counts one revert against the budget, which resets after a window without changes. */
 function spendBudget(
   before: Fight | undefined,
-  at: FightClock,
-): Pick<Fight, "recentMs" | "slowed"> {
-  const { rules, nowMs } = at;
-  const isOver = before === undefined || isQuiet(before, at);
-  if (!isOver && before.slowed !== undefined) {
-    return { recentMs: [], slowed: before.slowed + 1 };
+  clock: FightClock,
+): Pick<Fight, "recentMs" | "delayedCount"> {
+  const { rules, nowMs } = clock;
+  const isBudgetReset = before === undefined || isQuiet(before, clock);
+  if (!isBudgetReset && before.delayedCount !== undefined) {
+    return { recentMs: [], delayedCount: before.delayedCount + 1 };
   }
-  const counted = (isOver ? [] : before.recentMs).filter(
+  const revertsInWindow = (isBudgetReset ? [] : before.recentMs).filter(
     (each) => each <= nowMs && nowMs - each < rules.windowMs,
   );
-  const recentMs = [...counted, nowMs];
+  const recentMs = [...revertsInWindow, nowMs];
   return recentMs.length < rules.budget
-    ? { recentMs, slowed: undefined }
-    : { recentMs: [], slowed: 0 };
+    ? { recentMs, delayedCount: undefined }
+    : { recentMs: [], delayedCount: 0 };
 }
 
 /**
  * Adds new managers, up to the limit. The first one is always kept, so that a fight is always
  * reported under the same name.
  */
-function joinManagers(known: readonly string[], seen: readonly string[]): readonly string[] {
-  const fresh = [...new Set(seen)].filter((each) => !known.includes(each));
-  if (fresh.length === 0) return known;
-  const [first, ...others] = [...known, ...fresh];
+function joinManagers(
+  previous: readonly string[],
+  observedManagers: readonly string[],
+): readonly string[] {
+  const newManagers = [...new Set(observedManagers)].filter((each) => !previous.includes(each));
+  if (newManagers.length === 0) return previous;
+  const [first, ...others] = [...previous, ...newManagers];
   return first === undefined ? [] : [first, ...others.slice(1 - MANAGERS_MAX)];
 }

@@ -14,7 +14,7 @@ export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs
   readonly isContested: boolean;
   readonly state: FightState;
   /** Why Lockstep no longer enforces the path, or `undefined` if it does. */
-  readonly left: string | undefined;
+  readonly unenforcedReason: string | undefined;
   /** Reverts have stopped until the path stays unchanged for a window. */
   readonly isStopped: boolean;
   /**
@@ -54,26 +54,33 @@ interface SummaryOptions extends FightClock {
  */
 export function listFights(
   { whole, paths }: ObjectFights,
-  at: SummaryOptions,
+  options: SummaryOptions,
 ): readonly ListedFight[] {
-  const atWhole = { ...at, rules: objectRules(at.rules) };
-  const wholeNextMs = isContested(whole, atWhole) ? nextRevertMs(whole, at.rules) : undefined;
+  const objectOptions = { ...options, rules: objectRules(options.rules) };
+  const objectNextRevertMs = isContested(whole, objectOptions)
+    ? nextRevertMs(whole, options.rules)
+    : undefined;
   const rows = new Map(
     [...paths]
       .filter(([, fight]) => fight.count > 1)
-      .map(([path, fight]) => [path, listFight({ path, fight, wholeNextMs }, at)] as const),
+      .map(
+        ([path, fight]) => [path, listFight({ path, fight, objectNextRevertMs }, options)] as const,
+      ),
   );
-  if (whole?.hasSpent === true) {
-    const row = listFight({ path: "", fight: whole, wholeNextMs }, atWhole);
-    rows.set("", isAllStopped(paths, at) ? { ...row, nextRevertMs: undefined } : row);
+  if (whole?.hasExhaustedBudget === true) {
+    const row = listFight({ path: "", fight: whole, objectNextRevertMs }, objectOptions);
+    rows.set("", isAllStopped(paths, options) ? { ...row, nextRevertMs: undefined } : row);
   }
   return [...rows.values()];
 }
 
 /** Whether reverts have stopped for every path that currently differs from Git. */
-function isAllStopped(paths: ObjectFights["paths"], at: SummaryOptions): boolean {
-  const taken = [...paths.values()].filter((fight) => fight.isTaken);
-  return taken.length > 0 && taken.every((fight) => isContested(fight, at) && isStopped(fight, at));
+function isAllStopped(paths: ObjectFights["paths"], options: SummaryOptions): boolean {
+  const driftedFights = [...paths.values()].filter((fight) => fight.isDrifted);
+  return (
+    driftedFights.length > 0 &&
+    driftedFights.every((fight) => isContested(fight, options) && isStopped(fight, options))
+  );
 }
 
 /** Whether reverts stop once this path is contested. */
@@ -84,33 +91,33 @@ function isStopped(fight: Fight, { rules }: SummaryOptions): boolean {
 interface FightAtPath {
   readonly path: string;
   readonly fight: Fight;
-  readonly wholeNextMs: number | undefined;
+  readonly objectNextRevertMs: number | undefined;
 }
 
-function listFight(entry: FightAtPath, at: SummaryOptions): ListedFight {
+function listFight(entry: FightAtPath, options: SummaryOptions): ListedFight {
   const { path, fight } = entry;
   const { managers, count, firstMs, lastMs } = fight;
-  const unenforcedReason = at.unenforced?.get("") ?? at.unenforced?.get(path);
-  const common = { path, managers, count, firstMs, lastMs, left: unenforcedReason };
+  const unenforcedReason = options.unenforced?.get("") ?? options.unenforced?.get(path);
+  const common = { path, managers, count, firstMs, lastMs, unenforcedReason };
   if (unenforcedReason !== undefined) return { ...common, ...NOT_CONTESTED, state: "left" };
-  if (!isContested(fight, at)) {
+  if (!isContested(fight, options)) {
     return { ...common, ...NOT_CONTESTED, state: uncontestedState(fight) };
   }
-  const nextMs = Math.max(nextRevertMs(fight, at.rules), entry.wholeNextMs ?? 0);
-  const isPaused = isStopped(fight, at);
+  const nextMs = Math.max(nextRevertMs(fight, options.rules), entry.objectNextRevertMs ?? 0);
+  const isPaused = isStopped(fight, options);
   return {
     ...common,
     isContested: true,
     state: isPaused ? "stopped" : "contested",
     isStopped: isPaused,
-    nextRevertMs: fight.isTaken && !isPaused ? nextMs : undefined,
-    endsMs: fight.isTaken ? undefined : fight.seenMs + at.rules.windowMs,
+    nextRevertMs: fight.isDrifted && !isPaused ? nextMs : undefined,
+    endsMs: fight.isDrifted ? undefined : fight.lastActivityMs + options.rules.windowMs,
   };
 }
 
-function uncontestedState({ hasSpent, slowed }: Fight): FightState {
-  if (!hasSpent) return "in-budget";
-  return slowed === undefined ? "again" : "quiet";
+function uncontestedState({ hasExhaustedBudget, delayedCount }: Fight): FightState {
+  if (!hasExhaustedBudget) return "in-budget";
+  return delayedCount === undefined ? "again" : "quiet";
 }
 
 const NOT_CONTESTED = {

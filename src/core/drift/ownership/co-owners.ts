@@ -29,13 +29,13 @@ export interface CoOwners {
    */
   readonly moves: readonly Move[];
   /** The paths of allowed managers. They remain, and are reported. */
-  readonly stays: readonly Move[];
+  readonly retainedPaths: readonly Move[];
   /**
    * Lockstep's maps and lists that contain fields of an allowed manager. Lockstep must disown them
    * before the apply, because without a schema the server would remove them with all their
    * contents.
    */
-  readonly releases: FieldSet;
+  readonly disownedContainers: FieldSet;
 }
 
 interface Removal {
@@ -68,12 +68,16 @@ export function findCoOwners(input: Removal): CoOwners {
     .map((entry) => ({ entry, ...splitAffectedPaths(entry, allowedPaths, input) }));
   const keptByAny = unionAll(coOwners.map(({ keptPaths }) => keptPaths));
   const moves = coOwners.map(({ entry, movedPaths }) => ({ entry, paths: movedPaths }));
-  const stays = coOwners.map(({ entry, keptPaths }) => ({
+  const retainedPaths = coOwners.map(({ entry, keptPaths }) => ({
     entry,
     paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAny }, path)),
   }));
-  const releases = filterSet(removed, (path) => isSharedContainer(allowedPaths, path));
-  return { moves: moves.filter(hasPaths), stays: stays.filter(hasPaths), releases };
+  const disownedContainers = filterSet(removed, (path) => isSharedContainer(allowedPaths, path));
+  return {
+    moves: moves.filter(hasPaths),
+    retainedPaths: retainedPaths.filter(hasPaths),
+    disownedContainers,
+  };
 }
 
 /** Splits an entry's paths in the removed fields into those to transfer and those that it keeps. */
@@ -99,7 +103,7 @@ function splitAffectedPaths(
   return { movedPaths, keptPaths };
 }
 
-const NO_CO_OWNERS: CoOwners = { moves: [], stays: [], releases: EMPTY_SET };
+const NO_CO_OWNERS: CoOwners = { moves: [], retainedPaths: [], disownedContainers: EMPTY_SET };
 
 function hasPaths(move: Move): boolean {
   return !isEmptySet(move.paths);
@@ -126,8 +130,8 @@ function isScaledByAutoscaler({ manager, subresource }: ManagerEntry): boolean {
 }
 
 /** Whether a map or list must remain, because an allowed manager owns something inside it. */
-function isSharedContainer(retained: FieldSet, path: FieldPath): boolean {
-  const node = path.at(-1)?.kind === "field" ? nodeAt(retained, path) : undefined;
+function isSharedContainer(allowedPaths: FieldSet, path: FieldPath): boolean {
+  const node = path.at(-1)?.kind === "field" ? nodeAt(allowedPaths, path) : undefined;
   return node !== undefined && !isEmptySet(node.children);
 }
 

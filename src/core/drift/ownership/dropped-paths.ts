@@ -32,8 +32,8 @@ function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
     const path = [...prefix, node.element];
     if (isEmptySet(node.children)) return [];
     // A list item is owned like a value, so it does not count as a container.
-    const own = node.element.kind === "field" ? [path] : [];
-    return [...own, ...containersOf(node.children, path)];
+    const ownPath = node.element.kind === "field" ? [path] : [];
+    return [...ownPath, ...containersOf(node.children, path)];
   });
 }
 

@@ -36,8 +36,8 @@ export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
  */
 function removeControlKeys(live: JsonObject): readonly Operation[] {
   return [
-    ...keysOf(live, "labels").filter(isOurLabel).map(metadataPointer("labels")),
-    ...keysOf(live, "annotations").filter(isOurAnnotation).map(metadataPointer("annotations")),
+    ...keysOf(live, "labels").filter(isLockstepLabel).map(metadataPointer("labels")),
+    ...keysOf(live, "annotations").filter(isLockstepAnnotation).map(metadataPointer("annotations")),
   ].map((path) => ({ op: "remove", path }));
 }
 
@@ -45,12 +45,12 @@ function keysOf(live: JsonObject, field: "labels" | "annotations"): readonly str
   return Object.keys(objectAt(live, "metadata", field) ?? {});
 }
 
-function isOurLabel(key: string): boolean {
-  const isName = key === CONTROL_KEYS.stack || key === CONTROL_KEYS.partOf;
-  return isName || key.startsWith(CONTROL_PREFIXES.source);
+function isLockstepLabel(key: string): boolean {
+  const isStackLabel = key === CONTROL_KEYS.stack || key === CONTROL_KEYS.partOf;
+  return isStackLabel || key.startsWith(CONTROL_PREFIXES.source);
 }
 
-function isOurAnnotation(key: string): boolean {
+function isLockstepAnnotation(key: string): boolean {
   return (
     key === CONTROL_KEYS.revision ||
     key === CONTROL_KEYS.rendered ||
@@ -68,17 +68,17 @@ function metadataPointer(field: "labels" | "annotations"): (key: string) => stri
  */
 function removeOwnEntries({ live, managers, time }: ReleaseInput): readonly Operation[] {
   const list = listAt(live, "metadata", "managedFields");
-  const own = list.filter((raw) => isOwn(raw, managers));
-  if (own.length === 0) return [];
+  const ownEntries = list.filter((raw) => isLockstepEntry(raw, managers));
+  if (ownEntries.length === 0) return [];
   const markers = readManagerEntries(live).entries.filter(isReleaseMarker);
   const others = list.filter(
-    (raw) => !own.includes(raw) && !markers.some((marker) => marker.raw === raw),
+    (raw) => !ownEntries.includes(raw) && !markers.some((marker) => marker.raw === raw),
   );
-  const releaseMarker = renderReleaseMarker(textAt(own[0], "apiVersion") ?? "", time);
+  const releaseMarker = renderReleaseMarker(textAt(ownEntries[0], "apiVersion") ?? "", time);
   return [{ op: "replace", path: "/metadata/managedFields", value: [...others, releaseMarker] }];
 }
 
-function isOwn(raw: Json, managers: readonly string[]): boolean {
+function isLockstepEntry(raw: Json, managers: readonly string[]): boolean {
   return (
     managers.includes(textAt(raw, "manager") ?? "") &&
     textAt(raw, "operation") === "Apply" &&
@@ -87,12 +87,12 @@ function isOwn(raw: Json, managers: readonly string[]): boolean {
 }
 
 /** The field manager of the release marker. */
-const MANAGER = "lockstep-released";
+const MARKER_MANAGER = "lockstep-released";
 
 /** The marker owns this annotation, but it is never set on the object. */
-const KEY = "lockstep.dev/released";
+const MARKER_ANNOTATION = "lockstep.dev/released";
 
-const PATH = fieldPath(["metadata", "annotations", KEY]);
+const MARKER_PATH = fieldPath(["metadata", "annotations", MARKER_ANNOTATION]);
 
 /**
  * An entry that replaces Lockstep's on a released object, and owns no existing field.
@@ -104,12 +104,12 @@ const PATH = fieldPath(["metadata", "annotations", KEY]);
  */
 function renderReleaseMarker(apiVersion: string, time: string): JsonObject {
   return {
-    manager: MANAGER,
+    manager: MARKER_MANAGER,
     operation: "Update",
     apiVersion,
     time,
     fieldsType: "FieldsV1",
-    fieldsV1: { "f:metadata": { "f:annotations": { [`f:${KEY}`]: {} } } },
+    fieldsV1: { "f:metadata": { "f:annotations": { [`f:${MARKER_ANNOTATION}`]: {} } } },
   };
 }
 
@@ -119,8 +119,8 @@ export function isReleaseMarker({
   subresource,
   fields,
 }: ManagerEntry): boolean {
-  const isMarkerEntry = manager === MANAGER && operation === "Update" && subresource === "";
-  return isMarkerEntry && hasPath(fields, PATH);
+  const isMarkerEntry = manager === MARKER_MANAGER && operation === "Update" && subresource === "";
+  return isMarkerEntry && hasPath(fields, MARKER_PATH);
 }
 
 /** Whether Lockstep managed the object and released it. */

@@ -23,7 +23,7 @@ import {
 } from "./fields/field-set.ts";
 import { formatFieldSet } from "./fields/fields-v1.ts";
 import {
-  identityOf,
+  entryIdentity,
   isOwnEntry,
   type ManagerEntry,
   readManagerEntries,
@@ -82,19 +82,25 @@ export interface TransferPlan {
  */
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, undecodable } = readManagerEntries(input.live);
-  const own = entries.find((entry) => isOwnEntry(entry, input.manager));
+  const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
   const [possibleMoves, skipped] = partitionMoves(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
-  const isBlocked = entries.length === 0 || (own === undefined && undecodable > 0);
+  const isBlocked = entries.length === 0 || (ownEntry === undefined && undecodable > 0);
   if (isBlocked) return { patch: [], skipped: input.moves };
 
-  const remainders = remaindersOf(entries, pathsByIdentity(possibleMoves), input.live);
-  const gained = unionAll([input.claims ?? EMPTY_SET, ...remainders.map((each) => each.gained)]);
-  const ownRaw = updatedOwnEntry(own, gained, input);
-  if (ownRaw === undefined) return { patch: [], skipped };
-  const list = replaceEntries(input.live, [...remainders, { raw: own?.raw, changed: ownRaw }]);
+  const entryChanges = changeSourceEntries(entries, pathsByIdentity(possibleMoves), input.live);
+  const transferredPaths = unionAll([
+    input.claims ?? EMPTY_SET,
+    ...entryChanges.map((each) => each.transferredPaths),
+  ]);
+  const newOwnEntry = updatedOwnEntry(ownEntry, transferredPaths, input);
+  if (newOwnEntry === undefined) return { patch: [], skipped };
+  const list = replaceEntries(input.live, [
+    ...entryChanges,
+    { raw: ownEntry?.raw, after: newOwnEntry },
+  ]);
   return {
-    patch: guardedPatch(input.live, own === undefined ? [ownRaw, ...list] : list),
+    patch: guardedPatch(input.live, ownEntry === undefined ? [newOwnEntry, ...list] : list),
     skipped,
   };
 }
@@ -104,18 +110,18 @@ function partitionMoves(
   input: TransferInput,
   entries: readonly ManagerEntry[],
 ): readonly [readonly Move[], readonly Move[]] {
-  const own = entries.find((entry) => isOwnEntry(entry, input.manager));
+  const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
   const { byVersion = new Map() } = input;
-  const to = { apiVersion: versionOfOwn(own, input), byVersion };
-  const present = new Set(entries.map(identityOf));
+  const destination = { apiVersion: ownEntryVersion(ownEntry, input), byVersion };
+  const liveIdentities = new Set(entries.map(entryIdentity));
   const rebased = input.moves.map((move) => {
     const { entry } = move;
 
     const isMovable =
       isOfMainResource(entry) &&
       !isOwnEntry(entry, input.manager) &&
-      present.has(identityOf(entry));
-    return { move, paths: isMovable ? rebasePaths(entry, move.paths, to) : EMPTY_SET };
+      liveIdentities.has(entryIdentity(entry));
+    return { move, paths: isMovable ? rebasePaths(entry, move.paths, destination) : EMPTY_SET };
   });
   return [
     rebased.map(({ move, paths }) => ({ entry: move.entry, paths })),
@@ -130,55 +136,64 @@ function partitionMoves(
  * entry's version, and fails if that version lacks an applied field. So the entry switches to the
  * applied version, provided that all its paths exist there.
  */
-function versionOfOwn(own: ManagerEntry | undefined, { apiVersion, live }: TransferInput): string {
-  if (own === undefined || own.apiVersion === apiVersion) return apiVersion;
+function ownEntryVersion(
+  ownEntry: ManagerEntry | undefined,
+  { apiVersion, live }: TransferInput,
+): string {
+  if (ownEntry === undefined || ownEntry.apiVersion === apiVersion) return apiVersion;
   const canMove =
     !isBuiltInKind(live) &&
     live["apiVersion"] === apiVersion &&
-    leavesOf(own.fields).every((path) => resolvePath(live, path).kind !== "missing");
-  return canMove ? apiVersion : own.apiVersion;
+    leavesOf(ownEntry.fields).every((path) => resolvePath(live, path).kind !== "missing");
+  return canMove ? apiVersion : ownEntry.apiVersion;
 }
 
 /** Lockstep's entry after the transfer, or `undefined` if it does not change. */
 function updatedOwnEntry(
-  own: ManagerEntry | undefined,
-  gained: FieldSet,
+  ownEntry: ManagerEntry | undefined,
+  transferredPaths: FieldSet,
   input: TransferInput,
 ): JsonObject | undefined {
-  const fields = own?.fields ?? EMPTY_SET;
+  const fields = ownEntry?.fields ?? EMPTY_SET;
   const { releases = EMPTY_SET } = input;
-  const apiVersion = versionOfOwn(own, input);
-  const keepsVersion = own === undefined || own.apiVersion === apiVersion;
-  if (keepsVersion && isEmptySet(gained) && isEmptySet(intersectSets(fields, releases))) {
+  const apiVersion = ownEntryVersion(ownEntry, input);
+  const keepsVersion = ownEntry === undefined || ownEntry.apiVersion === apiVersion;
+  if (keepsVersion && isEmptySet(transferredPaths) && isEmptySet(intersectSets(fields, releases))) {
     return undefined;
   }
-  const fresh = { manager: input.manager, operation: "Apply", apiVersion: input.apiVersion };
+  const newEntry = { manager: input.manager, operation: "Apply", apiVersion: input.apiVersion };
   return {
-    ...(own?.raw ?? fresh),
+    ...(ownEntry?.raw ?? newEntry),
     apiVersion,
     fieldsType: "FieldsV1",
-    fieldsV1: formatFieldSet(differenceSets(unionSets(fields, gained), releases)),
+    fieldsV1: formatFieldSet(differenceSets(unionSets(fields, transferredPaths), releases)),
   };
 }
 
 /** An entry before and after the transfer. `after` is `undefined` if the entry is removed. */
 interface EntryChange {
   readonly raw: JsonObject | undefined;
-  readonly changed: JsonObject | undefined;
+  readonly after: JsonObject | undefined;
 }
 
-function remaindersOf(
+function changeSourceEntries(
   entries: readonly ManagerEntry[],
   movedByIdentity: ReadonlyMap<string, FieldSet>,
   live: JsonObject,
-): readonly (EntryChange & { readonly gained: FieldSet })[] {
+): readonly (EntryChange & { readonly transferredPaths: FieldSet })[] {
   return entries.flatMap((entry) => {
-    const gained = intersectSets(entry.fields, movedByIdentity.get(identityOf(entry)) ?? EMPTY_SET);
-    if (isEmptySet(gained)) return [];
-    const kept = differenceSets(entry.fields, gained);
-    const isDropped = isEmptySet(kept) || (isDeployTool(entry) && !ownsValue(kept, live));
-    const changed = isDropped ? undefined : { ...entry.raw, fieldsV1: formatFieldSet(kept) };
-    return [{ raw: entry.raw, changed, gained }];
+    const transferredPaths = intersectSets(
+      entry.fields,
+      movedByIdentity.get(entryIdentity(entry)) ?? EMPTY_SET,
+    );
+    if (isEmptySet(transferredPaths)) return [];
+    const remainingPaths = differenceSets(entry.fields, transferredPaths);
+    const isDropped =
+      isEmptySet(remainingPaths) || (isDeployTool(entry) && !ownsValue(remainingPaths, live));
+    const after = isDropped
+      ? undefined
+      : { ...entry.raw, fieldsV1: formatFieldSet(remainingPaths) };
+    return [{ raw: entry.raw, after, transferredPaths }];
   });
 }
 
@@ -199,7 +214,7 @@ function replaceEntries(live: JsonObject, changes: readonly EntryChange[]): read
   return listAt(live, "metadata", "managedFields").flatMap((raw) => {
     const change = changes.find((each) => each.raw === raw);
     if (change === undefined) return [raw];
-    return change.changed === undefined ? [] : [change.changed];
+    return change.after === undefined ? [] : [change.after];
   });
 }
 
@@ -215,9 +230,9 @@ function guardedPatch(
 
 function pathsByIdentity(moves: readonly Move[]): ReadonlyMap<string, FieldSet> {
   const paths = new Map<string, FieldSet>();
-  for (const { entry, paths: moved } of moves) {
-    const identity = identityOf(entry);
-    paths.set(identity, unionSets(paths.get(identity) ?? EMPTY_SET, moved));
+  for (const { entry, paths: movedPaths } of moves) {
+    const identity = entryIdentity(entry);
+    paths.set(identity, unionSets(paths.get(identity) ?? EMPTY_SET, movedPaths));
   }
   return paths;
 }
@@ -232,11 +247,11 @@ export type ObjectByVersion = ReadonlyMap<string, JsonObject>;
 export function rebasePaths(
   entry: ManagerEntry,
   paths: FieldSet,
-  to: { readonly apiVersion: string; readonly byVersion: ObjectByVersion },
+  destination: { readonly apiVersion: string; readonly byVersion: ObjectByVersion },
 ): FieldSet {
-  if (entry.apiVersion === to.apiVersion) return paths;
-  const source = to.byVersion.get(entry.apiVersion);
-  const target = to.byVersion.get(to.apiVersion);
+  if (entry.apiVersion === destination.apiVersion) return paths;
+  const source = destination.byVersion.get(entry.apiVersion);
+  const target = destination.byVersion.get(destination.apiVersion);
   if (source === undefined || target === undefined) return EMPTY_SET;
   return filterSet(paths, (path) => {
     const inSource = resolvePath(source, path);

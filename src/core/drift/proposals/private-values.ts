@@ -1,11 +1,11 @@
-import { type SecretValues, textsOf } from "../../manifests/inputs/secret-values.ts";
+import { type SecretValues, scalarStringsOf } from "../../manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { redactStored, withoutSetItem } from "../../report/documents/redaction.ts";
 import type { DriftStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../adopt/adoption.ts";
-import { findComputed } from "../adopt/eligibility.ts";
+import { findComputedReason } from "../adopt/eligibility.ts";
 import { followPath } from "../adopt/paths.ts";
 import { parsePath } from "../ownership/fields/path.ts";
 
@@ -35,16 +35,18 @@ export class PrivateValues {
    * value too, because users paste private values into other fields and objects.
    */
   find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
-    const texts = textsOf([live ?? null, desired ?? null]);
-    if (texts.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
+    const strings = scalarStringsOf([live ?? null, desired ?? null]);
+    if (strings.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
     if (this.#secrets.isPasted(live, desired)) return "credential";
     const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
-    const computed = manifest && findComputed(manifest, path);
-    const contained = this.#variables.filter((value) => texts.some((text) => text.includes(value)));
-    if (computed !== undefined || contained.length === 0) return computed;
+    const computedReason = manifest && findComputedReason(manifest, path);
+    const containedVariables = this.#variables.filter((value) =>
+      strings.some((text) => text.includes(value)),
+    );
+    if (computedReason !== undefined || containedVariables.length === 0) return computedReason;
     const { unresolved, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
-    const inGit = unresolved.length === 0 ? textsOf(value) : [];
-    return contained.every((each) => inGit.some((text) => text.includes(each)))
+    const inGit = unresolved.length === 0 ? scalarStringsOf(value) : [];
+    return containedVariables.every((each) => inGit.some((text) => text.includes(each)))
       ? undefined
       : "rendered";
   }
@@ -68,7 +70,7 @@ export class PrivateValues {
   }
 
   #hide(text: string): string {
-    return this.#variables.reduce((rest, value) => rest.replaceAll(value, HIDDEN), text);
+    return this.#variables.reduce((masked, value) => masked.replaceAll(value, HIDDEN), text);
   }
 }
 

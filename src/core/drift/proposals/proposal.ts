@@ -3,7 +3,7 @@ import { holdsCredential } from "../../model/object/credentials.ts";
 import { canonicalText, type Json } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { isLastApplied, isSetByAgent } from "../../report/documents/drift-entries.ts";
-import { redactValue, showPath, withoutSetItem } from "../../report/documents/redaction.ts";
+import { redactValue, redactPath, withoutSetItem } from "../../report/documents/redaction.ts";
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../drift.ts";
 
@@ -55,7 +55,7 @@ export const OPENING = -1;
 export type ProposalList = readonly ProposedChange[];
 
 /** The stored state of the stack's pull request. The field names are part of the stored format. */
-interface PullRequestNotes {
+interface PullRequestRecord {
   /** The last commit that Lockstep pushed to its branch; empty if unknown. */
   readonly pushed: string;
   /**
@@ -76,7 +76,7 @@ interface PullRequestNotes {
   readonly ownCloses: number;
 }
 
-export const NO_NOTES: PullRequestNotes = {
+export const EMPTY_PULL_REQUEST_RECORD: PullRequestRecord = {
   pushed: "",
   newest: 0,
   isUnlabelled: false,
@@ -87,8 +87,8 @@ export const NO_NOTES: PullRequestNotes = {
 
 /** What is stored across restarts. */
 export interface StoredProposals {
-  readonly book: ProposalList;
-  readonly notes: PullRequestNotes;
+  readonly proposals: ProposalList;
+  readonly notes: PullRequestRecord;
 }
 
 /** The most changes that one pull request proposes. The newest adoptable ones are chosen. */
@@ -98,7 +98,7 @@ export const PROPOSALS_MAX = 100;
 export const TRACKED_PROPOSALS_MAX = 1_000;
 
 /** A map key for a drift: object, path, manager and live value. */
-export function identityOf({ id, path, manager, live }: ProposedDrift): string {
+export function driftIdentity({ id, path, manager, live }: ProposedDrift): string {
   const value = live === undefined ? "" : canonicalText(live);
   return JSON.stringify([objectKey(id), path, manager, value]);
 }
@@ -107,7 +107,7 @@ export function identityOf({ id, path, manager, live }: ProposedDrift): string {
  * The drift classes in which a value differs from Git. In the others, the object is missing or only
  * its owners differ.
  */
-const CLASSES: ReadonlySet<ProposedDrift["class"]> = new Set(["changed", "added", "removed"]);
+const VALUE_CLASSES: ReadonlySet<ProposedDrift["class"]> = new Set(["changed", "added", "removed"]);
 
 /**
  * Whether a drift's values may be proposed. Anything that a report would mask or truncate is
@@ -125,10 +125,10 @@ export function isProposable(drift: ProposedDrift): boolean {
 /** Whether a pull request may list a drift, at least without its values. */
 export function isReportable(drift: ProposedDrift): boolean {
   return (
-    (drift.class === "missing" || (CLASSES.has(drift.class) && drift.path !== "")) &&
+    (drift.class === "missing" || (VALUE_CLASSES.has(drift.class) && drift.path !== "")) &&
     !isSetByAgent(drift.path) &&
     !isLastApplied(drift.path) &&
-    showPath(drift.path) === drift.path &&
+    redactPath(drift.path) === drift.path &&
     maskedName(drift.manager) === drift.manager
   );
 }
@@ -136,12 +136,12 @@ export function isReportable(drift: ProposedDrift): boolean {
 /** Drops values that must not reach Git, before anything stores them. */
 export function withholdValues(
   candidate: ProposalCandidate,
-  privacy?: UnadoptedReason,
+  privateReason?: UnadoptedReason,
 ): ProposalCandidate {
   const { drift, unadoptable } = candidate;
-  if (privacy === undefined && isProposable(drift)) return candidate;
-  const masked = holdsCredential(drift.path, drift.live) ? "credential" : "masked";
-  const withheld = drift.withheld ?? unadoptable?.reason ?? privacy ?? masked;
+  if (privateReason === undefined && isProposable(drift)) return candidate;
+  const maskingReason = holdsCredential(drift.path, drift.live) ? "credential" : "masked";
+  const withheld = drift.withheld ?? unadoptable?.reason ?? privateReason ?? maskingReason;
   return { ...candidate, drift: withoutValues(drift, withheld) };
 }
 

@@ -16,7 +16,7 @@ import {
 import type { Adoption, AdoptionRequest, UnadoptedDrift } from "../adopt/adoption.ts";
 import { planAdoption } from "../adopt/plan.ts";
 import type { ProposedChange, ProposedDrift } from "./proposal.ts";
-import { largestStoredText, type ProposalBudget } from "./storage.ts";
+import { serializeAtMaxSize, type ProposalBudget } from "./storage.ts";
 
 /** The texts of a pull request and of its commit. */
 export interface RenderedPullRequest {
@@ -31,9 +31,9 @@ interface PullRequestContent {
   readonly cluster: string;
   readonly adoption: Adoption<ProposedDrift>;
   /** The number of changes that are deferred to a later pull request. */
-  readonly later: number;
+  readonly deferredCount: number;
   /** The proposal of each drift in `adoption`. */
-  readonly offers: ReadonlyMap<ProposedDrift, ProposedChange>;
+  readonly proposals: ReadonlyMap<ProposedDrift, ProposedChange>;
   /** The location of the stack's drift report. */
   readonly report: {
     readonly path: string;
@@ -46,7 +46,7 @@ interface PullRequestContent {
 }
 
 /** The row limits that are tried in turn until the body fits. */
-const ROWS: readonly number[] = [100, 25, 5, 0];
+const ROW_LIMITS: readonly number[] = [100, 25, 5, 0];
 
 /** Renders a pull request. Equal input gives equal text. */
 export function renderPullRequest(content: PullRequestContent): RenderedPullRequest {
@@ -56,9 +56,11 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
     count === 0
       ? `Report ${countText(adoption.refused.length, "change")} made in ${cluster} to stack ${stack}`
       : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
-  const bodies = ROWS.map((rows) => (count === 0 ? renderReportBody : renderBody)(content, rows));
+  const bodies = ROW_LIMITS.map((rows) =>
+    (count === 0 ? renderReportBody : renderBody)(content, rows),
+  );
   const body = bodies.find((text) => text.length <= content.bodyMax) ?? bodies.at(-1) ?? "";
-  const lines = (count === 0 ? adoption.refused.slice(0, ROWS[0]) : adoption.edited).map(
+  const lines = (count === 0 ? adoption.refused.slice(0, ROW_LIMITS[0]) : adoption.edited).map(
     ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
   );
   const trailer = `Lockstep-Offer: ${cluster}/${stack}`;
@@ -102,45 +104,47 @@ function linkTo({ path, page }: PullRequestContent["report"]): string {
 function renderIntro(content: PullRequestContent): string {
   const { adoption, stack, cluster } = content;
   const count = adoption.edited.length;
-  const reverted = countReverted(content);
+  const revertedCount = countReverted(content);
   const [was, it] = count === 1 ? ["was", "it"] : ["were", "they"];
-  const open = count - reverted;
-  const what = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
-  if (reverted === 0) return `${what}, and still ${open === 1 ? "differs" : "differ"} from Git.`;
-  if (open === 0) return `${what}, and ${it} ${was} reverted.`;
-  return `${what}: ${reverted} reverted, ${open} still in the cluster.`;
+  const openCount = count - revertedCount;
+  const summary = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
+  if (revertedCount === 0)
+    return `${summary}, and still ${openCount === 1 ? "differs" : "differ"} from Git.`;
+  if (openCount === 0) return `${summary}, and ${it} ${was} reverted.`;
+  return `${summary}: ${revertedCount} reverted, ${openCount} still in the cluster.`;
 }
 
-function renderDeferred({ later }: PullRequestContent): readonly string[] {
-  if (later === 0) return [];
-  const [is, them] = later === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
+function renderDeferred({ deferredCount }: PullRequestContent): readonly string[] {
+  if (deferredCount === 0) return [];
+  const [is, them] = deferredCount === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
   return [
-    `${countText(later, "more difference")} ${is} older than these, or in files that were not read: ${them} until some of these are resolved.`,
+    `${countText(deferredCount, "more difference")} ${is} older than these, or in files that were not read: ${them} until some of these are resolved.`,
   ];
 }
 
 function renderChoices(content: PullRequestContent): string {
-  const reverted = countReverted(content);
-  const applied = reverted === 0 ? "" : " Lockstep then reapplies the values that it reverted.";
-  const isOpen = reverted < content.adoption.edited.length;
-  const left = isOpen ? " Values that were not reverted remain as drift." : "";
+  const revertedCount = countReverted(content);
+  const reapplyNote =
+    revertedCount === 0 ? "" : " Lockstep then reapplies the values that it reverted.";
+  const isOpen = revertedCount < content.adoption.edited.length;
+  const remainingDriftNote = isOpen ? " Values that were not reverted remain as drift." : "";
   return [
-    `- **Merge** to adopt the cluster's values into Git.${applied}`,
-    `- **Close** to keep the values in Git. The same changes are not proposed again.${left}`,
+    `- **Merge** to adopt the cluster's values into Git.${reapplyNote}`,
+    `- **Close** to keep the values in Git. The same changes are not proposed again.${remainingDriftNote}`,
     "- **Leave it open** to decide later. Lockstep updates it when the drift changes, and closes it when nothing is left to propose.",
     "- To adopt only some changes, commit them yourself. Lockstep then removes them from this pull request.",
   ].join("\n");
 }
 
-function countReverted({ adoption, offers }: PullRequestContent): number {
-  return adoption.edited.filter(({ drift }) => offers.get(drift)?.state === "reverted").length;
+function countReverted({ adoption, proposals }: PullRequestContent): number {
+  return adoption.edited.filter(({ drift }) => proposals.get(drift)?.state === "reverted").length;
 }
 
 /**
  * The table of adopted changes. The details share one cell, because field paths do not wrap and a
  * fourth column would be cut off.
  */
-function editedTable({ adoption, offers }: PullRequestContent): MarkdownTable {
+function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable {
   const rows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
       [
@@ -150,20 +154,20 @@ function editedTable({ adoption, offers }: PullRequestContent): MarkdownTable {
         `in ${markdownCode(`${file}:${line}`)}`,
       ].join("<br>"),
       codeOrUnknown(drift.manager),
-      offers.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
+      proposals.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
     ]),
   );
   return { columns: ["Difference: Git → cluster", "Changed by", "State"], rows };
 }
 
-function fieldText({ id, path }: ProposedDrift): string {
+function formatField({ id, path }: ProposedDrift): string {
   if (path === "") return markdownCode(objectKey(id));
   return `${markdownCode(objectKey(id))} ${markdownCode(readablePath(path))}`;
 }
 
 function unadoptedTable({ refused }: Adoption<ProposedDrift>): MarkdownTable {
   const rows = refused.map((each) =>
-    markdownRow([fieldText(each.drift), renderUnadoptedReason(each)]),
+    markdownRow([formatField(each.drift), renderUnadoptedReason(each)]),
   );
   return { columns: ["Difference", "Reason"], rows };
 }
@@ -186,7 +190,7 @@ function renderTable(table: MarkdownTable, rows: number): readonly string[] {
 export interface NewestAdoption {
   readonly adoption: Adoption<ProposedDrift>;
   /** The number of adoptable changes that exceed the limit. */
-  readonly later: number;
+  readonly deferredCount: number;
 }
 
 /**
@@ -195,15 +199,18 @@ export interface NewestAdoption {
  */
 export function planNewest(
   request: AdoptionRequest<ProposedDrift>,
-  { offers, bytes }: ProposalBudget,
+  { count: proposals, bytes }: ProposalBudget,
 ): NewestAdoption {
   const all = planAdoption(request);
   const newest = all.edited.map(({ drift }) => drift).toReversed();
-  const later =
-    all.edited.length - takeFitting(newest.slice(0, offers), bytes, largestStoredText).length;
-  if (later === 0) return { adoption: all, later };
-  const chosen = new Set(all.edited.slice(later).map(({ drift }) => drift));
+  const deferredCount =
+    all.edited.length - takeFitting(newest.slice(0, proposals), bytes, serializeAtMaxSize).length;
+  if (deferredCount === 0) return { adoption: all, deferredCount };
+  const chosen = new Set(all.edited.slice(deferredCount).map(({ drift }) => drift));
   const drifts = request.drifts.filter((drift) => chosen.has(drift));
-  const made = planAdoption({ ...request, drifts });
-  return { adoption: { ...made, refused: [...all.refused, ...made.refused] }, later };
+  const adoption = planAdoption({ ...request, drifts });
+  return {
+    adoption: { ...adoption, refused: [...all.refused, ...adoption.refused] },
+    deferredCount,
+  };
 }

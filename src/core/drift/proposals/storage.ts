@@ -6,7 +6,7 @@ import { unadoptedReason } from "../../report/documents/published-schemas.ts";
 import {
   isProposable,
   isReportable,
-  NO_NOTES,
+  EMPTY_PULL_REQUEST_RECORD,
   OPENING,
   PROPOSALS_MAX,
   type ProposalList,
@@ -20,7 +20,7 @@ import {
  * The size limit of the proposals in the state ConfigMap. A drifted value has at most 1 KiB, so the
  * limit is rarely reached.
  */
-const TEXT_MAX = 60_000;
+const SERIALIZED_LENGTH_MAX = 60_000;
 
 const CLASSES = ["changed", "added", "removed", "missing", "coowned", "legacy"] as const;
 const STATES = ["open", "reverted"] as const;
@@ -65,19 +65,20 @@ const storedProposals = z.object({
 });
 
 /** The part of `SERIALIZED_LENGTH_MAX` that is reserved for `notes` and the JSON brackets. */
-const NOTES_MAX = 500;
+const OVERHEAD_LENGTH_MAX = 500;
 
 /**
  * Serializes for the state ConfigMap; empty if there is nothing to store. If not all changes fit,
  * declined ones are kept first, then those in a pull request (which may yet be declined), then the
  * newest.
  */
-export function serializeProposals({ book: proposals, notes }: StoredProposals): string {
-  if (proposals.length === 0 && JSON.stringify(notes) === JSON.stringify(NO_NOTES)) return "";
+export function serializeProposals({ proposals, notes }: StoredProposals): string {
+  if (proposals.length === 0 && JSON.stringify(notes) === JSON.stringify(EMPTY_PULL_REQUEST_RECORD))
+    return "";
   const newest = proposals.toReversed();
   const ranked = newest.toSorted((a, b) => rankOf(b) - rankOf(a));
-  const budget = TEXT_MAX - JSON.stringify({ notes, offers: [] }).length;
-  const kept = new Set(takeFitting(ranked, budget, proposalText));
+  const budget = SERIALIZED_LENGTH_MAX - JSON.stringify({ notes, offers: [] }).length;
+  const kept = new Set(takeFitting(ranked, budget, serializeProposal));
   return JSON.stringify({
     notes,
     offers: proposals.filter((each) => kept.has(each)).map(toStoredProposal),
@@ -91,7 +92,7 @@ function rankOf({ isDeclined, pullRequest }: ProposedChange): number {
 
 /** How much more one pull request may propose. */
 export interface ProposalBudget {
-  readonly offers: number;
+  readonly count: number;
   /** The remaining size, measured with `serializeAtMaxSize`. */
   readonly bytes: number;
 }
@@ -101,31 +102,34 @@ export interface ProposalBudget {
  * the state ConfigMap, because it is remembered if it is declined.
  */
 export function findProposalBudget(proposals: ProposalList): ProposalBudget {
-  const declined = proposals.filter(({ isDeclined }) => isDeclined).map(proposalText);
-  return { offers: PROPOSALS_MAX, bytes: TEXT_MAX - NOTES_MAX - utf8Size(declined.join("")) };
+  const declined = proposals.filter(({ isDeclined }) => isDeclined).map(serializeProposal);
+  return {
+    count: PROPOSALS_MAX,
+    bytes: SERIALIZED_LENGTH_MAX - OVERHEAD_LENGTH_MAX - utf8Size(declined.join("")),
+  };
 }
 
 export function spendProposalBudget(
-  { offers, bytes }: ProposalBudget,
-  taken: readonly ProposedDrift[],
+  { count, bytes }: ProposalBudget,
+  drifts: readonly ProposedDrift[],
 ): ProposalBudget {
   return {
-    offers: offers - taken.length,
-    bytes: bytes - utf8Size(taken.map(largestStoredText).join("")),
+    count: count - drifts.length,
+    bytes: bytes - utf8Size(drifts.map(serializeAtMaxSize).join("")),
   };
 }
 
 /** Serializes a drift with the longest possible metadata, as an upper bound of its stored size. */
-export function largestStoredText(drift: ProposedDrift): string {
+export function serializeAtMaxSize(drift: ProposedDrift): string {
   const longest = {
     state: "reverted",
     foundAtMs: 8.6e15,
     pullRequest: Number.MAX_SAFE_INTEGER,
   } as const;
-  return proposalText({ drift, ...longest, isDeclined: false });
+  return serializeProposal({ drift, ...longest, isDeclined: false });
 }
 
-function proposalText(proposal: ProposedChange): string {
+function serializeProposal(proposal: ProposedChange): string {
   return `${JSON.stringify(toStoredProposal(proposal))},`;
 }
 
@@ -134,14 +138,17 @@ function proposalText(proposal: ProposedChange): string {
  * not be proposed are dropped.
  */
 export function parseProposals(text: string): StoredProposals {
-  const isShort = text !== "" && text.length <= TEXT_MAX;
-  const parsed = storedProposals.safeParse(isShort ? parseJsonText(text)?.value : undefined);
-  if (!parsed.success) return { book: [], notes: NO_NOTES };
+  const hasValidLength = text !== "" && text.length <= SERIALIZED_LENGTH_MAX;
+  const parsed = storedProposals.safeParse(hasValidLength ? parseJsonText(text)?.value : undefined);
+  if (!parsed.success) return { proposals: [], notes: EMPTY_PULL_REQUEST_RECORD };
   const { notes, offers } = parsed.data;
-  return { book: offers.flatMap(parseProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
+  return { proposals: offers.flatMap(parseProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
 }
 
-function toStoredProposal({ drift, ...rest }: ProposedChange): z.input<typeof storedProposal> {
+function toStoredProposal({
+  drift,
+  ...proposalFields
+}: ProposedChange): z.input<typeof storedProposal> {
   const { id, class: kind, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
@@ -152,7 +159,7 @@ function toStoredProposal({ drift, ...rest }: ProposedChange): z.input<typeof st
     ...(desired === undefined ? {} : { desired: canonicalText(desired) }),
     ...(live === undefined ? {} : { live: canonicalText(live) }),
     manager,
-    ...rest,
+    ...proposalFields,
   };
 }
 
@@ -164,21 +171,21 @@ function parseProposal(text: unknown): readonly ProposedChange[] {
   const { data: each } = storedProposal.safeParse(text);
   const id = each === undefined ? undefined : parseObjectId(each.id);
   if (each === undefined || id === undefined) return [];
-  const { id: _, class: kind, path, manager, withheld, ...others } = each;
-  const { desired: desiredText, live: liveText, ...rest } = others;
+  const { id: _, class: kind, path, manager, withheld, ...remainingFields } = each;
+  const { desired: desiredText, live: liveText, ...proposalFields } = remainingFields;
   const [desired, live] = [desiredText, liveText].map(readValue);
   // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
   if ((live === undefined) !== (liveText === undefined)) return [];
   const drift = { id, class: kind, path, desired, live, manager };
   if (withheld !== undefined && isReportable(drift)) {
-    const bare: ProposedDrift = {
+    const withheldDrift: ProposedDrift = {
       ...drift,
       class: path === "" ? "missing" : "changed",
       desired: undefined,
       live: undefined,
       withheld,
     };
-    return [{ drift: bare, ...rest }];
+    return [{ drift: withheldDrift, ...proposalFields }];
   }
-  return isProposable(drift) ? [{ drift, ...rest }] : [];
+  return isProposable(drift) ? [{ drift, ...proposalFields }] : [];
 }

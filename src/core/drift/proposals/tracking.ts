@@ -4,7 +4,7 @@ import { redactValue } from "../../report/documents/redaction.ts";
 import type { DeclinedStatus } from "../../report/documents/status-document.ts";
 import { isPersonLike, type ManagerPattern } from "../ownership/rules/field-managers.ts";
 import {
-  identityOf,
+  driftIdentity,
   OPENING,
   type ProposalCandidate,
   type ProposalList,
@@ -14,9 +14,9 @@ import {
 
 /** The drift that one pass found. */
 export interface DriftScan {
-  readonly found: readonly ProposalCandidate[];
+  readonly proposalCandidates: readonly ProposalCandidate[];
   /** The keys of the objects that were checked. All of their drift is in `found`. */
-  readonly judged: Pick<ReadonlySet<string>, "has">;
+  readonly checkedKeys: Pick<ReadonlySet<string>, "has">;
   /** Epoch milliseconds. */
   readonly nowMs: number;
 }
@@ -40,11 +40,13 @@ export function updateProposals(
   scan: DriftScan,
   rules: ProposalRules,
 ): ProposalList {
-  const known = new Map(proposals.map((proposal) => [identityOf(proposal.drift), proposal]));
-  const found = scan.found.flatMap((each) => toProposal(each, known, { scan, rules }));
-  const taken = new Set(found.map(fieldKey));
+  const existing = new Map(proposals.map((proposal) => [driftIdentity(proposal.drift), proposal]));
+  const found = scan.proposalCandidates.flatMap((each) =>
+    toProposal(each, existing, { scan, rules }),
+  );
+  const foundFields = new Set(found.map(fieldKey));
   const kept = proposals.filter(
-    (proposal) => !taken.has(fieldKey(proposal)) && isStillProposed(proposal, scan, rules),
+    (proposal) => !foundFields.has(fieldKey(proposal)) && isStillProposed(proposal, scan, rules),
   );
   const next = [...kept, ...found].slice(-TRACKED_PROPOSALS_MAX);
   return isSameList(proposals, next) ? proposals : next;
@@ -61,7 +63,7 @@ function toProposal(
   const isPerson = isPersonLike(drift.manager, rules.people);
   if ((state === "reverted" || action === "contested") && !isPerson) return [];
   const { id, path, desired, live, manager, withheld } = drift;
-  const known = proposals.get(identityOf(drift));
+  const existing = proposals.get(driftIdentity(drift));
   return [
     {
       drift: {
@@ -75,9 +77,9 @@ function toProposal(
       },
       state,
       foundAtMs: scan.nowMs,
-      pullRequest: known?.pullRequest ?? 0,
-      isDeclined: known?.isDeclined ?? false,
-      ...(known?.reportedIn === undefined ? {} : { reportedIn: known.reportedIn }),
+      pullRequest: existing?.pullRequest ?? 0,
+      isDeclined: existing?.isDeclined ?? false,
+      ...(existing?.reportedIn === undefined ? {} : { reportedIn: existing.reportedIn }),
     },
   ];
 }
@@ -106,7 +108,7 @@ function stateOf(
 }
 
 function isStillProposed(proposal: ProposedChange, scan: DriftScan, rules: ProposalRules): boolean {
-  if (proposal.state === "open") return !scan.judged.has(objectKey(proposal.drift.id));
+  if (proposal.state === "open") return !scan.checkedKeys.has(objectKey(proposal.drift.id));
   // The time may be in the future, after a clock error or an edit of the state ConfigMap.
   return Math.abs(scan.nowMs - proposal.foundAtMs) < rules.proposalMs;
 }
@@ -130,7 +132,7 @@ function isSameProposal(proposal: ProposedChange, other: ProposedChange): boolea
   return (
     proposal.state === other.state &&
     (proposal.state === "open" || proposal.foundAtMs === other.foundAtMs) &&
-    identityOf(proposal.drift) === identityOf(other.drift) &&
+    driftIdentity(proposal.drift) === driftIdentity(other.drift) &&
     proposal.drift.withheld === other.drift.withheld &&
     isJsonEqual(proposal.drift.desired, other.drift.desired)
   );
@@ -152,13 +154,17 @@ interface ObservedPullRequest {
  */
 export function applyPullRequestState(
   proposals: ProposalList,
-  seen: ObservedPullRequest | undefined,
-  synced: string,
+  pullRequest: ObservedPullRequest | undefined,
+  syncedBranch: string,
 ): ProposalList {
-  if (seen === undefined || (seen.state === "merged" && seen.base === synced)) return proposals;
-  const isDeclined = seen.state !== "open";
+  if (
+    pullRequest === undefined ||
+    (pullRequest.state === "merged" && pullRequest.base === syncedBranch)
+  )
+    return proposals;
+  const isDeclined = pullRequest.state !== "open";
   return mapChanged(proposals, (proposal) =>
-    proposal.pullRequest === seen.number && proposal.isDeclined !== isDeclined
+    proposal.pullRequest === pullRequest.number && proposal.isDeclined !== isDeclined
       ? { ...proposal, isDeclined }
       : proposal,
   );
@@ -183,9 +189,9 @@ export function assignPullRequest(
   proposed: ReadonlySet<string>,
 ): ProposalList {
   return mapChanged(proposals, (proposal) => {
-    const isDropped = proposal.pullRequest === number || proposal.pullRequest === OPENING;
-    const others = isDropped ? 0 : proposal.pullRequest;
-    const next = proposed.has(identityOf(proposal.drift)) ? number : others;
+    const isInThisPullRequest = proposal.pullRequest === number || proposal.pullRequest === OPENING;
+    const otherNumber = isInThisPullRequest ? 0 : proposal.pullRequest;
+    const next = proposed.has(driftIdentity(proposal.drift)) ? number : otherNumber;
     return next === proposal.pullRequest ? proposal : { ...proposal, pullRequest: next };
   });
 }
@@ -201,7 +207,7 @@ export function markReported(
   reported: ReadonlySet<string>,
 ): ProposalList {
   return mapChanged(proposals, (proposal) =>
-    proposal.reportedIn === undefined && reported.has(identityOf(proposal.drift))
+    proposal.reportedIn === undefined && reported.has(driftIdentity(proposal.drift))
       ? { ...proposal, reportedIn: number }
       : proposal,
   );
@@ -210,7 +216,7 @@ export function markReported(
 export function dropProposals(proposals: ProposalList, dropped: ReadonlySet<string>): ProposalList {
   return dropped.size === 0
     ? proposals
-    : proposals.filter(({ drift }) => !dropped.has(identityOf(drift)));
+    : proposals.filter(({ drift }) => !dropped.has(driftIdentity(drift)));
 }
 
 function mapChanged(
@@ -225,7 +231,7 @@ function mapChanged(
 export function describeDeclined(
   proposals: ProposalList,
   {
-    proposalMs: offerMs,
+    proposalMs,
     timeText,
   }: { readonly proposalMs: number; readonly timeText: (ms: number) => string },
 ): readonly DeclinedStatus[] {
@@ -238,6 +244,6 @@ export function describeDeclined(
       manager: drift.manager,
       pullRequest,
       // Open drift stays declined until its value changes.
-      ...(state === "open" ? {} : { until: timeText(foundAtMs + offerMs) }),
+      ...(state === "open" ? {} : { until: timeText(foundAtMs + proposalMs) }),
     }));
 }

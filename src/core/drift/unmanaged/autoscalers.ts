@@ -56,13 +56,13 @@ export function autoscalerKindsOf(
   configured?: readonly AutoscalerEntry[],
 ): readonly Pick<ObjectId, "group" | "kind">[] {
   if (id.namespace === "") return [];
-  const own = autoscalerEntries(configured)
+  const policyKinds = autoscalerEntries(configured)
     .filter(({ target }) => target === kindKey(id))
     .map(({ kind }) => parseKind(kind));
-  const size = isBuiltInKind(body) ? valueAt(body, "spec", "replicas") : body["spec"];
-  return SCALED_KINDS.has(kindKey(id)) || hasNumber(size)
-    ? [...own, ...Object.values(AUTOSCALERS)]
-    : own;
+  const possibleReplicas = isBuiltInKind(body) ? valueAt(body, "spec", "replicas") : body["spec"];
+  return SCALED_KINDS.has(kindKey(id)) || hasNumber(possibleReplicas)
+    ? [...policyKinds, ...Object.values(AUTOSCALERS)]
+    : policyKinds;
 }
 
 function hasNumber(value: Json | undefined): boolean {
@@ -86,13 +86,13 @@ export function indexAutoscalers(
 ): ReadonlyMap<ObjectKey, readonly Scaler[]> {
   const index = new Map<ObjectKey, readonly Scaler[]>();
   function add(target: ObjectKey, scaler: Scaler): void {
-    const known = index.get(target) ?? [];
-    if (!known.includes(scaler)) index.set(target, [...known, scaler]);
+    const scalers = index.get(target) ?? [];
+    if (!scalers.includes(scaler)) index.set(target, [...scalers, scaler]);
   }
   for (const body of bodies) {
     const id = idOf(body);
-    const scaled = findScaleTarget(body);
-    if (scaled !== undefined) add(scaled, objectKey(id));
+    const scaleTarget = findScaleTarget(body);
+    if (scaleTarget !== undefined) add(scaleTarget, objectKey(id));
     for (const entry of autoscalerEntries(configured).filter(({ kind }) => kind === kindKey(id))) {
       const policies = readPolicies(body, entry);
       const target = {
@@ -122,15 +122,17 @@ function findScaleTarget(body: JsonObject): ObjectKey | undefined {
   return objectKey({ group: groupOf(apiVersion), kind, namespace: id.namespace, name });
 }
 
-const BUILT_IN = CATALOGUE.flatMap(({ ownership }) => ownership?.autoscalers ?? []);
+const CATALOGUE_AUTOSCALERS = CATALOGUE.flatMap(({ ownership }) => ownership?.autoscalers ?? []);
 
 /** The catalogue's autoscalers and the configured ones, which replace those of the same kind. */
 export function autoscalerEntries(
   configured?: readonly AutoscalerEntry[],
 ): readonly AutoscalerEntry[] {
-  if (configured === undefined) return BUILT_IN;
-  const kept = BUILT_IN.filter(({ kind }) => !configured.some((each) => each.kind === kind));
-  return [...configured, ...kept];
+  if (configured === undefined) return CATALOGUE_AUTOSCALERS;
+  const remainingBuiltIn = CATALOGUE_AUTOSCALERS.filter(
+    ({ kind }) => !configured.some((each) => each.kind === kind),
+  );
+  return [...configured, ...remainingBuiltIn];
 }
 
 /** The policies of one autoscaler, and the entry that defines how to read them. */
@@ -143,9 +145,9 @@ interface ScalingPolicies {
 function readPolicies(autoscaler: JsonObject, entry: AutoscalerEntry): ScalingPolicies {
   return {
     entry,
-    targetName: textAt(read(autoscaler, entry.targetName)) ?? "",
+    targetName: textAt(readField(autoscaler, entry.targetName)) ?? "",
     policies:
-      entry.policies === undefined ? [autoscaler] : listAt(read(autoscaler, entry.policies)),
+      entry.policies === undefined ? [autoscaler] : listAt(readField(autoscaler, entry.policies)),
   };
 }
 
@@ -186,11 +188,15 @@ function itemsOf(
  */
 function appliesTo(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
   if (match === undefined) return true;
-  const value = match.item.map((field) => read(item, field)).find((each) => each !== undefined);
-  return value === undefined || setText(value) === setText(read(policy, match.policy));
+  const value = match.item
+    .map((field) => readField(item, field))
+    .find((each) => each !== undefined);
+  return (
+    value === undefined || formatNameSet(value) === formatNameSet(readField(policy, match.policy))
+  );
 }
 
-function setText(value: Json | undefined): string {
+function formatNameSet(value: Json | undefined): string {
   const names = typeof value === "string" ? value.split(",") : textsAt(value);
   return canonicalText(names.map((name) => name.trim()).toSorted());
 }
@@ -202,6 +208,6 @@ function autoscaledFields(policy: Json, { fields }: AutoscalerEntry): readonly s
   });
 }
 
-function read(value: Json, field: string): Json | undefined {
+function readField(value: Json, field: string): Json | undefined {
   return fieldAt(value, compilePath(field));
 }

@@ -24,7 +24,7 @@ import {
   findInjectedPaths,
   type PlaceholderSubject,
 } from "./placeholders.ts";
-import { type IgnoreRule, nameIgnoreRule, type UnmanagedPath } from "./unmanaged-path.ts";
+import { type IgnoreRule, describeIgnoreRule, type UnmanagedPath } from "./unmanaged-path.ts";
 
 /** The inputs that decide which paths are unmanaged. */
 export interface UnmanagedPathInputs {
@@ -63,7 +63,7 @@ export interface UnmanagedPaths {
 
 const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomic: [] };
 
-const REPLICAS = "/spec/replicas";
+const REPLICAS_PATH = "/spec/replicas";
 
 /** The field manager of the HorizontalPodAutoscaler controller. */
 const HPA_MANAGER = "kube-controller-manager";
@@ -73,11 +73,11 @@ interface UnmanagedSubject extends PlaceholderSubject {
 }
 
 /** The inputs that apply to one object. */
-interface Causes {
+interface ObjectInputs {
   readonly rules: readonly IgnoreRule[];
   readonly scalers: readonly Scaler[];
-  readonly injected: readonly UnmanagedPath[];
-  readonly isUnlisted: boolean;
+  readonly controllerPaths: readonly UnmanagedPath[];
+  readonly autoscalerListFailed: boolean;
   readonly isStrict: boolean;
   readonly replicasPath: string | undefined;
 }
@@ -91,39 +91,52 @@ export function findUnmanagedPaths(
 ): UnmanagedPaths {
   const rules = inputs.ignore.filter((rule) => appliesTo(rule, object.id, inputs.nowMs));
   const scalers = inputs.autoscalers.get(objectKey(object.id)) ?? [];
-  const isUnlisted = inputs.listFailed.has(object.id.namespace);
-  const injected = [
+  const autoscalerListFailed = inputs.listFailed.has(object.id.namespace);
+  const controllerPaths = [
     ...findInjectedPaths(object.id, object.body),
     ...findFilledPlaceholders(object, inputs.ownership),
     ...findProtectedPaths(object, inputs.ownership),
     ...(inputs.ownership?.isStrict === true ? [] : findReplacedPorts(object.id, object)),
   ];
-  const hasNoCause = [rules, scalers, injected].every((each) => each.length === 0);
-  if (hasNoCause && !isUnlisted) return NO_UNMANAGED_PATHS;
+  const hasNoCause = [rules, scalers, controllerPaths].every((each) => each.length === 0);
+  if (hasNoCause && !autoscalerListFailed) return NO_UNMANAGED_PATHS;
   const replicasPath = inputs.replicasPaths?.get(kindKey(object.id));
   const isStrict = inputs.ownership?.isStrict === true;
-  const causes = { rules, scalers, injected, isUnlisted, isStrict, replicasPath };
-  return unmanagedPathsOf(object, causes);
+  const objectInputs = {
+    rules,
+    scalers,
+    controllerPaths,
+    autoscalerListFailed,
+    isStrict,
+    replicasPath,
+  };
+  return unmanagedPathsOf(object, objectInputs);
 }
 
-function unmanagedPathsOf(object: UnmanagedSubject, causes: Causes): UnmanagedPaths {
-  const { rules, injected } = causes;
+function unmanagedPathsOf(object: UnmanagedSubject, objectInputs: ObjectInputs): UnmanagedPaths {
+  const { rules, controllerPaths } = objectInputs;
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
-  const ignored = rules.flatMap((rule) => ignoredBy(rule, entries));
+  const ignored = rules.flatMap((rule) => pathsIgnoredBy(rule, entries));
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
-  const atomic = ignored.flatMap((each) => findAtomic(each, { owned, body: object.body }));
-  const usable = ignored.flatMap((each): readonly UnmanagedPath[] => {
-    const above = atomic.filter(({ rule }) => rule === each.path);
-    if (above.length === 0) return [each];
-    return above.every(({ hasNamedItems }) => hasNamedItems) ? [{ ...each, kind: "copied" }] : [];
+  const atomic = ignored.flatMap((each) => findAtomicAncestors(each, { owned, body: object.body }));
+  const effectiveIgnored = ignored.flatMap((each): readonly UnmanagedPath[] => {
+    const atomicAncestors = atomic.filter(({ rule }) => rule === each.path);
+    if (atomicAncestors.length === 0) return [each];
+    return atomicAncestors.every(({ hasNamedItems }) => hasNamedItems)
+      ? [{ ...each, kind: "copied" }]
+      : [];
   });
-  const scaled = findScaled(object, causes, entries);
-  const kept = causes.isStrict ? scaled.filter(({ path }) => path === REPLICAS) : scaled;
-  const overruled = scaled.filter(
-    (each) => !kept.includes(each) && !usable.some(({ path }) => matchesPattern(path, each.path)),
+  const autoscaled = findAutoscaled(object, objectInputs, entries);
+  const effectiveAutoscaled = objectInputs.isStrict
+    ? autoscaled.filter(({ path }) => path === REPLICAS_PATH)
+    : autoscaled;
+  const overruled = autoscaled.filter(
+    (each) =>
+      !effectiveAutoscaled.includes(each) &&
+      !effectiveIgnored.some(({ path }) => matchesPattern(path, each.path)),
   );
   return {
-    paths: [...usable, ...kept, ...injected],
+    paths: [...effectiveIgnored, ...effectiveAutoscaled, ...controllerPaths],
     ...(overruled.length > 0 && { overruled }),
     atomic: atomic.filter(({ hasNamedItems }) => !hasNamedItems),
   };
@@ -137,28 +150,34 @@ function appliesTo({ kinds, names, untilMs }: IgnoreRule, id: ObjectId, nowMs: n
   );
 }
 
-function findScaled(
+function findAutoscaled(
   { body, live = {} }: UnmanagedSubject,
-  { scalers, isUnlisted, replicasPath }: Causes,
+  { scalers, autoscalerListFailed, replicasPath }: ObjectInputs,
   entries: readonly ManagerEntry[],
 ): readonly UnmanagedPath[] {
-  const scales = entries.filter(({ subresource }) => subresource === "scale");
-  const [written = REPLICAS] = scales.flatMap(({ fields }) => leavesOf(fields).map(formatPath));
+  const scaleEntries = entries.filter(({ subresource }) => subresource === "scale");
+  const [scaledPath = REPLICAS_PATH] = scaleEntries.flatMap(({ fields }) =>
+    leavesOf(fields).map(formatPath),
+  );
   // If the CRD is unreadable, only a scale entry shows the path. The server records none for a field without an owner.
-  const kind = replicasPath === undefined && written !== REPLICAS ? "copied" : "path";
-  const replicas = { kind, path: replicasPath ?? written, by: "controller" } as const;
+  const kind = replicasPath === undefined && scaledPath !== REPLICAS_PATH ? "copied" : "path";
+  const replicas = { kind, path: replicasPath ?? scaledPath, by: "controller" } as const;
   // If autoscalers cannot be listed, a write by their controller shows that there is one.
-  if (isUnlisted && scalers.length === 0 && scales.some(({ manager }) => manager === HPA_MANAGER)) {
-    return [{ ...replicas, holder: "an autoscaler" }];
+  if (
+    autoscalerListFailed &&
+    scalers.length === 0 &&
+    scaleEntries.some(({ manager }) => manager === HPA_MANAGER)
+  ) {
+    return [{ ...replicas, controllerOrRule: "an autoscaler" }];
   }
   return scalers.flatMap((scaler): readonly UnmanagedPath[] =>
     typeof scaler === "string"
-      ? [{ ...replicas, holder: scaler }]
+      ? [{ ...replicas, controllerOrRule: scaler }]
       : findAutoscaledPaths(scaler, [body, live]).map((path) => ({
           kind: "copied",
           path,
           by: "controller",
-          holder: scaler.key,
+          controllerOrRule: scaler.key,
         })),
   );
 }
@@ -167,20 +186,23 @@ function findScaled(
  * The paths that an ignore rule covers. A rule with a manager covers only the exact paths that the
  * manager owns.
  */
-function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly UnmanagedPath[] {
+function pathsIgnoredBy(
+  rule: IgnoreRule,
+  entries: readonly ManagerEntry[],
+): readonly UnmanagedPath[] {
   const { path, manager } = rule;
-  const ignoreCause = { by: "ignore", holder: nameIgnoreRule(rule) } as const;
+  const ignoreCause = { by: "ignore", controllerOrRule: describeIgnoreRule(rule) } as const;
   if (manager === undefined) return [{ kind: "pattern", path, ...ignoreCause }];
   return entries
     .filter(isOfMainResource)
     .filter((entry) => matchesManager(manager, entry.manager))
     .flatMap(({ fields }) =>
       pathsOf(fields).flatMap((each): readonly UnmanagedPath[] => {
-        const text = formatPath(each);
-        if (!matchesPattern(path, text)) return [];
+        const pointer = formatPath(each);
+        if (!matchesPattern(path, pointer)) return [];
         const node = nodeAt(fields, each);
         const kind = node !== undefined && isLeaf(node) ? "path" : "member";
-        return [{ kind, path: text, ...ignoreCause }];
+        return [{ kind, path: pointer, ...ignoreCause }];
       }),
     );
 }
@@ -189,24 +211,26 @@ function ignoredBy(rule: IgnoreRule, entries: readonly ManagerEntry[]): readonly
  * Finds the atomic ancestors of an ignored path. An atomic value can only be applied whole or not
  * at all.
  */
-function findAtomic(
+function findAtomicAncestors(
   { kind, path }: UnmanagedPath,
-  at: { readonly owned: FieldSet; readonly body: JsonObject },
+  object: { readonly owned: FieldSet; readonly body: JsonObject },
 ): readonly AtomicAncestor[] {
-  const wanted = path.split("/");
+  const patternSegments = path.split("/");
   // A top-level path such as `/data` has no ancestor.
-  if (kind !== "pattern" || wanted.length < 3) return [];
-  return leavesOf(at.owned).flatMap((leaf) => {
-    const place = formatPath(leaf);
-    const isAbove =
-      place.split("/").length < wanted.length &&
-      place.split("/").every((segment, index) => matchesSegment(wanted[index] ?? "", segment));
-    const found = isAbove ? resolvePath(at.body, leaf) : undefined;
+  if (kind !== "pattern" || patternSegments.length < 3) return [];
+  return leavesOf(object.owned).flatMap((leaf) => {
+    const leafPointer = formatPath(leaf);
+    const isAncestor =
+      leafPointer.split("/").length < patternSegments.length &&
+      leafPointer
+        .split("/")
+        .every((segment, index) => matchesSegment(patternSegments[index] ?? "", segment));
+    const found = isAncestor ? resolvePath(object.body, leaf) : undefined;
     if (found?.kind !== "found" || !isNonEmptyContainer(found.value)) return [];
-    const isByName = /^(?:\*$|\[name=)/.test(wanted[leaf.length + 1] ?? "");
+    const isByName = /^(?:\*$|\[name=)/.test(patternSegments[leaf.length + 1] ?? "");
     const hasNamedItems =
       isByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
-    return [{ rule: path, location: place, hasNamedItems }];
+    return [{ rule: path, location: leafPointer, hasNamedItems }];
   });
 }
 

@@ -29,5 +29,13 @@ export function findReplacedPorts(
   });
   if (!isReplaced) return [];
   const advice = "give the Service the ports of its Canary";
-  return [{ kind: "path", path: formatPath(PORTS), by: "controller", holder: "Flagger", advice }];
+  return [
+    {
+      kind: "path",
+      path: formatPath(PORTS),
+      by: "controller",
+      controllerOrRule: "Flagger",
+      advice,
+    },
+  ];
 }

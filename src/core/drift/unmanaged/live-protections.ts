@@ -21,13 +21,13 @@ export function findLiveProtections(
   const marks = findProtections(live);
   if (marks.length === 0) return marks;
   const inGit = findProtections(git);
-  const own = readManagerEntries(live).entries.filter((entry) =>
+  const ownEntries = readManagerEntries(live).entries.filter((entry) =>
     [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),
   );
   return marks.filter(
     (mark) =>
       !inGit.some((each) => isSameMark(each, mark)) &&
-      !own.some(({ fields }) => hasPath(fields, pathOf(mark))),
+      !ownEntries.some(({ fields }) => hasPath(fields, pathOf(mark))),
   );
 }
 
@@ -43,9 +43,9 @@ export function findProtectedPaths(
   return findLiveProtections(live, body, rules).flatMap((mark): readonly UnmanagedPath[] => {
     const path = formatPath(pathOf(mark));
     if (rules.revertPaths?.some((pattern) => matchesPattern(pattern, path)) === true) return [];
-    const holder = "a protection on the live object";
+    const controllerOrRule = "a protection on the live object";
     const advice = "add the protection to the manifest, or remove it from the object";
-    return [{ kind: "path", path, by: "controller", holder, advice }];
+    return [{ kind: "path", path, by: "controller", controllerOrRule, advice }];
   });
 }
 

@@ -52,15 +52,15 @@ function startWalk(unmanaged: readonly UnmanagedPath[], isRemoving: boolean): Wa
 
 function stepInto(walk: Walk, element: PathElement): Walk {
   const segment = formatPath([element]).slice(1);
-  const patterns = walk.patterns.flatMap(([first = "", ...rest]) =>
-    matchesSegment(first, segment) ? [rest] : [],
+  const patterns = walk.patterns.flatMap(([first = "", ...remainingSegments]) =>
+    matchesSegment(first, segment) ? [remainingSegments] : [],
   );
   return { ...walk, patterns, isInItem: walk.isInItem || element.kind === "key" };
 }
 
-function copy(git: Json | undefined, live: Json | undefined, walk: Walk): Json | undefined {
+function copyValue(git: Json | undefined, live: Json | undefined, walk: Walk): Json | undefined {
   if (walk.patterns.length === 0) return git;
-  if (walk.patterns.some((rest) => rest.length === 0)) return live;
+  if (walk.patterns.some((remainingSegments) => remainingSegments.length === 0)) return live;
   if (isJsonList(git ?? live)) {
     const items = copyItems(isJsonList(git) ? git : [], isJsonList(live) ? live : [], walk);
     return items.length === 0 ? git : items;
@@ -74,36 +74,41 @@ function copyFields(
   live: Json | undefined,
   walk: Walk,
 ): JsonObject | undefined {
-  const own = Object.keys(git ?? {});
-  const names = new Set([...own, ...(isJsonObject(live) ? Object.keys(live) : [])]);
+  const gitKeys = Object.keys(git ?? {});
+  const names = new Set([...gitKeys, ...(isJsonObject(live) ? Object.keys(live) : [])]);
   const members = [...names].flatMap((name) => {
     const next = stepInto(walk, { kind: "field", name });
-    const value = copy(valueAt(git, name), valueAt(live, name), next);
+    const value = copyValue(valueAt(git, name), valueAt(live, name), next);
     return value === undefined ? [] : [[name, value] as const];
   });
   if (members.length > 0) return Object.fromEntries(members);
-  return own.length === 0 ? git : undefined;
+  return gitKeys.length === 0 ? git : undefined;
 }
 
 function copyItems(git: readonly Json[], live: readonly Json[], walk: Walk): readonly Json[] {
   // Embedded objects, such as volume claim templates, have their name in `metadata`.
   const isEmbedded = valueAt(git[0] ?? live[0], "name") === undefined;
   const field = isEmbedded ? ["metadata", "name"] : ["name"];
-  const [wanted, present] = [git, live].map((list) => itemsByName(list, field));
-  if (wanted === undefined || present === undefined) return git;
-  const kept = [...wanted].map(([name, item]) => {
-    const isNew = !present.has(name) && !walk.isRemoving;
-    return isNew ? item : (copy(item, present.get(name), stepInto(walk, namedItem(name))) ?? item);
+  const [gitItems, liveItems] = [git, live].map((list) => itemsByName(list, field));
+  if (gitItems === undefined || liveItems === undefined) return git;
+  const copiedItems = [...gitItems].map(([name, item]) => {
+    const isNew = !liveItems.has(name) && !walk.isRemoving;
+    return isNew
+      ? item
+      : (copyValue(item, liveItems.get(name), stepInto(walk, namedItem(name))) ?? item);
   });
-  if (!walk.isInItem) return kept;
+  if (!walk.isInItem) return copiedItems;
   // An item that Git lacks is kept only if a path names it exactly.
-  const exact = { ...walk, patterns: walk.patterns.filter(([first = ""]) => !first.includes("*")) };
-  const added = [...present].flatMap(([name, item]) => {
-    const values = wanted.has(name)
+  const exactWalk = {
+    ...walk,
+    patterns: walk.patterns.filter(([first = ""]) => !first.includes("*")),
+  };
+  const added = [...liveItems].flatMap(([name, item]) => {
+    const values = gitItems.has(name)
       ? null
-      : copy(undefined, item, stepInto(exact, namedItem(name)));
+      : copyValue(undefined, item, stepInto(exactWalk, namedItem(name)));
     if (!isJsonObject(values)) return [];
     return [isEmbedded ? item : { name, ...values }];
   });
-  return [...kept, ...added];
+  return [...copiedItems, ...added];
 }

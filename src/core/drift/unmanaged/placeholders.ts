@@ -6,7 +6,7 @@ import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { formatPath } from "../ownership/fields/path.ts";
 import { matchesPattern } from "../ownership/fields/pattern.ts";
 import { resolvePath } from "../ownership/fields/resolution.ts";
-import { mayInfer, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
+import { mayInferAllowance, type OwnershipRules } from "../ownership/rules/allow-rules.ts";
 import {
   declaresNoData,
   isPlaceholder,
@@ -35,19 +35,27 @@ export function findFilledPlaceholders(
   rules: OwnershipRules | undefined,
 ): readonly UnmanagedPath[] {
   const kind = kindKey(idOf(body));
-  const isShared = kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
-  const pattern = isShared || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
+  const hasDataFromBoth = kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
+  const pattern = hasDataFromBoth || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
   if (pattern === undefined || live === undefined || rules === undefined) return [];
   const entries = readManagerEntries(live).entries.filter(
-    ({ manager }) => !isShared || dataWriters.includes(manager),
+    ({ manager }) => !hasDataFromBoth || dataWriters.includes(manager),
   );
   return entries.flatMap((entry) =>
     leavesOf(entry.fields).flatMap((leaf): readonly UnmanagedPath[] => {
       const path = formatPath(leaf);
-      if (!matchesPattern(pattern, path) || !mayInfer(entry, path, rules)) return [];
-      const wanted = resolvePath(body, leaf);
-      if (wanted.kind === "missing" || !isPlaceholder(wanted.value)) return [];
-      return [{ kind: "path", path, by: "controller", holder: "a program", isPlaceholder: true }];
+      if (!matchesPattern(pattern, path) || !mayInferAllowance(entry, path, rules)) return [];
+      const gitValue = resolvePath(body, leaf);
+      if (gitValue.kind === "missing" || !isPlaceholder(gitValue.value)) return [];
+      return [
+        {
+          kind: "path",
+          path,
+          by: "controller",
+          controllerOrRule: "a program",
+          isPlaceholder: true,
+        },
+      ];
     }),
   );
 }
@@ -72,5 +80,12 @@ export function findInjectedPaths(id: ObjectId, body: JsonObject): readonly Unma
   ) {
     return [];
   }
-  return [{ kind: "pattern", path, by: "controller", holder: "the CA injector of cert-manager" }];
+  return [
+    {
+      kind: "pattern",
+      path,
+      by: "controller",
+      controllerOrRule: "the CA injector of cert-manager",
+    },
+  ];
 }

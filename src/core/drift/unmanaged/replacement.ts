@@ -17,7 +17,7 @@ import { findUnmanaged, type UnmanagedPath } from "./unmanaged-path.ts";
 export interface UnmanagedValue {
   readonly path: FieldPath;
   readonly value: Json;
-  readonly by: UnmanagedPath;
+  readonly unmanagedPath: UnmanagedPath;
 }
 
 export interface Replacement {
@@ -35,37 +35,40 @@ export interface Replacement {
 export function replaceUnmanaged(
   body: JsonObject,
   { unmanaged, shape, choose }: Replacement,
-): { readonly body: JsonObject; readonly places: readonly UnmanagedValue[] } {
-  const trails = unmanaged
+): { readonly body: JsonObject; readonly unmanagedValues: readonly UnmanagedValue[] } {
+  const partialMatches = unmanaged
     .filter(({ kind }) => kind !== "member")
-    .map((by) => ({ by, rest: escapedSegments(by.path) }));
-  const places: UnmanagedValue[] = [];
+    .map((unmanagedPath) => ({
+      unmanagedPath,
+      remainingSegments: escapedSegments(unmanagedPath.path),
+    }));
+  const unmanagedValues: UnmanagedValue[] = [];
   // Without a schema, the server removes a map that an apply omits together with other managers' fields in it.
   function keepsEmpty(cursor: Cursor): boolean {
     const isLive = shape === undefined || cursor.shape !== undefined;
     return isLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata";
   }
-  const walk: Walk = { places, choose, unmanaged, keepsEmpty };
-  const replaced = replaceFields(body, { path: [], trails, shape, keys: NO_KEYS }, walk);
-  return { body: replaced ?? {}, places };
+  const walk: Walk = { unmanagedValues, choose, unmanaged, keepsEmpty };
+  const replaced = replaceFields(body, { path: [], partialMatches, shape, keys: NO_KEYS }, walk);
+  return { body: replaced ?? {}, unmanagedValues };
 }
 
 interface Walk {
   readonly keepsEmpty: (cursor: Cursor) => boolean;
-  readonly places: UnmanagedValue[];
+  readonly unmanagedValues: UnmanagedValue[];
   readonly choose: Replacement["choose"];
   readonly unmanaged: readonly UnmanagedPath[];
 }
 
 /** An unmanaged path, with the segments that are still to be matched. */
 interface PartialMatch {
-  readonly by: UnmanagedPath;
-  readonly rest: readonly string[];
+  readonly unmanagedPath: UnmanagedPath;
+  readonly remainingSegments: readonly string[];
 }
 
 interface Cursor {
   readonly path: FieldPath;
-  readonly trails: readonly PartialMatch[];
+  readonly partialMatches: readonly PartialMatch[];
   readonly shape: MergeShape | undefined;
   /** The merge keys of the current list item. */
   readonly keys: ReadonlyMap<string, Json>;
@@ -74,11 +77,15 @@ interface Cursor {
 const NO_KEYS: ReadonlyMap<string, Json> = new Map();
 
 function replaceAt(value: Json, cursor: Cursor, walk: Walk): Json | undefined {
-  if (cursor.trails.length === 0) return value;
-  const isHere = cursor.trails.some(({ rest }) => rest.length === 0);
-  const by = isHere ? findUnmanaged(walk.unmanaged, formatPath(cursor.path)) : undefined;
-  if (by !== undefined) {
-    walk.places.push({ path: cursor.path, value, by });
+  if (cursor.partialMatches.length === 0) return value;
+  const isFullMatch = cursor.partialMatches.some(
+    ({ remainingSegments }) => remainingSegments.length === 0,
+  );
+  const unmanagedPath = isFullMatch
+    ? findUnmanaged(walk.unmanaged, formatPath(cursor.path))
+    : undefined;
+  if (unmanagedPath !== undefined) {
+    walk.unmanagedValues.push({ path: cursor.path, value, unmanagedPath });
     return walk.choose(cursor.path);
   }
   if (isJsonObject(value)) return replaceFields(value, cursor, walk);
@@ -88,10 +95,10 @@ function replaceAt(value: Json, cursor: Cursor, walk: Walk): Json | undefined {
 function replaceFields(value: JsonObject, cursor: Cursor, walk: Walk): JsonObject | undefined {
   const names = Object.keys(value);
   const kept = names.flatMap((name): readonly (readonly [string, Json])[] => {
-    const below = valueAt(value, name) ?? null;
+    const fieldValue = valueAt(value, name) ?? null;
     const element: PathElement = { kind: "field", name };
     const next = cursor.keys.has(name) ? undefined : stepInto(cursor, element);
-    const changed = next === undefined ? below : replaceAt(below, next, walk);
+    const changed = next === undefined ? fieldValue : replaceAt(fieldValue, next, walk);
     return changed === undefined ? [] : [[name, changed]];
   });
   const isEmptied = kept.length === 0 && names.length > 0;
@@ -104,7 +111,7 @@ function replaceItems(
   walk: Walk,
 ): readonly Json[] | undefined {
   const kept = list.flatMap((item) => {
-    const element = nameItem(item, cursor);
+    const element = itemElementOf(item, cursor);
     const changed = element === undefined ? item : replaceAt(item, stepInto(cursor, element), walk);
     return changed === undefined ? [] : [changed];
   });
@@ -115,28 +122,32 @@ function stepInto(cursor: Cursor, element: PathElement): Cursor {
   const segment = formatPath([element]).slice(1);
   return {
     path: [...cursor.path, element],
-    trails: cursor.trails.flatMap((match) => advance(match, segment)),
+    partialMatches: cursor.partialMatches.flatMap((match) => advance(match, segment)),
     shape: element.kind === "field" ? cursor.shape?.fields.get(element.name) : cursor.shape?.item,
     keys: element.kind === "key" ? element.keys : NO_KEYS,
   };
 }
 
-function advance({ by, rest }: PartialMatch, segment: string): readonly PartialMatch[] {
-  const [first, ...others] = rest;
+function advance(
+  { unmanagedPath, remainingSegments }: PartialMatch,
+  segment: string,
+): readonly PartialMatch[] {
+  const [first, ...others] = remainingSegments;
   if (first === undefined) return [];
-  const isMatch = by.kind === "path" ? first === segment : matchesSegment(first, segment);
-  return isMatch ? [{ by, rest: others }] : [];
+  const isMatch =
+    unmanagedPath.kind === "path" ? first === segment : matchesSegment(first, segment);
+  return isMatch ? [{ unmanagedPath, remainingSegments: others }] : [];
 }
 
 /**
  * The path element of a list item. It uses the server's merge keys if they are known, and otherwise
  * the keys in the unmanaged paths.
  */
-function nameItem(item: Json, { shape, trails }: Cursor): PathElement | undefined {
-  const known = shape === undefined ? undefined : elementOf(item, shape);
-  if (known !== undefined) return known;
-  const names = trails.flatMap(({ by, rest }) =>
-    by.kind === "copied" ? ["name"] : keyNamesIn(rest[0] ?? ""),
+function itemElementOf(item: Json, { shape, partialMatches }: Cursor): PathElement | undefined {
+  const serverElement = shape === undefined ? undefined : elementOf(item, shape);
+  if (serverElement !== undefined) return serverElement;
+  const names = partialMatches.flatMap(({ unmanagedPath, remainingSegments }) =>
+    unmanagedPath.kind === "copied" ? ["name"] : keyNamesIn(remainingSegments[0] ?? ""),
   );
   const keys = new Map(
     names.flatMap((name): readonly (readonly [string, Json])[] => {

@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { EMPTY_SET, type FieldSet, filterSet } from "../ownership/fields/field-set.ts";
 import { type FieldPath, fieldPath, formatPath } from "../ownership/fields/path.ts";
 import { isAtOrBelow, matchesPattern } from "../ownership/fields/pattern.ts";
-import { nameManagers } from "../ownership/rules/allow-rules.ts";
+import { formatManagerPattern } from "../ownership/rules/allow-rules.ts";
 import type { ManagerPattern } from "../ownership/rules/field-managers.ts";
 
 /**
@@ -24,9 +24,9 @@ export interface UnmanagedPath {
    */
   readonly by: "controller" | "ignore";
   /**
-   * The controller's description, the autoscaler's id, or the rule's name from `nameIgnoreRule`.
+   * The controller's description, the autoscaler's id, or the rule's name from `describeIgnoreRule`.
    */
-  readonly holder: string;
+  readonly controllerOrRule: string;
   /** Git sets only an empty value, which the API server may require, so no warning is shown. */
   readonly isPlaceholder?: true;
   /** The advice to show if Git sets the path. The default is to remove it from the manifest. */
@@ -36,21 +36,21 @@ export interface UnmanagedPath {
 /** The unmanaged path that covers a path from `formatPath`, if any. */
 export function findUnmanaged(
   unmanaged: readonly UnmanagedPath[],
-  pathText: string,
+  pointer: string,
 ): UnmanagedPath | undefined {
-  if (CONTROL_PATHS.has(pathText)) return undefined;
-  return unmanaged.find((each) => covers(each, pathText));
+  if (CONTROL_PATHS.has(pointer)) return undefined;
+  return unmanaged.find((each) => covers(each, pointer));
 }
 
 /** The unmanaged path inside the atomic list at this path, if any. */
 export function findUnmanagedInside(
   unmanaged: readonly UnmanagedPath[],
-  pathText: string,
+  pointer: string,
 ): UnmanagedPath | undefined {
-  const depth = pathText.split("/").length;
+  const depth = pointer.split("/").length;
   return unmanaged.find(
     ({ kind, path }) =>
-      kind === "copied" && matchesPattern(path.split("/", depth).join("/"), pathText),
+      kind === "copied" && matchesPattern(path.split("/", depth).join("/"), pointer),
   );
 }
 
@@ -63,14 +63,16 @@ const CONTROL_PATHS: ReadonlySet<string> = new Set(
   ),
 );
 
-function covers({ kind, path }: UnmanagedPath, text: string): boolean {
-  if (kind === "pattern" || kind === "copied") return matchesPattern(path, text);
-  return kind === "path" ? isAtOrBelow(path, text) : text === path;
+function covers({ kind, path }: UnmanagedPath, pointer: string): boolean {
+  if (kind === "pattern" || kind === "copied") return matchesPattern(path, pointer);
+  return kind === "path" ? isAtOrBelow(path, pointer) : pointer === path;
 }
 
 /** Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. */
-export function explainUnmanaged({ by, holder }: UnmanagedPath): string {
-  return by === "ignore" ? `released by a rule (${holder})` : `released: ${holder} sets it`;
+export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): string {
+  return by === "ignore"
+    ? `released by a rule (${controllerOrRule})`
+    : `released: ${controllerOrRule} sets it`;
 }
 
 /** The unmanaged paths of a set. A list item that stays managed keeps its merge keys. */
@@ -110,6 +112,6 @@ export interface IgnoreRule {
  * Describes a rule for messages, such as `ignore /data/*` or `ignore /metadata/annotations/* of
  * tuner*`.
  */
-export function nameIgnoreRule({ path, manager }: IgnoreRule): string {
-  return `ignore ${path}${manager === undefined ? "" : ` of ${nameManagers(manager)}`}`;
+export function describeIgnoreRule({ path, manager }: IgnoreRule): string {
+  return `ignore ${path}${manager === undefined ? "" : ` of ${formatManagerPattern(manager)}`}`;
 }

@@ -11,31 +11,33 @@ import { replaceUnmanaged, type UnmanagedValue } from "./replacement.ts";
  * Warns about fields that a manifest sets at unmanaged paths, and about rules that have no effect.
  */
 export function warnOfUnmanagedPaths(
-  { id, location: place }: Manifest,
+  { id, location }: Manifest,
   { atomic, overruled = [] }: UnmanagedPaths,
-  places: readonly UnmanagedValue[],
+  unmanagedValues: readonly UnmanagedValue[],
 ): readonly Warning[] {
-  const where = formatLocation(place);
+  const where = formatLocation(location);
   const object = objectKey(id);
-  const set = places
-    .filter(({ by }) => by.isPlaceholder !== true)
-    .map(({ path, by }) => {
-      const named = `${readablePath(formatPath(path))} of ${object}`;
+  const createOnlyMessages = unmanagedValues
+    .filter(({ unmanagedPath }) => unmanagedPath.isPlaceholder !== true)
+    .map(({ path, unmanagedPath }) => {
+      const subject = `${readablePath(formatPath(path))} of ${object}`;
       const reason =
-        by.by === "ignore"
+        unmanagedPath.by === "ignore"
           ? "an ignore rule covers it"
-          : `${by.holder} sets it; ${by.advice ?? "remove it from the manifest"}`;
-      return `${named} is applied only when the object is created: ${reason}`;
+          : `${unmanagedPath.controllerOrRule} sets it; ${unmanagedPath.advice ?? "remove it from the manifest"}`;
+      return `${subject} is applied only when the object is created: ${reason}`;
     });
-  const whole = atomic.map(
-    ({ rule, location: above }) =>
-      `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(above)} is an atomic field; ignore the whole field`,
+  const atomicMessages = atomic.map(
+    ({ rule, location: ancestorPath }) =>
+      `ignoring ${readablePath(rule)} has no effect on ${object}: ${readablePath(ancestorPath)} is an atomic field; ignore the whole field`,
   );
-  const reverted = overruled.map(
-    ({ path, holder }) =>
-      `ownership.strict reverts what ${holder} sets on ${object}: to keep it, add an ignore rule for ${path}`,
+  const strictMessages = overruled.map(
+    ({ path, controllerOrRule }) =>
+      `ownership.strict reverts what ${controllerOrRule} sets on ${object}: to keep it, add an ignore rule for ${path}`,
   );
-  return [...new Set([...set, ...whole, ...reverted])].map((what) => ({ where, what }));
+  return [...new Set([...createOnlyMessages, ...atomicMessages, ...strictMessages])].map(
+    (what) => ({ where, what }),
+  );
 }
 
 /** Warns about namespaces whose autoscalers cannot be listed. */
@@ -66,6 +68,10 @@ export function warnOfAutoscaledReplicas(
     const { id, body } = manifest;
     const unmanaged = findUnmanagedPaths({ id, body, live: undefined }, inputs);
     const replacement = { unmanaged: unmanaged.paths, shape: undefined, choose: () => undefined };
-    return warnOfUnmanagedPaths(manifest, unmanaged, replaceUnmanaged(body, replacement).places);
+    return warnOfUnmanagedPaths(
+      manifest,
+      unmanaged,
+      replaceUnmanaged(body, replacement).unmanagedValues,
+    );
   });
 }

@@ -23,18 +23,19 @@ export function isDecryptedInCluster(object: Json): boolean {
 
 /** The path of the first field that holds SOPS ciphertext, as text or in base64. */
 export function findCiphertext(object: JsonObject): readonly Step[] | undefined {
-  return isDecryptedInCluster(object) ? undefined : findIn(object);
+  return isDecryptedInCluster(object) ? undefined : findCiphertextPath(object);
 }
 
-function findIn(value: Json): readonly Step[] | undefined {
+function findCiphertextPath(value: Json): readonly Step[] | undefined {
   if (typeof value === "string") {
     // kustomize wraps base64 into lines.
-    const isFound = CIPHERTEXT.test(value) || ENCODED_CIPHERTEXT.test(value.replaceAll("\n", ""));
-    return isFound ? [] : undefined;
+    const isCiphertext =
+      CIPHERTEXT.test(value) || ENCODED_CIPHERTEXT.test(value.replaceAll("\n", ""));
+    return isCiphertext ? [] : undefined;
   }
   if (value === null || typeof value !== "object") return undefined;
   for (const [step, child] of isJsonList(value) ? value.entries() : Object.entries(value)) {
-    const path = findIn(child);
+    const path = findCiphertextPath(child);
     if (path !== undefined) return [step, ...path];
   }
   return undefined;

@@ -12,7 +12,7 @@ export interface Exclusion {
   readonly rule: string;
 }
 
-export function warnOfExclusion(
+export function exclusionWarning(
   path: string,
   { tool, rule }: Exclusion,
   conventions: Conventions | undefined,

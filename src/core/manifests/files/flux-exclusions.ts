@@ -3,7 +3,7 @@
 
 import ignore from "ignore";
 import { quoted } from "../../model/base/text.ts";
-import { folderOf, foldersAbove, isWithin } from "./source-tree.ts";
+import { folderOf, ancestorsOf, isWithin } from "./source-tree.ts";
 
 export const SOURCE_IGNORE = ".sourceignore";
 
@@ -32,11 +32,11 @@ export function findFluxExclusions(
   paths: readonly string[],
   ignoreFiles: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, FluxRule> {
-  const written = [...ignoreFiles]
-    .toSorted(([a], [b]) => foldersAbove(a).length - foldersAbove(b).length)
+  const fileRules = [...ignoreFiles]
+    .toSorted(([a], [b]) => ancestorsOf(a).length - ancestorsOf(b).length)
     .flatMap(([path, text]) => parseRules(path, text));
   const excluded = new Map<string, FluxRule>();
-  for (const rule of [...DEFAULT_RULES, ...written]) {
+  for (const rule of [...DEFAULT_RULES, ...fileRules]) {
     for (const path of findMatches(rule, paths)) {
       if (rule.pattern.startsWith("!")) excluded.delete(path);
       else excluded.set(path, rule);

@@ -6,14 +6,14 @@ import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import {
   folderOf,
-  foldersAbove,
+  ancestorsOf,
   isWithin,
   normalizeFolder,
   SourceTree,
-  type Target,
+  type ResolvedPath,
   type TreeEntry,
 } from "./source-tree.ts";
-import { isInert } from "./unread-input.ts";
+import { isNonManifestFile } from "./unread-input.ts";
 
 /** Limits for one stack. */
 const FILES_MAX = 50_000;
@@ -49,7 +49,7 @@ export interface Selection {
    * Files that no renderer reads. They hold pruning if their content looks as if it defines
    * objects.
    */
-  readonly unclaimed: readonly SelectedFile[];
+  readonly unrecognized: readonly SelectedFile[];
   /** Argo CD's override files in the folders that are read or built on their own. */
   readonly overrides: readonly SelectedFile[];
   /** Entries that cannot be read, such as submodules. They hold pruning. */
@@ -64,15 +64,15 @@ export interface SelectedFile {
   readonly entry: TreeEntry;
 }
 
-interface Found {
+interface WalkedEntry {
   readonly path: string;
-  readonly target: Target;
+  readonly target: ResolvedPath;
 }
 
-const NOTHING: Selection = {
+const EMPTY_SELECTION: Selection = {
   plain: [],
   builds: [],
-  unclaimed: [],
+  unrecognized: [],
   overrides: [],
   unread: [],
   problems: [],
@@ -96,31 +96,31 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
   if (target.kind === "folder") return selectFolder(target.path, tree, options);
   if (target.kind !== "file") {
     const what =
-      target.kind === "submodule" ? SUBMODULE : "no such file or folder in the repository";
+      target.kind === "submodule" ? SUBMODULE_ERROR : "no such file or folder in the repository";
     const expected = "source.path to name a folder or file with manifests";
-    return { ...NOTHING, problems: [{ where: path, what, expected }] };
+    return { ...EMPTY_SELECTION, problems: [{ where: path, what, expected }] };
   }
   return isBuildFile(path, options)
     ? selectFolder(folderOf(target.entry.path), tree, options)
-    : { ...NOTHING, plain: [{ path, entry: target.entry }] };
+    : { ...EMPTY_SELECTION, plain: [{ path, entry: target.entry }] };
 }
 
-const SUBMODULE = "Git submodules are not supported";
+const SUBMODULE_ERROR = "Git submodules are not supported";
 
 function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): Selection {
   const found = walk(folder, tree, options);
   const files = found.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
-  const built = builtFolders(files, options);
-  const { kustomizations, others } = findBuilds(files, built, options);
-  const excess = [
+  const builtFolderPaths = builtFolders(files, options);
+  const { kustomizations, others } = findBuilds(files, builtFolderPaths, options);
+  const limitErrors = [
     ...checkLimit(files.filter(isManifest).length, FILES_MAX, "files"),
     ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
   ];
-  if (excess.length > 0) return { ...NOTHING, problems: excess };
+  if (limitErrors.length > 0) return { ...EMPTY_SELECTION, problems: limitErrors };
   const { roots, unused } = chooseKustomizeRoots(kustomizations, tree);
-  const loose = files.filter(({ path }) => !isInside(path, built));
+  const standaloneFiles = files.filter(({ path }) => !isInside(path, builtFolderPaths));
   const fault = "the kustomization in a parent folder does not refer to this one";
   const builds = [
     ...files.filter(({ path }) => KUSTOMIZATION_FILE.test(path) && roots.includes(folderOf(path))),
@@ -128,14 +128,17 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   ];
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
-    plain: loose.filter(isManifest),
+    plain: standaloneFiles.filter(isManifest),
     builds,
     overrides: files.filter(
       ({ path }) =>
-        OVERRIDE_FILE.test(path) && (buildFolders.has(folderOf(path)) || !isInside(path, built)),
+        OVERRIDE_FILE.test(path) &&
+        (buildFolders.has(folderOf(path)) || !isInside(path, builtFolderPaths)),
     ),
-    unclaimed: loose.filter((file) => !isManifest(file) && !isInert(file.path)),
-    unread: [...found.flatMap(findUnread), ...unused.map((where) => ({ where, fault }))],
+    unrecognized: standaloneFiles.filter(
+      (file) => !isManifest(file) && !isNonManifestFile(file.path),
+    ),
+    unread: [...found.flatMap(findUnreadEntries), ...unused.map((where) => ({ where, fault }))],
     problems: found.flatMap(findLinkProblem),
   };
 }
@@ -146,21 +149,29 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
  */
 function findBuilds(
   files: readonly SelectedFile[],
-  built: ReadonlySet<string>,
+  builtFolderPaths: ReadonlySet<string>,
   options: SelectOptions,
 ): {
   readonly kustomizations: ReadonlyMap<string, string>;
   readonly others: readonly SelectedFile[];
 } {
-  const texts = new Map(
+  const kustomizationTexts = new Map(
     files
       .filter(({ path }) => KUSTOMIZATION_FILE.test(path))
       .map(({ path, entry }) => [folderOf(path), options.textOf(entry.path) ?? ""]),
   );
-  const owned = new Set([...built].filter((each) => !texts.has(each) && !isInside(each, built)));
+  const otherToolFolders = new Set(
+    [...builtFolderPaths].filter(
+      (each) => !kustomizationTexts.has(each) && !isInside(each, builtFolderPaths),
+    ),
+  );
   return {
-    kustomizations: new Map([...texts].filter(([folder]) => !isInside(folder, owned))),
-    others: files.filter(({ path }) => isBuildFile(path, options) && owned.has(folderOf(path))),
+    kustomizations: new Map(
+      [...kustomizationTexts].filter(([folder]) => !isInside(folder, otherToolFolders)),
+    ),
+    others: files.filter(
+      ({ path }) => isBuildFile(path, options) && otherToolFolders.has(folderOf(path)),
+    ),
   };
 }
 
@@ -168,14 +179,14 @@ function findBuilds(
  * The entries that are not ignored, each once, including those of linked folders.
  * Ignore rules match the path that a checkout shows (`shownAs`), not the link's target.
  */
-function walk(start: string, tree: SourceTree, options: SelectOptions): readonly Found[] {
+function walk(start: string, tree: SourceTree, options: SelectOptions): readonly WalkedEntry[] {
   const reports = normalizeFolder(options.reportsPath);
   const ignoreFiles = new Map<string, string>();
-  const seen = new Set<string>();
-  const found: Found[] = [];
+  const visitedPaths = new Set<string>();
+  const found: WalkedEntry[] = [];
   const folders = [{ folder: start, shownAs: start }];
   for (const { folder, shownAs } of folders) {
-    const listed = tree
+    const listedEntries = tree
       .list(folder)
       .filter(({ path }) => reports === "." || !isWithin(path, reports))
       .map((entry) => ({
@@ -188,17 +199,21 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
         target:
           entry.kind === "file" ? ({ kind: "file", entry } as const) : tree.resolve(entry.path),
       }));
-    for (const each of listed.filter(({ path, kind }) => kind === "file" && isIgnoreFile(path))) {
+    for (const each of listedEntries.filter(
+      ({ path, kind }) => kind === "file" && isIgnoreFile(path),
+    )) {
       ignoreFiles.set(folderOf(each.shown), options.textOf(each.path) ?? "");
     }
-    const isIgnored = findIgnored(ignoreFiles);
-    const kept = listed.filter(({ shown, target }) => !isIgnored(shown, target.kind !== "file"));
-    const built = builtFolders(kept, options);
-    for (const each of kept.filter(({ path }) => !seen.has(path))) {
+    const isIgnored = buildIgnoreMatcher(ignoreFiles);
+    const includedEntries = listedEntries.filter(
+      ({ shown, target }) => !isIgnored(shown, target.kind !== "file"),
+    );
+    const builtFolderPaths = builtFolders(includedEntries, options);
+    for (const each of includedEntries.filter(({ path }) => !visitedPaths.has(path))) {
       const { path, shown, target } = each;
-      seen.add(path);
+      visitedPaths.add(path);
       if (target.kind !== "folder") found.push(each);
-      else if (isInside(path, built) || target.path === start) continue;
+      else if (isInside(path, builtFolderPaths) || target.path === start) continue;
       // A link to a parent of the stack would also deploy its sibling environments.
       else if (isWithin(start, target.path) || folders.length > LINKED_FOLDERS_MAX) {
         found.push(each);
@@ -208,17 +223,17 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
   return found;
 }
 
-function findUnread({ path, target }: Found): readonly SkippedInput[] {
-  if (target.kind === "submodule") return [{ where: path, fault: SUBMODULE }];
+function findUnreadEntries({ path, target }: WalkedEntry): readonly SkippedInput[] {
+  if (target.kind === "submodule") return [{ where: path, fault: SUBMODULE_ERROR }];
   if (target.kind === "folder") {
     const fault = `the symlink points to a parent of the stack, or more than ${LINKED_FOLDERS_MAX} folders are linked`;
     return [{ where: path, fault }];
   }
-  const isBroken = target.kind === "missing" && !isInert(path) && !isManifest({ path });
+  const isBroken = target.kind === "missing" && !isNonManifestFile(path) && !isManifest({ path });
   return isBroken ? [{ where: path, fault: "the symlink is broken" }] : [];
 }
 
-function findLinkProblem({ path, target }: Found): readonly Problem[] {
+function findLinkProblem({ path, target }: WalkedEntry): readonly Problem[] {
   const isBroken = target.kind === "missing" && isManifest({ path });
   if (!isBroken && target.kind !== "outside") return [];
   const what = isBroken ? "the symlink is broken" : "the symlink leaves the repository";
@@ -236,7 +251,7 @@ function builtFolders(
 }
 
 function isInside(path: string, folders: ReadonlySet<string>): boolean {
-  return folders.size > 0 && foldersAbove(path).some((folder) => folders.has(folder));
+  return folders.size > 0 && ancestorsOf(path).some((folder) => folders.has(folder));
 }
 
 export function isBuildFile(path: string, { markers }: Pick<SelectOptions, "markers">): boolean {
@@ -266,7 +281,7 @@ const IGNORE_FILE = ".lockstepignore";
  * @param files - The text of each ignore file, by its folder.
  * @see https://git-scm.com/docs/gitignore
  */
-export function findIgnored(
+export function buildIgnoreMatcher(
   files: ReadonlyMap<string, string>,
 ): (path: string, isFolder: boolean) => boolean {
   const rules = new Map(
@@ -277,9 +292,9 @@ export function findIgnored(
   );
   const folders = new Map<string, boolean>([[".", false]]);
 
-  function decide(path: string, isFolder: boolean): boolean {
+  function matchesIgnoreRules(path: string, isFolder: boolean): boolean {
     if (isFolderIgnored(folderOf(path))) return true;
-    for (const folder of foldersAbove(path)) {
+    for (const folder of ancestorsOf(path)) {
       const relative = folder === "." ? path : path.slice(folder.length + 1);
       const verdict = rules.get(folder)?.test(isFolder ? `${relative}/` : relative);
       if (verdict?.ignored === true || verdict?.unignored === true) return verdict.ignored;
@@ -288,18 +303,18 @@ export function findIgnored(
   }
 
   function isFolderIgnored(folder: string): boolean {
-    const known = folders.get(folder);
-    if (known !== undefined) return known;
-    const isIgnored = decide(folder, true);
+    const cachedResult = folders.get(folder);
+    if (cachedResult !== undefined) return cachedResult;
+    const isIgnored = matchesIgnoreRules(folder, true);
     folders.set(folder, isIgnored);
     return isIgnored;
   }
 
-  return (path, isFolder) => rules.size > 0 && decide(path, isFolder);
+  return (path, isFolder) => rules.size > 0 && matchesIgnoreRules(path, isFolder);
 }
 
 /** Which of the folders with a kustomization are built. */
-interface KustomizeChoice {
+interface KustomizeRoots {
   /** The folders that are built on their own, sorted. */
   readonly roots: readonly string[];
   /**
@@ -310,7 +325,13 @@ interface KustomizeChoice {
 }
 
 /** The fields of a kustomization that may name other folders. */
-const REFERENCES = ["resources", "bases", "components", "generators", "transformers"] as const;
+const REFERENCE_FIELDS = [
+  "resources",
+  "bases",
+  "components",
+  "generators",
+  "transformers",
+] as const;
 
 /**
  * Decides which kustomizations are built on their own. A referenced kustomization is built as part
@@ -324,21 +345,25 @@ const REFERENCES = ["resources", "bases", "components", "generators", "transform
 function chooseKustomizeRoots(
   kustomizations: ReadonlyMap<string, string>,
   tree: SourceTree,
-): KustomizeChoice {
+): KustomizeRoots {
   const folders = [...kustomizations.keys()].toSorted();
-  const direct = new Map(
+  const directReferences = new Map(
     Array.from(kustomizations, ([folder, text]) => [
       folder,
       new Set(referencesOf(folder, text, tree).filter((each) => kustomizations.has(each))),
     ]),
   );
-  const reachable = new Map(folders.map((folder) => [folder, reachableFrom(folder, direct)]));
-  const independent = folders.filter((folder) => isIndependent(folder, reachable));
-  const roots = independent.filter(
-    (folder) => !independent.some((referrer) => isPartOf(folder, referrer, reachable)),
+  const reachable = new Map(
+    folders.map((folder) => [folder, reachableFrom(folder, directReferences)]),
   );
-  const used = new Set(roots.flatMap((root) => [root, ...(reachable.get(root) ?? [])]));
-  return { roots, unused: folders.filter((folder) => !used.has(folder)) };
+  const candidateRoots = folders.filter((folder) => isCandidateRoot(folder, reachable));
+  const roots = candidateRoots.filter(
+    (folder) => !candidateRoots.some((referrer) => isPartOf(folder, referrer, reachable)),
+  );
+  const builtKustomizations = new Set(
+    roots.flatMap((root) => [root, ...(reachable.get(root) ?? [])]),
+  );
+  return { roots, unused: folders.filter((folder) => !builtKustomizations.has(folder)) };
 }
 
 /**
@@ -347,9 +372,9 @@ function chooseKustomizeRoots(
  */
 type Reachable = ReadonlyMap<string, ReadonlySet<string>>;
 
-function isIndependent(folder: string, reachable: Reachable): boolean {
-  return foldersAbove(folder).every(
-    (above) => !reachable.has(above) || reachable.get(folder)?.has(above) === true,
+function isCandidateRoot(folder: string, reachable: Reachable): boolean {
+  return ancestorsOf(folder).every(
+    (ancestor) => !reachable.has(ancestor) || reachable.get(folder)?.has(ancestor) === true,
   );
 }
 
@@ -365,7 +390,7 @@ function isPartOf(folder: string, referrer: string, reachable: Reachable): boole
  */
 function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
   const [document] = parseYaml(text);
-  return REFERENCES.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {
+  return REFERENCE_FIELDS.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {
     const found = tree.resolve(`${folder}/${target}`);
     return found.kind === "folder" ? [found.path] : [];
   });
@@ -373,10 +398,11 @@ function referencesOf(folder: string, text: string, tree: SourceTree): readonly 
 
 function reachableFrom(
   folder: string,
-  direct: ReadonlyMap<string, ReadonlySet<string>>,
+  directReferences: ReadonlyMap<string, ReadonlySet<string>>,
 ): ReadonlySet<string> {
-  const reachable = new Set(direct.get(folder));
+  const reachable = new Set(directReferences.get(folder));
   // The loop also visits the folders that it adds.
-  for (const each of reachable) for (const next of direct.get(each) ?? []) reachable.add(next);
+  for (const each of reachable)
+    for (const next of directReferences.get(each) ?? []) reachable.add(next);
   return reachable;
 }

@@ -2,7 +2,7 @@
 const LINK_HOPS_MAX = 40;
 
 /** What a path names once all symlinks in it are followed. */
-export type Target =
+export type ResolvedPath =
   | { readonly kind: "file"; readonly entry: TreeEntry }
   | { readonly kind: "folder"; readonly path: string }
   | { readonly kind: "submodule" | "missing" | "outside" };
@@ -16,7 +16,7 @@ export class SourceTree {
   constructor(entries: readonly TreeEntry[], targetOf: (link: string) => string | undefined) {
     this.#entries = new Map(entries.map((entry) => [entry.path, entry]));
     const parents = [...new Set(entries.map(({ path }) => folderOf(path)))];
-    this.#folders = new Set([".", ...parents, ...parents.flatMap(foldersAbove)]);
+    this.#folders = new Set([".", ...parents, ...parents.flatMap(ancestorsOf)]);
     this.#targetOf = targetOf;
   }
 
@@ -27,9 +27,9 @@ export class SourceTree {
       .toSorted((a, b) => (a.path < b.path ? -1 : 1));
   }
 
-  resolve(path: string): Target {
+  resolve(path: string): ResolvedPath {
     const resolved: string[] = [];
-    const remaining = stepsOf(path);
+    const remaining = segmentsOf(path);
     let hops = 0;
     for (let step = remaining.shift(); step !== undefined; step = remaining.shift()) {
       if (step !== "..") resolved.push(step);
@@ -42,19 +42,19 @@ export class SourceTree {
       hops += 1;
       if (hops > LINK_HOPS_MAX) return { kind: "missing" };
       resolved.pop();
-      remaining.unshift(...stepsOf(target));
+      remaining.unshift(...segmentsOf(target));
     }
     return this.#targetAt(resolved.join("/") || ".");
   }
 
-  #targetAt(path: string): Target {
+  #targetAt(path: string): ResolvedPath {
     const entry = this.#entries.get(path);
     if (entry !== undefined) return { kind: "file", entry };
     return this.#folders.has(path) ? { kind: "folder", path } : { kind: "missing" };
   }
 }
 
-function stepsOf(path: string): string[] {
+function segmentsOf(path: string): string[] {
   return path.split("/").filter((step) => step !== "" && step !== ".");
 }
 
@@ -74,7 +74,7 @@ export function folderOf(path: string): string {
 }
 
 /** The ancestors of a path, from the deepest to `.`. */
-export function foldersAbove(path: string): readonly string[] {
+export function ancestorsOf(path: string): readonly string[] {
   const folders: string[] = [];
   for (let current = path; current !== "."; current = folderOf(current)) {
     folders.push(folderOf(current));
@@ -88,6 +88,6 @@ export function isWithin(path: string, folder: string): boolean {
 }
 
 /** Removes `./` and leading or trailing slashes. The root is `.`. */
-export function normalizeFolder(written: string): string {
-  return stepsOf(written).join("/") || ".";
+export function normalizeFolder(rawPath: string): string {
+  return segmentsOf(rawPath).join("/") || ".";
 }

@@ -15,7 +15,7 @@ const LFS_POINTER = "version https://git-lfs";
  * File extensions of documentation, programs, media and key stores. Such files may quote a
  * manifest, but no GitOps tool deploys them.
  */
-const INERT_EXTENSIONS: ReadonlySet<string> = new Set(
+const NON_MANIFEST_EXTENSIONS: ReadonlySet<string> = new Set(
   [
     "md mdx markdown rst adoc html css pdf doc docx xls xlsx ppt pptx odt ods odp ipynb patch diff",
     "sh bash zsh bats ps1 bat cmd mk go py pyc js mjs cjs ts tsx jsx rb rs java kt cs php groovy rego",
@@ -23,15 +23,15 @@ const INERT_EXTENSIONS: ReadonlySet<string> = new Set(
     "der p12 pfx jks ds_store swp",
   ].flatMap((group) => group.split(" ")),
 );
-const INERT_NAME =
+const NON_MANIFEST_NAME =
   /(?:^|\/)(?:(?:readme|license|changelog|notes|notice)(?:\.txt)?|(?:make|docker|jenkins|just|tilt|vagrant)file|thumbs\.db)$/i;
 
 /**
  * Extensions of languages that generate manifests. Their source need not contain `apiVersion` or
  * `kind`.
  */
-const GENERATOR = /\.(?:jsonnet|libsonnet|cue|dhall|pkl|ncl|k|star)$/i;
-const ARMORED = /^-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)|^\$ANSIBLE_VAULT;/;
+const GENERATOR_EXTENSION = /\.(?:jsonnet|libsonnet|cue|dhall|pkl|ncl|k|star)$/i;
+const ENCRYPTED_HEADER = /^-----BEGIN (?:AGE ENCRYPTED FILE|PGP MESSAGE)|^\$ANSIBLE_VAULT;/;
 
 /** The error for a file whose text starts like a Git LFS pointer. */
 export function findLfsPointer(path: string, text: string): Problem | undefined {
@@ -44,14 +44,14 @@ export function findLfsPointer(path: string, text: string): Problem | undefined 
 }
 
 /** Whether the name alone shows that a file defines no objects. */
-export function isInert(path: string): boolean {
+export function isNonManifestFile(path: string): boolean {
   const extension = /\.([^./]+)$/.exec(path)?.[1] ?? "";
-  return INERT_EXTENSIONS.has(extension.toLowerCase()) || INERT_NAME.test(path);
+  return NON_MANIFEST_EXTENSIONS.has(extension.toLowerCase()) || NON_MANIFEST_NAME.test(path);
 }
 
 /** Why a file that no renderer reads may define objects; `undefined` if it defines none. */
 export function explainUnreadFile(path: string, bytes: Uint8Array): string | undefined {
-  const extension = GENERATOR.exec(path)?.[0];
+  const extension = GENERATOR_EXTENSION.exec(path)?.[0];
   if (extension !== undefined) return `${extension} files are not supported`;
   const { text } = decodeText(bytes);
   if (text.startsWith("#!/")) return undefined;
@@ -81,9 +81,9 @@ export function explainUnreadDocument(value: Json): string | undefined {
  */
 export function findNamedFileProblems(
   path: string,
-  leftOut: readonly SkippedInput[],
+  skippedInputs: readonly SkippedInput[],
 ): readonly Problem[] {
-  return leftOut.flatMap(({ where, fault }) =>
+  return skippedInputs.flatMap(({ where, fault }) =>
     fault !== null &&
     [":", " ("].some((end) => (where + end).startsWith(normalizeFolder(path) + end))
       ? [{ where, what: fault, expected: "Kubernetes objects in YAML or JSON" }]
@@ -95,17 +95,17 @@ export function findNamedFileProblems(
  * Whether the value has `apiVersion`, `kind` and `metadata`. A reference such as `scaleTargetRef`
  * lacks `metadata`.
  */
-export function isWholeObject(value: Json): boolean {
+export function isCompleteObject(value: Json): boolean {
   return isJsonObject(value) && ["apiVersion", "kind", "metadata"].every((key) => key in value);
 }
 
 function containsObject(value: Json): boolean {
   if (value === null || typeof value !== "object") return false;
-  return isWholeObject(value) || Object.values(value).some(containsObject);
+  return isCompleteObject(value) || Object.values(value).some(containsObject);
 }
 
 function isEncrypted(text: string): boolean {
-  return ARMORED.test(text) || CIPHERTEXT.test(text);
+  return ENCRYPTED_HEADER.test(text) || CIPHERTEXT.test(text);
 }
 
 function hasObjectKeys(text: string): boolean {

@@ -4,7 +4,7 @@ import { objectAt, textAt } from "../../model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
   describeExclusion,
-  eventsOf,
+  hookEventsOf,
   type Hook,
   isSkipHook,
   readHooks,
@@ -29,12 +29,12 @@ interface Expansion {
  * Sets `hook` on the manifests that are hooks. A Job or Pod gets one manifest for each of its
  * phases. `generateName` becomes a stable name, so each run replaces the previous one.
  */
-export function expandHooks(written: readonly Manifest[]): Expansion {
-  const taken = new Set(written.map(({ id }) => objectKey(id)));
-  const skipped = written.filter(({ body }) => isSkipHook(body));
-  const manifests = written
+export function expandHooks(inputManifests: readonly Manifest[]): Expansion {
+  const usedKeys = new Set(inputManifests.map(({ id }) => objectKey(id)));
+  const skipped = inputManifests.filter(({ body }) => isSkipHook(body));
+  const manifests = inputManifests
     .filter(({ body }) => !isSkipHook(body))
-    .flatMap((each) => expand(each, taken));
+    .flatMap((each) => expand(each, usedKeys));
   return {
     manifests,
     skipped: new Set(skipped.map(({ id }) => objectKey(id))),
@@ -46,46 +46,46 @@ export function expandHooks(written: readonly Manifest[]): Expansion {
   };
 }
 
-function expand(manifest: Manifest, taken: Set<ObjectKey>): readonly Manifest[] {
+function expand(manifest: Manifest, usedKeys: Set<ObjectKey>): readonly Manifest[] {
   const hooks = readHooks(manifest.body);
   const [first] = hooks;
   if (first === undefined) return [manifest];
-  const occasions = [...new Set(hooks.flatMap((hook) => hook.occasions))];
+  const operations = [...new Set(hooks.flatMap((hook) => hook.operations))];
   const isNamed = textAt(manifest.body, "metadata", "name") !== undefined;
-  return (first.isTask ? hooks : [{ ...first, occasions }]).map((hook, index) =>
-    isNamed && index === 0 ? { ...manifest, hook } : withPhaseName(manifest, hook, taken),
+  return (first.isTask ? hooks : [{ ...first, operations }]).map((hook, index) =>
+    isNamed && index === 0 ? { ...manifest, hook } : withPhaseName(manifest, hook, usedKeys),
   );
 }
 
-function withPhaseName(manifest: Manifest, hook: Hook, taken: Set<ObjectKey>): Manifest {
+function withPhaseName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>): Manifest {
   let { id } = manifest;
-  for (let count = 1; taken.has(objectKey(id)) && count <= HOOKS_MAX; count += 1) {
+  for (let count = 1; usedKeys.has(objectKey(id)) && count <= HOOKS_MAX; count += 1) {
     const suffix = count === 1 ? `-${hook.phase}` : `-${hook.phase}-${count}`;
     const stem = manifest.id.name.slice(0, NAME_LENGTH_MAX - suffix.length).replace(/[-.]$/, "");
     id = { ...id, name: stem + suffix };
   }
-  taken.add(objectKey(id));
+  usedKeys.add(objectKey(id));
   const { generateName: _, ...metadata } = objectAt(manifest.body, "metadata") ?? {};
   const body = { ...manifest.body, metadata: { ...metadata, name: id.name } };
   return { ...manifest, id, body, hook: { ...hook, writtenAs: objectKey(manifest.id) } };
 }
 
 function findProblems(manifests: readonly Manifest[]): readonly Problem[] {
-  const excess = manifests.filter(({ hook }) => hook !== undefined)[HOOKS_MAX];
-  if (excess !== undefined) {
+  const firstOverLimit = manifests.filter(({ hook }) => hook !== undefined)[HOOKS_MAX];
+  if (firstOverLimit !== undefined) {
     return [
       {
-        where: formatLocation(excess.location),
+        where: formatLocation(firstOverLimit.location),
         what: "the stack has too many hooks",
         expected: `at most ${HOOKS_MAX}`,
       },
     ];
   }
   return manifests
-    .filter(({ hook, body }) => hook === undefined && eventsOf(body).length > 0)
+    .filter(({ hook, body }) => hook === undefined && hookEventsOf(body).length > 0)
     .map((each) => ({
       where: formatLocation(each.location),
-      what: `${objectKey(each.id)}: unknown hook ${quoted(eventsOf(each.body).join(","))}`,
+      what: `${objectKey(each.id)}: unknown hook ${quoted(hookEventsOf(each.body).join(","))}`,
       expected: "a hook of Helm or Argo CD, such as pre-upgrade or PreSync",
     }));
 }

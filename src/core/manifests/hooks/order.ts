@@ -17,34 +17,34 @@ const PHASE_RANK = { pre: 0, sync: 1, post: 2 } as const;
  * Sorts objects into stages by phase and weight. A dependency moves to the stage of its earliest
  * dependent, so that hook order cannot create a cycle.
  */
-export function orderHooks(manifests: readonly Manifest[], found: readonly Edge[]): HookOrder {
-  const slots = rankSlots(manifests);
-  const hooks = new Set(slots.filter(({ hook }) => hook !== undefined).map(({ key }) => key));
+export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly Edge[]): HookOrder {
+  const positions = rankPositions(manifests);
+  const hooks = new Set(positions.filter(({ hook }) => hook !== undefined).map(({ key }) => key));
   // A PodDisruptionBudget that happens to select a hook's pods must not move the hook to an earlier
   // stage.
-  const kept = found.filter(
+  const relevantEdges = graphEdges.filter(
     (edge) =>
       !(isFoundByLabels(edge) && hooks.has(objectKey(edge.target))) &&
       !(isPodSetup(edge) && [edge.dependent, edge.target].some((id) => hooks.has(objectKey(id)))),
   );
-  const edges = [...kept, ...findBindingEdges(kept, hooks)];
+  const edges = [...relevantEdges, ...findBindingEdges(relevantEdges, hooks)];
   const dependencies = groupBy(
     edges.filter((edge) => !edge.informational),
     (edge) => objectKey(edge.dependent),
   );
-  const unplaced = new Map(slots.map((slot) => [slot.key, slot]));
+  const unplaced = new Map(positions.map((position) => [position.key, position]));
   const early = new Set<ObjectKey>();
-  const placed = slots.flatMap((root) => {
-    const taken = takeWithDependencies(root, unplaced, dependencies);
-    for (const { key, hook, stage } of taken) {
+  const stagedPositions = positions.flatMap((root) => {
+    const dependencyOrder = takeWithDependencies(root, unplaced, dependencies);
+    for (const { key, hook, stage } of dependencyOrder) {
       if (root.hook !== undefined && hook === undefined && stage > root.stage) early.add(key);
     }
-    return taken.map((slot) => ({ ...slot, stage: root.stage }));
+    return dependencyOrder.map((position) => ({ ...position, stage: root.stage }));
   });
-  return { stages: [...groupBy(placed, ({ stage }) => stage).values()], early, edges };
+  return { stages: [...groupBy(stagedPositions, ({ stage }) => stage).values()], early, edges };
 }
 
-function rankSlots(manifests: readonly Manifest[]): readonly RolloutPosition[] {
+function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition[] {
   const ranked = manifests
     .map(({ id, body, hook }) => ({
       slot: { key: objectKey(id), id, hook },
@@ -55,7 +55,7 @@ function rankSlots(manifests: readonly Manifest[]): readonly RolloutPosition[] {
     .toSorted((a, b) => a.phase - b.phase || a.weight - b.weight || compareText(a.tie, b.tie));
   const stages = groupBy(ranked, ({ phase, weight }) => `${phase} ${weight}`);
   return [...stages.values()].flatMap((members, stage) =>
-    members.map(({ slot }) => ({ ...slot, stage })),
+    members.map(({ slot: position }) => ({ ...position, stage })),
   );
 }
 
@@ -68,18 +68,18 @@ function takeWithDependencies(
   unplaced: Map<ObjectKey, RolloutPosition>,
   dependencies: ReadonlyMap<ObjectKey, readonly Edge[]>,
 ): readonly RolloutPosition[] {
-  const taken: RolloutPosition[] = [];
-  const work = [{ slot: root, isExpanded: false }];
-  for (let next = work.pop(); next !== undefined; next = work.pop()) {
-    if (next.isExpanded) taken.push(next.slot);
+  const dependencyOrder: RolloutPosition[] = [];
+  const stack = [{ slot: root, isExpanded: false }];
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
+    if (next.isExpanded) dependencyOrder.push(next.slot);
     if (!unplaced.delete(next.slot.key)) continue;
-    work.push({ slot: next.slot, isExpanded: true });
+    stack.push({ slot: next.slot, isExpanded: true });
     for (const { target } of dependencies.get(next.slot.key) ?? []) {
-      const slot = unplaced.get(objectKey(target));
-      if (slot !== undefined) work.push({ slot, isExpanded: false });
+      const position = unplaced.get(objectKey(target));
+      if (position !== undefined) stack.push({ slot: position, isExpanded: false });
     }
   }
-  return taken;
+  return dependencyOrder;
 }
 
 /**
@@ -87,22 +87,22 @@ function takeWithDependencies(
  * Bindings with an explicit order are left alone.
  */
 function findBindingEdges(edges: readonly Edge[], hooks: ReadonlySet<ObjectKey>): readonly Edge[] {
-  const ordered = new Set(
+  const explicitlyOrdered = new Set(
     edges
       .filter(({ origin }) => !origin.startsWith("structure:"))
       .map(({ dependent }) => objectKey(dependent)),
   );
-  const uses = edges.filter(({ target }) => kindKey(target) === "ServiceAccount");
+  const serviceAccountEdges = edges.filter(({ target }) => kindKey(target) === "ServiceAccount");
   const bindings = groupBy(
-    uses.filter(
+    serviceAccountEdges.filter(
       ({ dependent }) =>
         isBinding(dependent) &&
-        !ordered.has(objectKey(dependent)) &&
+        !explicitlyOrdered.has(objectKey(dependent)) &&
         !hooks.has(objectKey(dependent)),
     ),
     ({ target }) => objectKey(target),
   );
-  return uses
+  return serviceAccountEdges
     .filter(({ dependent }) => hooks.has(objectKey(dependent)) && !isBinding(dependent))
     .flatMap((use) =>
       (bindings.get(objectKey(use.target)) ?? []).map(({ dependent: target }) =>
@@ -131,27 +131,29 @@ export function findHookEdges(
   isUnfinished: (key: ObjectKey) => boolean,
 ): readonly Edge[] {
   return [
-    ...chain(stages, ({ hook, key }) => hook !== undefined && isUnfinished(key)),
-    ...chain(stages, ({ hook, key }) => hook?.isTask === true && isUnfinished(key)),
+    ...buildChainEdges(stages, ({ hook, key }) => hook !== undefined && isUnfinished(key)),
+    ...buildChainEdges(stages, ({ hook, key }) => hook?.isTask === true && isUnfinished(key)),
   ];
 }
 
-function chain(
+function buildChainEdges(
   stages: HookOrder["stages"],
-  isLink: (slot: RolloutPosition) => boolean,
+  isLink: (position: RolloutPosition) => boolean,
 ): readonly Edge[] {
   const edges: (readonly Edge[])[] = [];
-  let last: readonly RolloutPosition[] = [];
-  let since: (readonly RolloutPosition[])[] = [];
+  let lastLink: readonly RolloutPosition[] = [];
+  let objectsSinceLastLink: (readonly RolloutPosition[])[] = [];
   for (const stage of stages) {
-    const others = stage.filter((slot) => !isLink(slot));
-    edges.push(last.flatMap((link) => others.map((slot) => edgeOf(slot, link))));
+    const nonLinks = stage.filter((position) => !isLink(position));
+    edges.push(lastLink.flatMap((link) => nonLinks.map((position) => edgeOf(position, link))));
     for (const link of stage.filter(isLink)) {
-      edges.push([...last, ...since.flat()].map((slot) => edgeOf(link, slot)));
-      last = [link];
-      since = [];
+      edges.push(
+        [...lastLink, ...objectsSinceLastLink.flat()].map((position) => edgeOf(link, position)),
+      );
+      lastLink = [link];
+      objectsSinceLastLink = [];
     }
-    since.push(others);
+    objectsSinceLastLink.push(nonLinks);
   }
   return edges.flat();
 }

@@ -19,7 +19,7 @@ export interface Run {
 
 /** What the state ConfigMap records about hooks. */
 export interface HookState {
-  readonly occasion: HookOperation;
+  readonly operation: HookOperation;
   /** Digest of all desired content. */
   readonly content: string;
   /** Digest of the last retry request. */
@@ -32,24 +32,26 @@ export function hasFailed(run: Run | undefined): boolean {
   return run?.status === "failed" || run?.status === "lost";
 }
 
-export function renderHookState({ occasion, content, retry, runs }: HookState): string {
+export function renderHookState({ operation, content, retry, runs }: HookState): string {
   const lines = [...runs].map(
     ([key, run]) => `${key} ${run.status} ${run.id} ${run.content} ${run.endedAtMs}`,
   );
-  return [`${occasion} ${content} ${retry}`, ...lines].join("\n");
+  return [`${operation} ${content} ${retry}`, ...lines].join("\n");
 }
 
 /** Parses the result of `renderHookState`. Malformed lines are ignored. */
 export function parseHookState(text: string): HookState | undefined {
-  const [head = [], ...lines] = text.split("\n").map((line) => line.split(" "));
-  const [occasion, content = "", retry = ""] = head;
-  if (occasion !== "install" && occasion !== "upgrade") return undefined;
-  const runs = lines.flatMap(([key = "", word, id = "", digest = "", time]): [string, Run][] => {
-    const status = STATUSES.find((each) => each === word);
-    const endedAtMs = Number(time);
-    return status === undefined || Number.isNaN(endedAtMs)
-      ? []
-      : [[key, { status, id, content: digest, endedAtMs }]];
-  });
-  return { occasion, content, retry, runs: new Map(runs) };
+  const [header = [], ...lines] = text.split("\n").map((line) => line.split(" "));
+  const [operation, content = "", retry = ""] = header;
+  if (operation !== "install" && operation !== "upgrade") return undefined;
+  const runs = lines.flatMap(
+    ([key = "", statusText, id = "", digest = "", time]): [string, Run][] => {
+      const status = STATUSES.find((each) => each === statusText);
+      const endedAtMs = Number(time);
+      return status === undefined || Number.isNaN(endedAtMs)
+        ? []
+        : [[key, { status, id, content: digest, endedAtMs }]];
+    },
+  );
+  return { operation, content, retry, runs: new Map(runs) };
 }

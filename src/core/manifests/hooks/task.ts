@@ -20,12 +20,15 @@ const START_ERRORS: ReadonlySet<string> = new Set([
 ]);
 
 /** The Job or Pod to create for a run. */
-export function stampTask(body: JsonObject, run: Run): JsonObject {
+export function buildRunTask(body: JsonObject, run: Run): JsonObject {
   const annotations = { ...objectAt(body, "metadata", "annotations"), [RUN_KEY]: run.id };
-  const stamped = { ...body, metadata: { ...objectAt(body, "metadata"), annotations } };
+  const annotated = { ...body, metadata: { ...objectAt(body, "metadata"), annotations } };
   return shortTtlMsOf(body) === undefined
-    ? stamped
-    : { ...stamped, spec: { ...objectAt(body, "spec"), ttlSecondsAfterFinished: TTL_SECONDS_MIN } };
+    ? annotated
+    : {
+        ...annotated,
+        spec: { ...objectAt(body, "spec"), ttlSecondsAfterFinished: TTL_SECONDS_MIN },
+      };
 }
 
 export function shortTtlMsOf(body: JsonObject): number | undefined {

@@ -35,7 +35,7 @@ export class KnownSecrets {
   readonly #owners = new Map<string, readonly string[]>();
   /** For each prefix, the lengths of the values that start with it. */
   readonly #lengths = new Map<string, Set<number>>();
-  readonly #added = new Map<string, WeakSet<object>>();
+  readonly #addedByStack = new Map<string, WeakSet<object>>();
   #totalLength = 0;
 
   get isEmpty(): boolean {
@@ -64,16 +64,16 @@ export class KnownSecrets {
 
   /** The secret values in a text that must be masked in this stack's output. */
   findIn(text: string, stack: string): readonly string[] {
-    const found: string[] = [];
+    const matches: string[] = [];
     for (let start = 0; start + OWN_LENGTH_MIN <= text.length; start += 1) {
       for (const length of this.#lengths.get(text.slice(start, start + OWN_LENGTH_MIN)) ?? []) {
         if (start + length > text.length) continue;
         const value = text.slice(start, start + length);
         const owners = this.#owners.get(value);
-        if (owners && (length >= SHARED_LENGTH_MIN || owners.includes(stack))) found.push(value);
+        if (owners && (length >= SHARED_LENGTH_MIN || owners.includes(stack))) matches.push(value);
       }
     }
-    return found;
+    return matches;
   }
 
   /** Masks values that a message quotes. Names such as `shop/postgres-0` stay, even if a Secret holds `postgres`. */
@@ -83,22 +83,22 @@ export class KnownSecrets {
       .reduce(
         (masked, value) =>
           masked.replaceAll(value, (_, at: number) => {
-            const around = masked.charAt(at - 1) + masked.charAt(at + value.length);
-            return /[\w/-]/.test(around) && /^[a-z-]+$/.test(value) ? value : WITHHELD;
+            const adjacentCharacters = masked.charAt(at - 1) + masked.charAt(at + value.length);
+            return /[\w/-]/.test(adjacentCharacters) && /^[a-z-]+$/.test(value) ? value : WITHHELD;
           }),
         text,
       );
   }
 
   #isNew(stack: string, container: object): boolean {
-    const added = this.#added.get(stack) ?? new WeakSet();
+    const added = this.#addedByStack.get(stack) ?? new WeakSet();
     if (added.has(container)) return false;
-    this.#added.set(stack, added.add(container));
+    this.#addedByStack.set(stack, added.add(container));
     return true;
   }
 
-  #addValue(stack: string, whole: string): void {
-    const value = whole.slice(0, VALUE_LENGTH_MAX).trim();
+  #addValue(stack: string, fullValue: string): void {
+    const value = fullValue.slice(0, VALUE_LENGTH_MAX).trim();
     if (value.length < OWN_LENGTH_MIN || /^(?:true|false|null)$/.test(value)) return;
     const encoded = value.length < SHARED_LENGTH_MIN ? [] : encodingsOf(value);
     for (const variant of new Set([value, ...encoded, ...credentialsIn(value)])) {
@@ -111,7 +111,7 @@ export class KnownSecrets {
     if (!this.#owners.delete(variant)) this.#totalLength += variant.length;
     this.#owners.set(variant, owners.includes(stack) ? owners : [...owners, stack]);
     this.#index(variant);
-    if (this.#totalLength > TOTAL_LENGTH_MAX) this.#forgetOldest();
+    if (this.#totalLength > TOTAL_LENGTH_MAX) this.#evictOldest();
   }
 
   #index(variant: string): void {
@@ -119,7 +119,7 @@ export class KnownSecrets {
     this.#lengths.set(start, (this.#lengths.get(start) ?? new Set<number>()).add(variant.length));
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     this.#lengths.clear();
     for (const variant of this.#owners.keys()) {
       if (this.#totalLength <= TOTAL_LENGTH_MAX * 0.75) this.#index(variant);
@@ -164,9 +164,9 @@ function encodingsOf(value: string): readonly string[] {
 function credentialsIn(value: string): readonly string[] {
   const masked = maskValue("", value);
   if (masked === value || typeof masked !== "string") return [];
-  const shown = new Set(masked.split(DELIMITERS));
+  const unmaskedParts = new Set(masked.split(DELIMITERS));
   return value
     .split(DELIMITERS)
-    .filter((part) => part.length >= SHARED_LENGTH_MIN && !shown.has(part))
+    .filter((part) => part.length >= SHARED_LENGTH_MIN && !unmaskedParts.has(part))
     .filter((part) => !part.includes("-----"));
 }

@@ -26,10 +26,10 @@ export interface Digests {
 export function withDigest(manifest: Manifest, digests: Digests): Manifest {
   const { body, rendering } = manifest;
   if (rendering === undefined) return manifest;
-  const fixed = withoutGeneratedValues(body, rendering.generated);
+  const stableBody = withoutGeneratedValues(body, rendering.generated);
   const { [CONTROL_KEYS.mode]: _, ...annotations } =
-    objectAt(fixed, "metadata", "annotations") ?? {};
-  const text = canonicalText(setField(fixed, ["metadata", "annotations"], annotations));
+    objectAt(stableBody, "metadata", "annotations") ?? {};
+  const text = canonicalText(setField(stableBody, ["metadata", "annotations"], annotations));
   const digest = rendering.isSensitive
     ? SECRET_PREFIX + digests.keyed(text).slice(-DIGEST_LENGTH)
     : digests.plain(text).slice(-DIGEST_LENGTH);

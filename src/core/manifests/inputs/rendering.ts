@@ -30,13 +30,13 @@ export function markRendering(
   }
   if (!second.ok) return second;
   const { manifests } = first.value;
-  const others = pairUp(manifests, second.value.manifests);
-  if (others === undefined) {
-    return { ok: false, problems: [unstableNames(file.path)], rest: manifests };
+  const counterparts = matchRenders(manifests, second.value.manifests);
+  if (counterparts === undefined) {
+    return { ok: false, problems: [unstableNamesError(file.path)], readableManifests: manifests };
   }
   const values = new SecretValues(withoutIdentities(secrets ?? [], manifests));
-  const marked = manifests.map((manifest, index) => {
-    const other = others[index] ?? manifest;
+  const markedManifests = manifests.map((manifest, index) => {
+    const other = counterparts[index] ?? manifest;
     const stable = withStableName(manifest, other);
     const generated = findGeneratedFields(stable.body, withStableName(other, manifest).body);
     const holdsSecret =
@@ -51,7 +51,7 @@ export function markRendering(
       rendering: { ...manifest.rendering, generated, isSensitive, isBuilt: file.isBuilt === true },
     };
   });
-  return { ok: true, value: { ...first.value, manifests: marked } };
+  return { ok: true, value: { ...first.value, manifests: markedManifests } };
 }
 
 /**
@@ -63,28 +63,30 @@ export function withoutIdentities(
   manifests: readonly ParsedManifest[],
 ): readonly string[] {
   if (secrets.length === 0) return secrets;
-  const rest = new Set(secrets);
+  const remainingSecrets = new Set(secrets);
   for (const { id, apiVersion } of manifests) {
-    for (const identity of [apiVersion, id.kind, id.namespace, id.name]) rest.delete(identity);
+    for (const identity of [apiVersion, id.kind, id.namespace, id.name])
+      remainingSecrets.delete(identity);
   }
-  return [...rest];
+  return [...remainingSecrets];
 }
 
 /**
  * Matches each object of the first render with its counterpart in the second. Returns `undefined`
  * if their ids differ, except in the names of Jobs and Pods.
  */
-function pairUp(
+function matchRenders(
   first: readonly ParsedManifest[],
   second: readonly ParsedManifest[],
 ): readonly ParsedManifest[] | undefined {
   const byKey = new Map(second.map((each) => [objectKey(each.id), each]));
   const pairs = first.map(({ id }, index) => {
-    const same = second[index];
-    if (same === undefined || objectKey(same.id) === objectKey(id)) return same;
+    const samePosition = second[index];
+    if (samePosition === undefined || objectKey(samePosition.id) === objectKey(id))
+      return samePosition;
     return (
       byKey.get(objectKey(id)) ??
-      (TASK_KINDS.has(kindKey(id)) && same.id.kind === id.kind ? same : undefined)
+      (TASK_KINDS.has(kindKey(id)) && samePosition.id.kind === id.kind ? samePosition : undefined)
     );
   });
   return first.length === second.length && pairs.every((each) => each !== undefined)
@@ -92,7 +94,7 @@ function pairUp(
     : undefined;
 }
 
-function unstableNames(where: string): Problem {
+function unstableNamesError(where: string): Problem {
   return {
     where,
     what: "the objects have different names on each render, so each render would replace them",
@@ -115,13 +117,13 @@ function withStableName(manifest: ParsedManifest, other: ParsedManifest): Parsed
     )
     .join("-");
   const name = stem.replace(/(?:-\d+)+$/, "") || manifest.id.kind.toLowerCase();
-  const body = withDefault(
+  const body = withDefaultAnnotation(
     setField(manifest.body, ["metadata", "name"], name),
     CONTROL_KEYS.recreate,
     "allowed",
   );
-  const place = { ...manifest.location, object: describeObject(body) };
-  return { ...manifest, id: { ...manifest.id, name }, body, location: place };
+  const location = { ...manifest.location, object: describeObject(body) };
+  return { ...manifest, id: { ...manifest.id, name }, body, location };
 }
 
 /**
@@ -129,13 +131,13 @@ function withStableName(manifest: ParsedManifest, other: ParsedManifest): Parsed
  * keeps its live value, so it no longer rolls the pods when their Secret changes.
  */
 function withRestarts(body: JsonObject, generated: readonly GeneratedField[]): JsonObject {
-  const hasKeptChecksum = generated.some(({ path }) =>
+  const hasGeneratedChecksum = generated.some(({ path }) =>
     /^spec\.template\.metadata\.annotations\..*(?:checksum|hash)/i.test(path.join(".")),
   );
-  return hasKeptChecksum ? withDefault(body, CONTROL_KEYS.restart, "on") : body;
+  return hasGeneratedChecksum ? withDefaultAnnotation(body, CONTROL_KEYS.restart, "on") : body;
 }
 
-function withDefault(body: JsonObject, annotation: string, value: string): JsonObject {
+function withDefaultAnnotation(body: JsonObject, annotation: string, value: string): JsonObject {
   return setField(
     body,
     ["metadata", "annotations", annotation],
@@ -143,16 +145,12 @@ function withDefault(body: JsonObject, annotation: string, value: string): JsonO
   );
 }
 
-export function describeGenerated({
-  id,
-  location: place,
-  rendering,
-}: Manifest): readonly Warning[] {
+export function describeGenerated({ id, location, rendering }: Manifest): readonly Warning[] {
   const paths = rendering?.generated.map(({ path }) => pathText(path)) ?? [];
   if (paths.length === 0) return [];
   return [
     {
-      where: place.file,
+      where: location.file,
       what: `${objectKey(id)}: live values are kept for the fields generated on each render: ${paths.join(", ")}`,
     },
   ];

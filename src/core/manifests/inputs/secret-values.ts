@@ -46,7 +46,7 @@ export interface StackSecrets {
 export class SecretValues {
   readonly #fragments = new Set<string>();
   readonly #lengths = new Set<number>();
-  readonly #words = new Set<string>();
+  readonly #shortSecrets = new Set<string>();
   readonly #shared: StackSecrets | undefined;
 
   /** @param shared The secrets of all stacks. They are masked only in live values and messages. */
@@ -56,7 +56,7 @@ export class SecretValues {
       const trimmed = secret.trim();
       if (trimmed.length >= SUBSTRING_LENGTH_MIN) {
         for (const encoding of encodingsOf(trimmed)) this.#add(encoding);
-      } else if (trimmed !== "") this.#words.add(trimmed);
+      } else if (trimmed !== "") this.#shortSecrets.add(trimmed);
     }
   }
 
@@ -65,7 +65,11 @@ export class SecretValues {
     if (isJsonList(value)) return value.some((item) => this.occursIn(item));
     if (isJsonObject(value)) return this.occursIn(Object.values(value));
     const text = String(value);
-    return CHECKSUM.test(text) || this.#isIn(text) || this.#isIn(decodeBytes(text) ?? "");
+    return (
+      CHECKSUM.test(text) ||
+      this.#containsSecret(text) ||
+      this.#containsSecret(decodeBytes(text) ?? "")
+    );
   }
 
   /**
@@ -73,8 +77,8 @@ export class SecretValues {
    * shows openly would reveal that it is also a secret.
    */
   isPasted(live: Json | undefined, desired: Json | undefined): boolean {
-    const inGit = textsOf(desired);
-    return textsOf(live).some(
+    const inGit = scalarStringsOf(desired);
+    return scalarStringsOf(live).some(
       (text) =>
         !inGit.includes(text) &&
         (this.mask(text) !== text ||
@@ -104,8 +108,10 @@ export class SecretValues {
 
   /** Masks the secrets of all stacks in a live text. */
   maskValue(text: string): string {
-    const found = this.#findShared(text).toSorted((a, b) => b.length - a.length);
-    return this.mask(found.reduce((rest, secret) => rest.replaceAll(secret, WITHHELD), text));
+    const secrets = this.#findShared(text).toSorted((a, b) => b.length - a.length);
+    return this.mask(
+      secrets.reduce((partlyMasked, secret) => partlyMasked.replaceAll(secret, WITHHELD), text),
+    );
   }
 
   #findShared(text: string): readonly string[] {
@@ -158,9 +164,10 @@ export class SecretValues {
     );
   }
 
-  #isIn(text: string): boolean {
+  #containsSecret(text: string): boolean {
     return (
-      this.mask(text) !== text || [text, ...text.split(/\W/)].some((word) => this.#words.has(word))
+      this.mask(text) !== text ||
+      [text, ...text.split(/\W/)].some((word) => this.#shortSecrets.has(word))
     );
   }
 
@@ -187,9 +194,11 @@ export class SecretValues {
 }
 
 /** The strings and numbers in a value. */
-export function textsOf(value: Json | undefined): readonly string[] {
+export function scalarStringsOf(value: Json | undefined): readonly string[] {
   if (value === undefined || value === null || typeof value === "boolean") return [];
-  return typeof value === "object" ? Object.values(value).flatMap(textsOf) : [String(value)];
+  return typeof value === "object"
+    ? Object.values(value).flatMap(scalarStringsOf)
+    : [String(value)];
 }
 
 function encodingsOf(secret: string): ReadonlySet<string> {

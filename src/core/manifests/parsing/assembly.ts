@@ -60,7 +60,7 @@ export type Assembly =
   | {
       readonly ok: false;
       readonly problems: readonly Problem[];
-      readonly rest: readonly Manifest[];
+      readonly readableManifests: readonly Manifest[];
     };
 
 /**
@@ -70,15 +70,15 @@ export type Assembly =
  * @returns The manifests, or all validation errors.
  */
 export function assembleManifests(
-  written: readonly ParsedManifest[],
+  parsed: readonly ParsedManifest[],
   options: AssembleOptions,
 ): Assembly {
-  if (written.length > OBJECTS_MAX) {
-    return { ok: false, problems: [tooManyObjects(".")], rest: [] };
+  if (parsed.length > OBJECTS_MAX) {
+    return { ok: false, problems: [tooManyObjects(".")], readableManifests: [] };
   }
-  const definedScopes = findDefinedScopes(written);
-  const scopeOf = scopeWithin(definedScopes, options.scopeOf);
-  const namespaced = written
+  const definedScopes = findDefinedScopes(parsed);
+  const scopeOf = combineScopes(definedScopes, options.scopeOf);
+  const namespaced = parsed
     .toSorted((a, b) => compareLocations(a.location, b.location))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
   const { manifests, skipped, ...hooks } = expandHooks(namespaced.map(({ manifest }) => manifest));
@@ -87,7 +87,8 @@ export function assembleManifests(
     ...findDuplicates(manifests),
     ...manifests.flatMap((manifest) => validateManifest(manifest, options.ownObjects)),
   ];
-  if (problems.length > 0) return { ok: false, problems, rest: firstOfEach(manifests) };
+  if (problems.length > 0)
+    return { ok: false, problems, readableManifests: uniqueByKey(manifests) };
   return {
     ok: true,
     value: {
@@ -99,9 +100,9 @@ export function assembleManifests(
   };
 }
 
-function findDefinedScopes(written: readonly ParsedManifest[]): Scopes {
+function findDefinedScopes(parsed: readonly ParsedManifest[]): Scopes {
   return new Map(
-    written.flatMap(({ id, body }) => {
+    parsed.flatMap(({ id, body }) => {
       if (kindKey(id) !== "CustomResourceDefinition.apiextensions.k8s.io") return [];
       const group = textAt(body, "spec", "group") ?? "";
       const kind = textAt(body, "spec", "names", "kind") ?? "";
@@ -112,7 +113,7 @@ function findDefinedScopes(written: readonly ParsedManifest[]): Scopes {
 }
 
 /** Resolves a scope from the built-in kinds, then the revision's CRDs, then the cluster. */
-export function scopeWithin(defined: Scopes, clusterScopeOf: ScopeOf): ScopeOf {
+export function combineScopes(defined: Scopes, clusterScopeOf: ScopeOf): ScopeOf {
   return (kind) =>
     CLUSTER_SCOPED_KINDS.has(kindKey(kind))
       ? "cluster"
@@ -120,23 +121,23 @@ export function scopeWithin(defined: Scopes, clusterScopeOf: ScopeOf): ScopeOf {
 }
 
 function withNamespace(
-  written: ParsedManifest,
+  parsed: ParsedManifest,
   scopeOf: ScopeOf,
   defaultNamespace: string,
 ): { readonly manifest: Manifest; readonly warnings: readonly Warning[] } {
-  const { id, body } = written;
+  const { id, body } = parsed;
   const { namespace: _, ...metadata } = objectAt(body, "metadata") ?? {};
   if (scopeOf(id) === "cluster") {
-    const manifest = { ...written, id: { ...id, namespace: "" }, body: { ...body, metadata } };
+    const manifest = { ...parsed, id: { ...id, namespace: "" }, body: { ...body, metadata } };
     if (id.namespace === "") return { manifest, warnings: [] };
     const topic = `is cluster-scoped; namespace ${quoted(id.namespace)} is ignored`;
     const what = `${objectKey(manifest.id)} ${topic}`;
-    return { manifest, warnings: [{ where: formatLocation(written.location), what, topic }] };
+    return { manifest, warnings: [{ where: formatLocation(parsed.location), what, topic }] };
   }
   const namespace = id.namespace === "" ? defaultNamespace : id.namespace;
   return {
     manifest: {
-      ...written,
+      ...parsed,
       id: { ...id, namespace },
       body: { ...body, metadata: { ...metadata, namespace } },
     },
@@ -147,16 +148,16 @@ function withNamespace(
 /** Reports each repeated definition of an object, with the location of the first. */
 function findDuplicates(manifests: readonly Manifest[]): readonly Problem[] {
   const firstLocations = new Map<ObjectKey, ManifestLocation>();
-  return manifests.flatMap(({ id, location: place }) => {
+  return manifests.flatMap(({ id, location }) => {
     const key = objectKey(id);
     const first = firstLocations.get(key);
     if (first === undefined) {
-      firstLocations.set(key, place);
+      firstLocations.set(key, location);
       return [];
     }
     return [
       {
-        where: formatLocation(place),
+        where: formatLocation(location),
         what: `${key} is already defined at ${formatLocation(first)}`,
         expected: "one manifest for each object",
       },
@@ -168,18 +169,18 @@ function validateManifest(
   manifest: Manifest,
   ownObjects: ReadonlySet<ObjectKey>,
 ): readonly Problem[] {
-  const { id, body, location: place } = manifest;
+  const { id, body, location } = manifest;
   const key = objectKey(id);
   const errors = [
     ...findDuplicateItems(id, body).map((what) => ({ what, expected: "each item once" })),
-    ...findReservedKeys(manifest).map((mark) => ({
-      what: `${mark} is reserved for Lockstep`,
+    ...findReservedKeys(manifest).map((reservedKey) => ({
+      what: `${reservedKey} is reserved for Lockstep`,
       expected: "a manifest without it",
     })),
     ...(ownObjects.has(key) ? [reservedObjectError(id)] : []),
   ];
   return errors.map(({ what, expected }) => ({
-    where: formatLocation(place),
+    where: formatLocation(location),
     what: `${key}: ${what}`,
     expected,
   }));
@@ -214,7 +215,7 @@ export function tooManyObjects(where: string): Problem {
   };
 }
 
-function firstOfEach(manifests: readonly Manifest[]): readonly Manifest[] {
+function uniqueByKey(manifests: readonly Manifest[]): readonly Manifest[] {
   const latestFirst = manifests.toReversed().map((each) => [objectKey(each.id), each] as const);
   return sortedByKey([...new Map(latestFirst).values()]);
 }
@@ -287,9 +288,9 @@ const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
  * map)
  */
 function findDuplicateItems(id: ObjectId, body: JsonObject): readonly string[] {
-  const place = `${id.group}/${id.kind}`;
-  if (place === "/Service") return duplicatesIn(body, [], SERVICE_LISTS);
-  const podSpec = POD_SPECS.get(place);
+  const location = `${id.group}/${id.kind}`;
+  if (location === "/Service") return duplicatesIn(body, [], SERVICE_LISTS);
+  const podSpec = POD_SPECS.get(location);
   if (podSpec === undefined) return [];
   return [
     ...duplicatesIn(body, podSpec, POD_LISTS),
@@ -311,7 +312,7 @@ function duplicatesIn(
     const steps = [...base, ...path];
     const items = valueAt(body, ...steps);
     if (!isJsonList(items)) return [];
-    return repeated(items.flatMap((item) => keyTextOf(item, keys))).map(
+    return findRepeats(items.flatMap((item) => describeItemKeys(item, keys))).map(
       (text) => `${pathText(steps)}: two items ${text}`,
     );
   });
@@ -321,7 +322,7 @@ function duplicatesIn(
  * Describes a list item by its merge keys. An item without them is skipped, and left for the server
  * to validate.
  */
-function keyTextOf(item: Json, keys: readonly string[]): readonly string[] {
+function describeItemKeys(item: Json, keys: readonly string[]): readonly string[] {
   if (!isJsonObject(item)) return [];
   const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));
   if (!values.every(isScalar)) return [];
@@ -338,9 +339,9 @@ function formatValue(value: string | number): string {
   return typeof value === "string" ? quoted(value) : String(value);
 }
 
-function repeated(texts: readonly string[]): readonly string[] {
-  const seen = new Set<string>();
+function findRepeats(texts: readonly string[]): readonly string[] {
+  const seenTexts = new Set<string>();
   const duplicates = new Set<string>();
-  for (const text of texts) (seen.has(text) ? duplicates : seen).add(text);
+  for (const text of texts) (seenTexts.has(text) ? duplicates : seenTexts).add(text);
   return [...duplicates];
 }

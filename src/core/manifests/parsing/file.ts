@@ -1,6 +1,6 @@
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonList, type Json } from "../../model/object/json.ts";
-import { explainUnreadDocument, findLfsPointer, isWholeObject } from "../files/unread-input.ts";
+import { explainUnreadDocument, findLfsPointer, isCompleteObject } from "../files/unread-input.ts";
 import type { Variables } from "../inputs/variables/substitution.ts";
 import type { ParsedFile, SkippedInput, SourceFile, Warning } from "../manifest.ts";
 import { parseManifestYaml } from "../yaml/common-subset.ts";
@@ -16,7 +16,7 @@ const NON_MANIFEST_LENGTH_MAX = 256 * 1024;
 /** The most errors reported for one file. */
 const PROBLEMS_MAX = 100;
 /** Control characters that kubectl's YAML parser always rejects. */
-const FORBIDDEN = /[^\P{Cc}\t\n\r\u{85}]/u;
+const CONTROL_CHARACTER = /[^\P{Cc}\t\n\r\u{85}]/u;
 
 /**
  * Parses the Kubernetes objects in a YAML or JSON file, and skips other documents. It never throws
@@ -37,12 +37,13 @@ export function* parseFileInSteps(
   file: SourceFile,
   variables?: Variables,
 ): Generator<void, ParsedFile> {
-  const unreadable = findLfsPointer(file.path, file.text);
-  if (unreadable !== undefined) return { ok: false, problems: [unreadable], rest: [] };
+  const lfsError = findLfsPointer(file.path, file.text);
+  if (lfsError !== undefined) return { ok: false, problems: [lfsError], readableManifests: [] };
   const { path, text } = file;
   const hasObjectKeys = containsObjectKey(text);
-  const forbidden = findForbidden(text);
-  if (forbidden !== undefined) return rejectOrSkip(forbidden, file, hasObjectKeys);
+  const controlCharacterError = findControlCharacter(text);
+  if (controlCharacterError !== undefined)
+    return rejectOrSkip(controlCharacterError, file, hasObjectKeys);
   const shouldParse = hasObjectKeys || text.length <= NON_MANIFEST_LENGTH_MAX;
   if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
   return yield* readDocuments(file, hasObjectKeys, variables);
@@ -58,17 +59,17 @@ function* readDocuments(
   variables: Variables | undefined,
 ): Generator<void, ParsedFile> {
   const results: DocumentResult[] = [];
-  let count = 0;
+  let errorCount = 0;
   let objects = 0;
   for (const document of parseManifestYaml(file.text)) {
     const result = readDocument(document, file, hasObjectKeys, variables);
     results.push(result);
-    count += result.problems.length;
+    errorCount += result.problems.length;
     objects += result.manifests.length;
     if (objects > OBJECTS_MAX) {
-      return { ok: false, problems: [tooManyObjects(file.path)], rest: [] };
+      return { ok: false, problems: [tooManyObjects(file.path)], readableManifests: [] };
     }
-    if (count > PROBLEMS_MAX || (document.isBroken && !hasObjectKeys)) break;
+    if (errorCount > PROBLEMS_MAX || (document.isBroken && !hasObjectKeys)) break;
     yield;
   }
   return mergeResults(results, file.path);
@@ -78,17 +79,17 @@ function mergeResults(results: readonly DocumentResult[], path: string): ParsedF
   const manifests = results.flatMap((result) => result.manifests);
   const problems = results.flatMap((result) => result.problems);
   if (problems.length > 0) {
-    return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), rest: manifests };
+    return { ok: false, problems: problems.slice(0, PROBLEMS_MAX), readableManifests: manifests };
   }
-  const unread = results.find((result) => result.fault !== undefined)?.fault;
+  const unreadInput = results.find((result) => result.fault !== undefined)?.fault;
   // A file without objects is skipped silently. A non-object document among objects gets a warning.
   if (results.every((result) => result.isNonObject)) {
-    return skipFile(unread ?? { where: path, fault: null });
+    return skipFile(unreadInput ?? { where: path, fault: null });
   }
   const warnings = results.flatMap((result) => result.warnings);
   return {
     ok: true,
-    value: { manifests, warnings, leftOut: unread === undefined ? [] : [unread] },
+    value: { manifests, warnings, leftOut: unreadInput === undefined ? [] : [unreadInput] },
   };
 }
 
@@ -103,7 +104,7 @@ function skipFile(file: SkippedInput): ParsedFile {
 function rejectOrSkip(fault: YamlProblem, file: SourceFile, hasObjectKeys: boolean): ParsedFile {
   const problem = problemOf(fault, file, null);
   if (!hasObjectKeys) return skipFile({ where: problem.where, fault: problem.what });
-  return { ok: false, problems: [problem], rest: [] };
+  return { ok: false, problems: [problem], readableManifests: [] };
 }
 
 interface DocumentResult extends ParsedObjects {
@@ -114,11 +115,11 @@ interface DocumentResult extends ParsedObjects {
 
 const NON_OBJECT: DocumentResult = { manifests: [], warnings: [], problems: [], isNonObject: true };
 
-function findForbidden(text: string): YamlProblem | undefined {
-  const found = FORBIDDEN.exec(text);
-  if (found === null) return undefined;
+function findControlCharacter(text: string): YamlProblem | undefined {
+  const match = CONTROL_CHARACTER.exec(text);
+  if (match === null) return undefined;
   return {
-    ...positionAt(text, found.index),
+    ...positionAt(text, match.index),
     what: "control characters are not allowed in YAML",
     expected: 'an escape such as "\\u0007" in double quotes',
   };
@@ -144,15 +145,15 @@ function readDocument(
     positionOf: document.positionOf,
     variables,
   });
-  const pasted = document.problems.filter(({ isPasted }) => isPasted === true);
-  const causes =
-    objects.problems.length > 0 ? pasted.map((each) => problemOf(each, file, value)) : [];
+  const pasteIssues = document.problems.filter(({ isPasted }) => isPasted === true);
+  const pasteErrors =
+    objects.problems.length > 0 ? pasteIssues.map((each) => problemOf(each, file, value)) : [];
   return {
     ...objects,
     warnings: [...documentWarnings(document, file), ...objects.warnings],
     // Invalid values were replaced with null, which could cause misleading errors later.
     manifests: problems.length === 0 ? objects.manifests : [],
-    problems: [...problems, ...(causes.length > 0 ? causes : objects.problems)],
+    problems: [...problems, ...(pasteErrors.length > 0 ? pasteErrors : objects.problems)],
     isNonObject: false,
   };
 }
@@ -187,7 +188,7 @@ function documentWarnings(document: YamlDocument, file: SourceFile): readonly Wa
 function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): DocumentResult {
   if (value === null) return NON_OBJECT;
   const where = whereOf(file, positionOf([]), null);
-  if (isJsonList(value) && value.some(isWholeObject)) {
+  if (isJsonList(value) && value.some(isCompleteObject)) {
     const what = "the objects are in a bare list, which kubectl does not accept";
     const expected =
       "separate documents, or `apiVersion: v1`, `kind: List` and the objects in `items`";

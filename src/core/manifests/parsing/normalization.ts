@@ -47,14 +47,14 @@ const SERVER_FIELDS: readonly (readonly string[])[] = [
  * Labels and annotations that users set on live objects as requests. In Git, every apply would
  * repeat them.
  */
-const LIVE_ONLY: readonly (readonly ["labels" | "annotations", string])[] = [
+const LIVE_ONLY_KEYS: readonly (readonly ["labels" | "annotations", string])[] = [
   ["labels", CONTROL_KEYS.skip],
   ["annotations", CONTROL_KEYS.skipUntil],
   ["annotations", CONTROL_KEYS.revert],
 ];
 
 /** Prefixes of the labels and annotations to strip. */
-const PREFIXES: readonly {
+const STRIPPED_PREFIXES: readonly {
   readonly field: readonly string[];
   readonly prefix: string;
   readonly why: string;
@@ -93,7 +93,7 @@ const PREFIXES: readonly {
 export function stripManifest(body: JsonObject): StrippedManifest {
   const fields = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
   const strippedKeys = findStrippedKeys(body);
-  const bare = withoutKeys(fields.reduce(without, body), strippedKeys);
+  const stripped = withoutKeys(fields.reduce(withoutPath, body), strippedKeys);
   const warnings = [
     ...fields
       .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
@@ -102,13 +102,13 @@ export function stripManifest(body: JsonObject): StrippedManifest {
       path: [...field, key],
       what: `${field.at(-1) === "labels" ? "label" : "annotation"} ${quoted(key)} ${why} and is ignored`,
     })),
-    ...findIneffectiveKeys(bare),
-    ...findMarkWarnings(bare),
+    ...findIneffectiveKeys(stripped),
+    ...findMarkWarnings(stripped),
   ];
-  if (!isSecret(bare) || bare["stringData"] === undefined) {
-    return { body: bare, warnings, problems: [] };
+  if (!isSecret(stripped) || stripped["stringData"] === undefined) {
+    return { body: stripped, warnings, problems: [] };
   }
-  const secret = withMergedStringData(bare);
+  const secret = withMergedStringData(stripped);
   return { ...secret, warnings: [...warnings, ...secret.warnings] };
 }
 
@@ -122,13 +122,13 @@ function isZeroValue(value: Json): boolean {
 }
 
 /** A copy without the member at `path`, which exists. */
-function without(body: JsonObject, path: readonly string[]): JsonObject {
-  const [key = "", ...rest] = path;
-  if (rest.length === 0) {
+function withoutPath(body: JsonObject, path: readonly string[]): JsonObject {
+  const [key = "", ...remainder] = path;
+  if (remainder.length === 0) {
     return Object.fromEntries(Object.entries(body).filter(([name]) => name !== key));
   }
   const child = body[key];
-  return isJsonObject(child) ? { ...body, [key]: without(child, rest) } : body;
+  return isJsonObject(child) ? { ...body, [key]: withoutPath(child, remainder) } : body;
 }
 
 /** A label or annotation to strip. */
@@ -162,12 +162,12 @@ function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
     prefix: CONTROL_PREFIXES.content,
     why: "is reserved for Lockstep",
   }));
-  const byPrefix = [...PREFIXES, ...inTemplates].flatMap(({ field, prefix, why }) =>
+  const byPrefix = [...STRIPPED_PREFIXES, ...inTemplates].flatMap(({ field, prefix, why }) =>
     Object.keys(objectAt(body, ...field) ?? {})
       .filter((key) => key.startsWith(prefix))
       .map((key): StrippedKey => ({ field, key, why })),
   );
-  const liveOnly = LIVE_ONLY.filter(
+  const liveOnly = LIVE_ONLY_KEYS.filter(
     ([field, key]) => valueAt(body, "metadata", field, key) !== undefined,
   ).map(
     ([field, key]): StrippedKey => ({
@@ -184,13 +184,18 @@ function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
  * field.
  */
 function withoutKeys(body: JsonObject, strippedKeys: readonly StrippedKey[]): JsonObject {
-  const bare = strippedKeys.reduce((rest, { field, key }) => without(rest, [...field, key]), body);
-  return strippedKeys.reduce((rest, { field }) => withoutEmpty(rest, field), bare);
+  const stripped = strippedKeys.reduce(
+    (remainder, { field, key }) => withoutPath(remainder, [...field, key]),
+    body,
+  );
+  return strippedKeys.reduce((remainder, { field }) => withoutEmpty(remainder, field), stripped);
 }
 
 function withoutEmpty(body: JsonObject, path: readonly string[]): JsonObject {
-  const left = objectAt(body, ...path);
-  return left !== undefined && Object.keys(left).length === 0 ? without(body, path) : body;
+  const remainingMap = objectAt(body, ...path);
+  return remainingMap !== undefined && Object.keys(remainingMap).length === 0
+    ? withoutPath(body, path)
+    : body;
 }
 
 function isSecret(body: JsonObject): boolean {
@@ -203,36 +208,36 @@ function isSecret(body: JsonObject): boolean {
  * @see https://kubernetes.io/docs/concepts/configuration/secret/#restriction-names-data
  */
 function withMergedStringData(secret: JsonObject): StrippedManifest {
-  const written = secret["stringData"] ?? {};
+  const stringData = secret["stringData"] ?? {};
   const data = secret["data"] ?? {};
-  const bare = without(secret, ["stringData"]);
-  const wrong = [
-    ...(isJsonObject(data) ? [] : [notMap("data")]),
-    ...(isJsonObject(written) ? [] : [notMap("stringData")]),
+  const stripped = withoutPath(secret, ["stringData"]);
+  const typeErrors = [
+    ...(isJsonObject(data) ? [] : [notAMapError("data")]),
+    ...(isJsonObject(stringData) ? [] : [notAMapError("stringData")]),
   ];
-  if (!isJsonObject(data) || !isJsonObject(written)) {
-    return { body: bare, warnings: [], problems: wrong };
+  if (!isJsonObject(data) || !isJsonObject(stringData)) {
+    return { body: stripped, warnings: [], problems: typeErrors };
   }
-  const problems = Object.entries(written)
+  const problems = Object.entries(stringData)
     .filter(([, value]) => value !== null && typeof value !== "string")
     .map(([key]) => ({
       path: ["stringData", key],
       what: `${pathText(["stringData", key])} is not a string`,
       expected: "quotes around the value",
     }));
-  const warnings = Object.keys(written)
+  const warnings = Object.keys(stringData)
     .filter((key) => Object.hasOwn(data, key))
     .map((key) => ({
       path: ["stringData", key],
       what: `key ${quoted(key)} is in data and in stringData: stringData wins`,
     }));
   const encoded = Object.fromEntries(
-    Object.entries(written).map(([key, value]) => [key, base64Of(textOf(value))]),
+    Object.entries(stringData).map(([key, value]) => [key, base64Of(textOf(value))]),
   );
-  return { body: { ...bare, data: { ...data, ...encoded } }, warnings, problems };
+  return { body: { ...stripped, data: { ...data, ...encoded } }, warnings, problems };
 }
 
-function notMap(field: string): PathProblem {
+function notAMapError(field: string): PathProblem {
   return { path: [field], what: `${field} is not a map`, expected: "a map of strings" };
 }
 
@@ -304,9 +309,9 @@ export function findIneffectiveKeys(body: JsonObject): readonly PathWarning[] {
 }
 
 function adviceFor(key: string, { keys }: KeyLocation): string {
-  const right = LOCATIONS.find((each) => each.keys.includes(key));
-  if (right !== undefined) return `; it is expected as ${right.name}`;
+  const validLocation = LOCATIONS.find((each) => each.keys.includes(key));
+  if (validLocation !== undefined) return `; it is expected as ${validLocation.name}`;
   const names = keys.map((each) => each.slice(PREFIX.length));
-  const near = suggestKey(key.slice(PREFIX.length), names);
-  return near === undefined ? "" : `; did you mean ${PREFIX}${near}?`;
+  const suggestion = suggestKey(key.slice(PREFIX.length), names);
+  return suggestion === undefined ? "" : `; did you mean ${PREFIX}${suggestion}?`;
 }

@@ -13,7 +13,7 @@ import {
 import { idOf } from "../../model/object/live-object.ts";
 import { groupOf } from "../../model/object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
-import { eventsOf, findExclusion } from "../hook-annotations.ts";
+import { hookEventsOf, explainExcludedHook } from "../hook-annotations.ts";
 import { findSubstituted, substitute, type Variables } from "../inputs/variables/substitution.ts";
 import {
   formatLocation,
@@ -42,7 +42,7 @@ interface ParseContext {
   readonly positionOf: (steps: readonly Step[]) => TextPosition;
 }
 
-const NOTHING: ParsedObjects = { manifests: [], warnings: [], problems: [] };
+const NO_OBJECTS: ParsedObjects = { manifests: [], warnings: [], problems: [] };
 
 /** Whether a document is meant to be a Kubernetes object. Only those are validated. */
 export function isObjectLike(value: Json): value is JsonObject {
@@ -71,7 +71,7 @@ export function parseObject(written: JsonObject, parent: ParseContext): ParsedOb
   if (typos.size === 0) return parseCorrected(value, context);
   const parsed = parseCorrected(value, {
     ...context,
-    positionOf: (steps) => context.positionOf(toWrittenPath(steps, typos)),
+    positionOf: (steps) => context.positionOf(toMisspeltPath(steps, typos)),
   });
   const problems = [...typos].map(([correct, typo]) => ({
     where: whereOf(context, [typo]),
@@ -94,12 +94,12 @@ export function describeObject(value: Json): string {
 }
 
 /** Maps a path back to the misspelt key that is in the file. */
-function toWrittenPath(
+function toMisspeltPath(
   steps: readonly Step[],
   typos: ReadonlyMap<string, string>,
 ): readonly Step[] {
-  const [first, ...rest] = steps;
-  return first === undefined ? steps : [typos.get(String(first)) ?? first, ...rest];
+  const [first, ...remainingSteps] = steps;
+  return first === undefined ? steps : [typos.get(String(first)) ?? first, ...remainingSteps];
 }
 
 function parseCorrected(value: JsonObject, context: ParseContext): ParsedObjects {
@@ -140,7 +140,7 @@ function itemContext(context: ParseContext, index: number): ParseContext {
 }
 
 function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObjects {
-  if (context.variables === undefined || findExclusion(written) !== undefined) {
+  if (context.variables === undefined || explainExcludedHook(written) !== undefined) {
     return parseSingle(written, context);
   }
   const { value, errors, warnings, isChanged, usesSecret } = substitute(written, context.variables);
@@ -148,7 +148,7 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
     where: whereOf(context, path),
     ...error,
   }));
-  if (problems.length > 0) return { ...NOTHING, problems };
+  if (problems.length > 0) return { ...NO_OBJECTS, problems };
   const parsed = parseSingle(value, context);
   if (!isChanged) return parsed;
   const rendering = {
@@ -156,36 +156,42 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
     isSensitive: usesSecret,
     substituted: findSubstituted(written, value),
   };
-  const located = warnings.map(({ path, what }) => ({ where: whereOf(context, path), what }));
+  const locatedWarnings = warnings.map(({ path, what }) => ({
+    where: whereOf(context, path),
+    what,
+  }));
   return {
     ...parsed,
     manifests: parsed.manifests.map((each) => ({ ...each, rendering })),
-    warnings: [...parsed.warnings, ...located],
+    warnings: [...parsed.warnings, ...locatedWarnings],
   };
 }
 
 function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
-  const exclusion = findExclusion(value);
+  const exclusion = explainExcludedHook(value);
   if (exclusion !== undefined) {
     // A test Pod's random name would change the stored status on every render.
     const where = context.isBuilt === true ? context.file : whereOf(context, []);
-    return { ...NOTHING, warnings: [{ where, what: exclusion }] };
+    return { ...NO_OBJECTS, warnings: [{ where, what: exclusion }] };
   }
-  if (isLocal(value)) {
+  if (isLocalConfig(value)) {
     const what = "skipped an object annotated with config.kubernetes.io/local-config";
-    return { ...NOTHING, warnings: [{ where: whereOf(context, []), what }] };
+    return { ...NO_OBJECTS, warnings: [{ where: whereOf(context, []), what }] };
   }
-  const encrypted = findCiphertext(value);
-  if (encrypted !== undefined) {
-    const what = `${pathText(encrypted)} is encrypted with SOPS`;
+  const ciphertextPath = findCiphertext(value);
+  if (ciphertextPath !== undefined) {
+    const what = `${pathText(ciphertextPath)} is encrypted with SOPS`;
     const expected = "a complete SOPS file, and its key in the stack's decryption.ageKeyFile";
-    return { ...NOTHING, problems: [{ where: whereOf(context, encrypted), what, expected }] };
+    return {
+      ...NO_OBJECTS,
+      problems: [{ where: whereOf(context, ciphertextPath), what, expected }],
+    };
   }
   const stripped = stripManifest(value);
   const problems = [...findIdentityProblems(value), ...stripped.problems].map(
     ({ path, what, expected }) => ({ where: whereOf(context, path), what, expected }),
   );
-  if (problems.length > 0) return { ...NOTHING, problems };
+  if (problems.length > 0) return { ...NO_OBJECTS, problems };
   const apiVersion = textAt(value, "apiVersion") ?? "";
   const name = textAt(value, "metadata", "name") ?? textAt(value, "metadata", "generateName") ?? "";
   const id = { ...idOf(value), name };
@@ -197,14 +203,14 @@ function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
 }
 
 /** @see https://github.com/kubernetes-sigs/kustomize/blob/master/cmd/config/docs/api-conventions/functions-spec.md */
-function isLocal(value: JsonObject): boolean {
+function isLocalConfig(value: JsonObject): boolean {
   const mark = valueAt(value, "metadata", "annotations", "config.kubernetes.io/local-config");
   return mark === "true";
 }
 
 function listError(context: ParseContext, path: readonly Step[], what: string): ParsedObjects {
   const expected = "a list of Kubernetes objects";
-  return { ...NOTHING, problems: [{ where: whereOf(context, path), what, expected }] };
+  return { ...NO_OBJECTS, problems: [{ where: whereOf(context, path), what, expected }] };
 }
 
 function whereOf(context: ParseContext, path: readonly Step[]): string {
@@ -246,7 +252,7 @@ function correctKeys(value: JsonObject): CorrectedObject {
   if (typos.size === 0) return { value, typos };
   const correctKeyByTypo = new Map([...typos].map(([correct, typo]) => [typo, correct]));
   const corrected = Object.entries(value).map(
-    ([key, own]) => [correctKeyByTypo.get(key) ?? key, own] as const,
+    ([key, member]) => [correctKeyByTypo.get(key) ?? key, member] as const,
   );
   return { value: Object.fromEntries(corrected), typos };
 }
@@ -272,38 +278,38 @@ function normalizeKey(key: string): string {
   return key.toLowerCase().replace(/[_-]/g, "");
 }
 
-interface Field {
+interface IdentityField {
   readonly path: readonly string[];
   readonly isRequired: boolean;
   readonly isWellFormed: (text: string) => boolean;
-  readonly form: string;
+  readonly expectedFormat: string;
 }
 
-const FIELDS: readonly Field[] = [
+const IDENTITY_FIELDS: readonly IdentityField[] = [
   {
     path: ["apiVersion"],
     isRequired: true,
     isWellFormed: (text) =>
       /^(?:[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?\/)?[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/.test(text),
-    form: "an API version such as `v1` or `apps/v1`",
+    expectedFormat: "an API version such as `v1` or `apps/v1`",
   },
   {
     path: ["kind"],
     isRequired: true,
     isWellFormed: (text) => /^[A-Za-z][A-Za-z0-9-]{0,62}$/.test(text),
-    form: "a kind such as `Deployment`",
+    expectedFormat: "a kind such as `Deployment`",
   },
   {
     path: ["metadata", "name"],
     isRequired: true,
     isWellFormed: isPathSegment,
-    form: "a name such as `web-settings`",
+    expectedFormat: "a name such as `web-settings`",
   },
   {
     path: ["metadata", "namespace"],
     isRequired: false,
     isWellFormed: (text) => text === "" || isPathSegment(text),
-    form: "the name of a namespace",
+    expectedFormat: "the name of a namespace",
   },
 ];
 
@@ -318,11 +324,11 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
     return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
   }
   const isGenerated = (metadata["generateName"] ?? "") !== "";
-  const fields = FIELDS.flatMap((field) => fieldProblems(field, body));
+  const fields = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, body));
   if (!isGenerated) return fields;
-  if (eventsOf(body).length > 0) {
+  if (hookEventsOf(body).length > 0) {
     const name = metadata["name"] ?? metadata["generateName"] ?? null;
-    return FIELDS.flatMap((field) =>
+    return IDENTITY_FIELDS.flatMap((field) =>
       fieldProblems(field, { ...body, metadata: { ...metadata, name } }),
     );
   }
@@ -337,8 +343,8 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
   ];
 }
 
-function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
-  const { path, form } = field;
+function fieldProblems(field: IdentityField, body: JsonObject): readonly PathProblem[] {
+  const { path, expectedFormat } = field;
   const value = valueAt(body, ...path) ?? null;
   if (value === null) {
     if (!field.isRequired) return [];
@@ -346,15 +352,17 @@ function fieldProblems(field: Field, body: JsonObject): readonly PathProblem[] {
       {
         path,
         what: `${pathText(path)} is missing`,
-        expected: `${form}; if this file is not a manifest, list it in .lockstepignore`,
+        expected: `${expectedFormat}; if this file is not a manifest, list it in .lockstepignore`,
       },
     ];
   }
   if (typeof value === "string" && field.isWellFormed(value)) return [];
-  return [{ path, what: `${pathText(path)} ${describeInvalid(value, field)}`, expected: form }];
+  return [
+    { path, what: `${pathText(path)} ${describeInvalid(value, field)}`, expected: expectedFormat },
+  ];
 }
 
-function describeInvalid(value: Json, field: Field): string {
+function describeInvalid(value: Json, field: IdentityField): string {
   if (typeof value !== "string") return "is not a string: put it in quotes";
   if (value === "") return "is empty";
   const [character] = FORBIDDEN_IN_NAME.exec(value) ?? [];

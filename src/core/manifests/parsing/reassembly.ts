@@ -5,7 +5,7 @@ import {
   type AssembledManifests,
   type AssembleOptions,
   assembleManifests,
-  scopeWithin,
+  combineScopes,
 } from "./assembly.ts";
 
 /** The objects of the files that differ between two revisions. */
@@ -24,10 +24,14 @@ export function reassemble(
   edit: Edit,
   options: AssembleOptions,
 ): AssembledManifests | undefined {
-  const scopeOf = scopeWithin(base.definedScopes, options.scopeOf);
-  const before = assembleAlone(edit.before, { ...options, scopeOf });
-  const after = before && assembleAlone(edit.after, { ...options, scopeOf });
-  if (before === undefined || after === undefined || outlineOf(before) !== outlineOf(after)) {
+  const scopeOf = combineScopes(base.definedScopes, options.scopeOf);
+  const before = assembleInIsolation(edit.before, { ...options, scopeOf });
+  const after = before && assembleInIsolation(edit.after, { ...options, scopeOf });
+  if (
+    before === undefined ||
+    after === undefined ||
+    structureKeyOf(before) !== structureKeyOf(after)
+  ) {
     return undefined;
   }
   const manifests = base.manifests.slice();
@@ -42,7 +46,7 @@ export function reassemble(
  * Assembles manifests in isolation, or returns `undefined` if that is unsafe: a CRD sets the scope
  * of other objects, and a hook's generated name depends on all other names.
  */
-function assembleAlone(
+function assembleInIsolation(
   written: readonly ParsedManifest[],
   options: AssembleOptions,
 ): AssembledManifests | undefined {
@@ -53,7 +57,7 @@ function assembleAlone(
     : undefined;
 }
 
-function outlineOf({ manifests, warnings, skipped }: AssembledManifests): string {
+function structureKeyOf({ manifests, warnings, skipped }: AssembledManifests): string {
   return JSON.stringify([manifests.map(({ id, hook }) => [id, hook]), warnings, [...skipped]]);
 }
 
@@ -64,10 +68,10 @@ export function reuseUnchanged(
   base: AssembledManifests,
   next: AssembledManifests,
 ): AssembledManifests {
-  const known = new Map(base.manifests.map((each) => [objectKey(each.id), each]));
+  const baseByKey = new Map(base.manifests.map((each) => [objectKey(each.id), each]));
   return {
     ...next,
-    manifests: next.manifests.map((each) => reuseManifest(known.get(objectKey(each.id)), each)),
+    manifests: next.manifests.map((each) => reuseManifest(baseByKey.get(objectKey(each.id)), each)),
     skipped: isJsonEqual([...base.skipped], [...next.skipped]) ? base.skipped : next.skipped,
   };
 }
@@ -87,9 +91,9 @@ export function indexOfKey(manifests: readonly Manifest[], key: string): number 
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     const id = manifests[middle]?.id;
-    const found = id === undefined ? "" : objectKey(id);
-    if (found === key) return middle;
-    if (found < key) low = middle + 1;
+    const middleKey = id === undefined ? "" : objectKey(id);
+    if (middleKey === key) return middle;
+    if (middleKey < key) low = middle + 1;
     else high = middle;
   }
   return -1;

@@ -14,7 +14,7 @@ const DOCUMENT_LENGTH_MAX = 256 * 1024;
 const DEPTH_MAX = 64;
 
 /** White space other than space and line feed, control characters, directives and document markers. */
-const UNUSUAL = /[^\S \n]|[^\P{Cc}\n]|^(?:%|---|\.\.\.)/mu;
+const UNSUPPORTED_TEXT = /[^\S \n]|[^\P{Cc}\n]|^(?:%|---|\.\.\.)/mu;
 const KEY = /^([\w./][\w./-]{0,511}|"[^"\\]{0,512}"|'[^']{0,512}'):(?: +|$)/;
 const DASH = /^-(?: +|$)/;
 const QUOTED = /^(?:"(?:[^"\\]|\\["\\nrt])*"|'(?:[^']|'')*')/;
@@ -32,15 +32,15 @@ export function* parseManifestYaml(text: string): Generator<YamlDocument> {
   let linesBefore = 0;
   while (start < text.length) {
     const end = marker.exec(text)?.index ?? text.length;
-    const read = readDocument(text.slice(start, end), linesBefore);
-    if (read === undefined) {
+    const result = readDocument(text.slice(start, end), linesBefore);
+    if (result === undefined) {
       // The padding keeps the line numbers.
       yield* parseYaml("\n".repeat(Math.max(linesBefore - 1, 0)) + text.slice(markerStart));
       return;
     }
-    if (read.document !== undefined) yield read.document;
+    if (result.document !== undefined) yield result.document;
     if (end === text.length) return;
-    linesBefore += read.lineCount;
+    linesBefore += result.lineCount;
     markerStart = end;
     start = marker.lastIndex;
   }
@@ -50,7 +50,7 @@ function readDocument(
   text: string,
   linesBefore: number,
 ): { readonly document?: YamlDocument; readonly lineCount: number } | undefined {
-  if (text.length > DOCUMENT_LENGTH_MAX || UNUSUAL.test(text)) return undefined;
+  if (text.length > DOCUMENT_LENGTH_MAX || UNSUPPORTED_TEXT.test(text)) return undefined;
   const lines = text.split("\n");
   const lineCount = lines.length;
   const first = lines.findIndex((line) => indentOf(line) >= 0);
@@ -65,10 +65,10 @@ function readDocument(
     throw error;
   }
   const start = { line: first + 1, column: 1 };
-  let full: YamlDocument | undefined;
+  let fullyParsed: YamlDocument | undefined;
   function positionOf(steps: readonly Step[]): TextPosition {
-    if (steps.length > 0 && full === undefined) [full] = parseYaml(text);
-    const { line, column } = full?.positionOf(steps) ?? start;
+    if (steps.length > 0 && fullyParsed === undefined) [fullyParsed] = parseYaml(text);
+    const { line, column } = fullyParsed?.positionOf(steps) ?? start;
     return { line: line + linesBefore, column };
   }
   return { document: { value, isBroken: false, problems: [], positionOf }, lineCount };
@@ -166,9 +166,9 @@ class BlockReader {
     const lines: string[] = [];
     for (; this.#index < this.#lines.length; this.#index += 1) {
       const line = this.#line;
-      const own = line.search(/[^ ]/);
-      if (own >= 0 && own < indent) break;
-      if (own < 0 && line.length > indent) throw UNSUPPORTED;
+      const lineIndent = line.search(/[^ ]/);
+      if (lineIndent >= 0 && lineIndent < indent) break;
+      if (lineIndent < 0 && line.length > indent) throw UNSUPPORTED;
       lines.push(line.slice(indent));
     }
     while (lines.at(-1) === "") lines.pop();
@@ -187,13 +187,13 @@ class Members {
 
   /** Adds the key at the start of the text, and returns the text after it. */
   readKey(text: string): string {
-    const [all, written] = KEY.exec(text) ?? [];
-    if (all === undefined || written === undefined) throw UNSUPPORTED;
-    const key = /^["']/.test(written) ? written.slice(1, -1) : keyText(parseScalar(written));
+    const [matchedText, token] = KEY.exec(text) ?? [];
+    if (matchedText === undefined || token === undefined) throw UNSUPPORTED;
+    const key = /^["']/.test(token) ? token.slice(1, -1) : keyText(parseScalar(token));
     if (key === undefined || this.#keys.has(key)) throw UNSUPPORTED;
     this.#json += `${this.#keys.size === 0 ? "" : ","}${JSON.stringify(key)}:`;
     this.#keys.add(key);
-    return text.slice(all.length);
+    return text.slice(matchedText.length);
   }
 
   addValue(json: string): void {
@@ -204,13 +204,13 @@ class Members {
 /** Reads a quoted scalar, a word, or a collection in brackets that close on the same line. */
 function readFlow(text: string, depth: number): [json: string, rest: string] {
   if (text.startsWith("{") || text.startsWith("[")) return readBrackets(text, depth + 1);
-  const written = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];
-  if (written === undefined) throw UNSUPPORTED;
-  const rest = text.slice(written.length);
-  if (written.startsWith("'")) {
-    return [JSON.stringify(written.slice(1, -1).replaceAll("''", "'")), rest];
+  const token = (QUOTED.exec(text) ?? PLAIN_IN_FLOW.exec(text))?.[0];
+  if (token === undefined) throw UNSUPPORTED;
+  const rest = text.slice(token.length);
+  if (token.startsWith("'")) {
+    return [JSON.stringify(token.slice(1, -1).replaceAll("''", "'")), rest];
   }
-  return [written.startsWith('"') ? written : plainJson(written), rest];
+  return [token.startsWith('"') ? token : plainJson(token), rest];
 }
 
 function readBrackets(text: string, depth: number): [json: string, rest: string] {

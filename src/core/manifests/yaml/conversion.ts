@@ -49,7 +49,7 @@ interface Path {
 }
 
 /** An anchor's value, which is `undefined` while its node is still being read. */
-interface Anchored {
+interface AnchorEntry {
   readonly value: Json | undefined;
   readonly size: number;
   readonly length: number;
@@ -57,12 +57,12 @@ interface Anchored {
 
 interface WalkState {
   readonly problems: ContentProblem[];
-  readonly anchors: Map<string, Anchored>;
+  readonly anchors: Map<string, AnchorEntry>;
   values: number;
   aliases: number;
   aliasedValues: number;
   length: number;
-  aliasedLengthLeft: number;
+  remainingAliasedLength: number;
   hasTooManyAliases: boolean;
 }
 
@@ -87,7 +87,7 @@ export function convertYaml(
     aliases: 0,
     aliasedValues: 0,
     length: 0,
-    aliasedLengthLeft: aliasedLengthMax,
+    remainingAliasedLength: aliasedLengthMax,
     hasTooManyAliases: false,
   };
   return { value: valueOf(root, undefined, walk), problems: walk.problems };
@@ -101,7 +101,7 @@ function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
   if (node.anchor !== undefined) {
     walk.anchors.set(node.anchor, { value: undefined, size: 0, length: 0 });
   }
-  const value = ownValue(node, path, walk);
+  const value = convertNode(node, path, walk);
   if (typeof value === "string") walk.length += value.length;
   if (node.anchor !== undefined) {
     walk.anchors.set(node.anchor, {
@@ -113,7 +113,11 @@ function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
   return value;
 }
 
-function ownValue(node: YAMLMap | YAMLSeq | Scalar, path: Path | undefined, walk: WalkState): Json {
+function convertNode(
+  node: YAMLMap | YAMLSeq | Scalar,
+  path: Path | undefined,
+  walk: WalkState,
+): Json {
   if (isScalar(node)) return jsonOf(parseTaggedScalar(node), { node, path, walk });
   const kind = isMap(node) ? "map" : "seq";
   if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
@@ -130,11 +134,11 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json
   walk.values += size;
   walk.aliasedValues += size;
   walk.length += length;
-  walk.aliasedLengthLeft -= length;
+  walk.remainingAliasedLength -= length;
   if (
     walk.aliases > ALIASES_MAX ||
     walk.aliasedValues > ALIASED_VALUES_MAX ||
-    walk.aliasedLengthLeft < 0
+    walk.remainingAliasedLength < 0
   ) {
     reportTooManyAliases(alias, walk);
     return null;
@@ -158,12 +162,14 @@ function reportTooManyAliases(alias: Alias, walk: WalkState): void {
 
 function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonObject {
   const members = new Map<string, Json>();
-  const merged = new Set<string>();
+  const mergedKeys = new Set<string>();
   for (const { key, value } of map.items) {
     if (isMergeKey(key)) {
-      const at = { node: key, path, walk };
-      const candidates = readMergedMaps(value, at);
-      if (candidates.some((candidate) => Object.keys(candidate).some((name) => merged.has(name)))) {
+      const nodeContext = { node: key, path, walk };
+      const candidates = readMergedMaps(value, nodeContext);
+      if (
+        candidates.some((candidate) => Object.keys(candidate).some((name) => mergedKeys.has(name)))
+      ) {
         const what = "two merge keys set the same key";
         report(
           walk,
@@ -171,13 +177,14 @@ function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonOb
           withPathPrefix(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
         );
       }
-      for (const candidate of candidates) addMerged(candidate, { members, merged }, at);
+      for (const candidate of candidates)
+        addMerged(candidate, { members, merged: mergedKeys }, nodeContext);
       continue;
     }
     const name = keyOf(key, path, walk);
     const member = valueOf(value, { parent: path, step: name ?? "?" }, walk);
     if (name === undefined) continue;
-    if (members.has(name) && !merged.delete(name)) {
+    if (members.has(name) && !mergedKeys.delete(name)) {
       const isHarmless = isJsonEqual(members.get(name), member);
       report(walk, key, { ...duplicateKeyError(name, path), isHarmless });
     }
@@ -202,15 +209,15 @@ function isMergeKey(key: unknown): key is Scalar {
 }
 
 /** The maps that a merge key names, highest precedence first. */
-function readMergedMaps(value: unknown, at: NodeContext): readonly JsonObject[] {
-  const step = { parent: at.path, step: "<<" };
-  const known = at.walk.problems.length;
-  const named = valueOf(value, step, at.walk);
-  const candidates = isJsonList(named) && !isAlias(value) ? named : [named];
+function readMergedMaps(value: unknown, nodeContext: NodeContext): readonly JsonObject[] {
+  const step = { parent: nodeContext.path, step: "<<" };
+  const errorCountBefore = nodeContext.walk.problems.length;
+  const mergeValue = valueOf(value, step, nodeContext.walk);
+  const candidates = isJsonList(mergeValue) && !isAlias(value) ? mergeValue : [mergeValue];
   const maps = candidates.filter((map) => isJsonObject(map));
-  if (maps.length < candidates.length && at.walk.problems.length === known) {
-    report(at.walk, at.node, {
-      what: `${pathPrefix(at.path)}the value of the merge key is not a map`,
+  if (maps.length < candidates.length && nodeContext.walk.problems.length === errorCountBefore) {
+    report(nodeContext.walk, nodeContext.node, {
+      what: `${pathPrefix(nodeContext.path)}the value of the merge key is not a map`,
       expected: "a map, or a list of maps",
     });
   }
@@ -219,20 +226,20 @@ function readMergedMaps(value: unknown, at: NodeContext): readonly JsonObject[] 
 
 function addMerged(
   map: JsonObject,
-  into: { readonly members: Map<string, Json>; readonly merged: Set<string> },
-  at: NodeContext,
+  target: { readonly members: Map<string, Json>; readonly merged: Set<string> },
+  nodeContext: NodeContext,
 ): void {
   for (const [key, value] of Object.entries(map)) {
-    if (into.merged.has(key)) continue;
-    if (into.members.has(key)) {
-      report(at.walk, at.node, {
-        what: `${pathPrefix(at.path)}the merge key comes after ${shownKey(key, at.path)}, so kubectl would overwrite it`,
+    if (target.merged.has(key)) continue;
+    if (target.members.has(key)) {
+      report(nodeContext.walk, nodeContext.node, {
+        what: `${pathPrefix(nodeContext.path)}the merge key comes after ${describeKey(key, nodeContext.path)}, so kubectl would overwrite it`,
         expected: "the merge key first, so that explicit keys take precedence",
       });
       continue;
     }
-    into.members.set(key, value);
-    into.merged.add(key);
+    target.members.set(key, value);
+    target.merged.add(key);
   }
 }
 
@@ -267,11 +274,11 @@ function unusableKey(scalar: PlainScalar, path: Path | undefined): YamlIssue {
   return withPathPrefix(path, { what: `a key that is ${kind}`, expected: "quotes around the key" });
 }
 
-function jsonOf(scalar: PlainScalar, at: NodeContext): Json {
+function jsonOf(scalar: PlainScalar, nodeContext: NodeContext): Json {
   if (scalar.kind === "null") return null;
   if (scalar.kind !== "refused") return scalar.value;
-  if (scalar.rounded !== undefined && isSchemaBound(at.path)) return scalar.rounded;
-  report(at.walk, at.node, withPathPrefix(at.path, scalar));
+  if (scalar.rounded !== undefined && isSchemaBound(nodeContext.path)) return scalar.rounded;
+  report(nodeContext.walk, nodeContext.node, withPathPrefix(nodeContext.path, scalar));
   return null;
 }
 
@@ -293,14 +300,14 @@ function withPathPrefix(path: Path | undefined, { what, expected }: YamlIssue): 
 
 function duplicateKeyError(key: string, path: Path | undefined): YamlIssue {
   return {
-    what: `${pathPrefix(path)}${shownKey(key, path)} is written twice`,
+    what: `${pathPrefix(path)}${describeKey(key, path)} is written twice`,
     expected: "each key once",
     repeatedKey: key,
   };
 }
 
 /** Names a key for a message, unless it may be part of a secret. */
-function shownKey(key: string, path: Path | undefined): string {
+function describeKey(key: string, path: Path | undefined): string {
   return isInsideDataValue(path) ? "a key" : `key ${quoted(key)}`;
 }
 

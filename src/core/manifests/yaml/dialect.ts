@@ -22,9 +22,9 @@ export function isTolerated(error: YAMLError): boolean {
 }
 
 /** Lexes a text, adjusted so that the parser reads it as kubectl does. Line numbers are kept. */
-export function* lexAsKubectl(written: string): Generator<string | typeof NEXT_JSON_OBJECT, void> {
+export function* lexAsKubectl(rawText: string): Generator<string | typeof NEXT_JSON_OBJECT, void> {
   // Concatenated Windows files have a byte order mark next to `---`.
-  const text = written
+  const text = rawText
     .replaceAll(/\r(?!\n)/g, "\n")
     .replaceAll(/\uFEFF(?:(?<=\n.)(?=---)|(?<=(?:^|\n)--- *\r?\n.))/g, "");
   const lexemes = unescapeApostrophes(createLexer().lex(text));
@@ -47,11 +47,11 @@ function createLexer(): Lexer {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- private members have no declared type
   const internals = lexer as unknown as LexerInternals;
   for (const name of ["parseQuotedScalar", "parseFlowCollection"] as const) {
-    const strict = internals[name].bind(lexer);
-    internals[name] = () => withoutIndent(internals, strict());
+    const original = internals[name].bind(lexer);
+    internals[name] = () => withoutIndent(internals, original());
   }
   const pushIndicators = internals.pushIndicators.bind(lexer);
-  internals.pushIndicators = () => unlessLoneDash(internals, pushIndicators());
+  internals.pushIndicators = () => skipLoneDash(internals, pushIndicators());
   return lexer;
 }
 
@@ -66,7 +66,7 @@ function* withoutIndent(
   return state;
 }
 
-function* unlessLoneDash(
+function* skipLoneDash(
   lexer: LexerInternals,
   push: Generator<string, number>,
 ): Generator<string, number> {
@@ -78,11 +78,11 @@ function* unescapeApostrophes(lexemes: Iterable<string>): Generator<string, void
   let previous = "";
   for (const lexeme of lexemes) {
     const isEscaped = previous !== CST.SCALAR && lexeme.startsWith('"') && lexeme.includes("\\'");
-    const plain = isEscaped
+    const unescaped = isEscaped
       ? lexeme.replaceAll(/\\./g, (pair) => (pair === "\\'" ? "'" : pair))
       : lexeme;
-    yield plain;
-    if (plain !== lexeme) yield " ".repeat(lexeme.length - plain.length);
+    yield unescaped;
+    if (unescaped !== lexeme) yield " ".repeat(lexeme.length - unescaped.length);
     previous = lexeme;
   }
 }

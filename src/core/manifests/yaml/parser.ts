@@ -13,7 +13,7 @@ import type { Step } from "../../model/object/json.ts";
 import { convertYaml } from "./conversion.ts";
 import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
 import { locateNode, type TextPosition, type YamlDocument, type YamlProblem } from "./document.ts";
-import { explainPastedLine, findOddSpaces } from "./pasted-text.ts";
+import { explainPastedLine, findUnusualSpaces } from "./pasted-text.ts";
 
 /** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
@@ -60,7 +60,7 @@ export function* parseYaml(
       yield brokenDocument(token);
       return;
     }
-    if (isDeeper(token, DEPTH_MAX)) {
+    if (exceedsDepth(token, DEPTH_MAX)) {
       yield brokenDocument(tooDeep(positionAt(lines, token.offset)));
       return;
     }
@@ -131,27 +131,27 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
   const { lines } = context;
   const start = positionAt(lines, document.contents?.range[0] ?? document.range[0]);
   const errors = document.errors.filter((error) => !isTolerated(error));
-  const [first, ...rest] = syntaxProblems(errors, lines);
+  const [first, ...otherErrors] = syntaxProblems(errors, lines);
   if (first !== undefined) {
     // The parser may notice a bad line only at its end, and blame the key before it.
     for (const line of [first.line, first.line + 1]) {
       const offset = lines.lineStarts[line - 1] ?? context.text.length;
-      const pasted = explainPastedLine(context.text.slice(offset, lines.lineStarts[line]));
-      if (pasted !== undefined) return brokenDocument({ line, column: 1, ...pasted });
+      const pasteError = explainPastedLine(context.text.slice(offset, lines.lineStarts[line]));
+      if (pasteError !== undefined) return brokenDocument({ line, column: 1, ...pasteError });
     }
-    const opening = findOpening(document, errors[0]?.pos[0] ?? 0);
-    if (opening === undefined) return brokenDocument(first, ...rest);
+    const opening = findOpeningDelimiter(document, errors[0]?.pos[0] ?? 0);
+    if (opening === undefined) return brokenDocument(first, ...otherErrors);
     const { line } = positionAt(lines, opening);
     const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
     return brokenDocument({ ...first, expected });
   }
   const { value, problems } = convertYaml(document.contents, context.aliasedLengthMax);
-  const isMarked = !context.needsMarker || document.directives.docStart === true;
-  if (!isMarked && value !== null) return brokenDocument(droppedDocument(start));
+  const hasRequiredMarker = !context.needsMarker || document.directives.docStart === true;
+  if (!hasRequiredMarker && value !== null) return brokenDocument(droppedDocument(start));
   return {
     value,
     isBroken: false,
-    problems: [...problems, ...findOddSpaces(context.text, document)].map(
+    problems: [...problems, ...findUnusualSpaces(context.text, document)].map(
       ({ offset, ...problem }) => ({ ...positionAt(lines, offset), ...problem }),
     ),
     positionOf: (steps: readonly Step[]) =>
@@ -163,7 +163,7 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
  * The offset at which the innermost quotes or brackets around `offset` open. The parser reports an
  * unclosed one only at a later position.
  */
-function findOpening(document: Document.Parsed, offset: number): number | undefined {
+function findOpeningDelimiter(document: Document.Parsed, offset: number): number | undefined {
   let opening: number | undefined;
   visit(document, {
     Node(_, node) {
@@ -249,7 +249,7 @@ function unsupportedDirective(token: CST.Token, lines: LineCounter): YamlProblem
  * Whether maps and lists nest deeper than `max`. Iterative, so that hostile input cannot overflow
  * the stack.
  */
-function isDeeper(token: CST.Token, max: number): boolean {
+function exceedsDepth(token: CST.Token, max: number): boolean {
   let level: readonly CST.Token[] = [token];
   for (let depth = 0; level.length > 0; depth += 1) {
     if (depth > max) return true;

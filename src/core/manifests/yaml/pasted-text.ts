@@ -5,14 +5,17 @@ import { type Document, Scalar, visit } from "yaml";
 import type { YamlIssue } from "./document.ts";
 
 /** A space other than U+0020, or a zero-width character. */
-const ODD = String.raw`(?! )[\p{Zs}\u200B-\u200D\u2060\uFEFF]`;
-const HAS_ODD_SPACE = new RegExp(ODD, "u");
+const UNUSUAL_SPACE = String.raw`(?! )[\p{Zs}\u200B-\u200D\u2060\uFEFF]`;
+const ANY_UNUSUAL_SPACE = new RegExp(UNUSUAL_SPACE, "u");
 /** Matches an unusual space in the indentation, or next to the colon of a key. */
-const ODD_SPACE = new RegExp(String.raw`^[ -]*(?:[\w./][\w./-]*(?::|(?=.:)))?(${ODD})`, "u");
+const STRUCTURAL_UNUSUAL_SPACE = new RegExp(
+  String.raw`^[ -]*(?:[\w./][\w./-]*(?::|(?=.:)))?(${UNUSUAL_SPACE})`,
+  "u",
+);
 
 const LINES_MAX = 20;
 
-const PATTERNS: readonly (readonly [RegExp, YamlIssue])[] = [
+const MISTAKE_PATTERNS: readonly (readonly [RegExp, YamlIssue])[] = [
   [/^\s*```/, { what: "a Markdown code fence", expected: "the text between the fences only" }],
   [/^\s*\/\//, { what: "a // comment", expected: "# before a comment" }],
   [/^ *\t\s*[^\s#]/, { what: "a tab used for indentation", expected: "spaces" }],
@@ -29,9 +32,9 @@ function asSyntaxError<Issue extends YamlIssue>(issue: Issue): Issue {
 }
 
 function findMistake(line: string): YamlIssue | undefined {
-  const space = ODD_SPACE.exec(line)?.[1];
+  const space = STRUCTURAL_UNUSUAL_SPACE.exec(line)?.[1];
   return space === undefined
-    ? PATTERNS.find(([pattern]) => pattern.test(line))?.[1]
+    ? MISTAKE_PATTERNS.find(([pattern]) => pattern.test(line))?.[1]
     : { what: describeCharacter(space), expected: "an ordinary space" };
 }
 
@@ -49,34 +52,34 @@ function findMistakes(
   document: Document,
   [from, to]: readonly [number, number],
 ): readonly (YamlIssue & { readonly offset: number })[] {
-  const verbatim: (readonly number[])[] = [];
+  const verbatimRanges: (readonly number[])[] = [];
   visit(document, {
     Scalar(_, { type, range }) {
-      if (type !== Scalar.PLAIN && range) verbatim.push(range);
+      if (type !== Scalar.PLAIN && range) verbatimRanges.push(range);
     },
   });
-  const found: (YamlIssue & { readonly offset: number })[] = [];
-  let next = 0;
+  const issues: (YamlIssue & { readonly offset: number })[] = [];
+  let rangeIndex = 0;
   for (const { index, 0: line } of text.slice(from, to).matchAll(/^(?! *\t).+/gm)) {
     const offset = from + index;
-    while ((verbatim[next]?.[1] ?? Infinity) <= offset) next += 1;
-    if ((verbatim[next]?.[0] ?? Infinity) < offset) continue;
+    while ((verbatimRanges[rangeIndex]?.[1] ?? Infinity) <= offset) rangeIndex += 1;
+    if ((verbatimRanges[rangeIndex]?.[0] ?? Infinity) < offset) continue;
     const issue = findMistake(line.replace(/^\uFEFF/, ""));
-    if (issue !== undefined && found.push({ offset, ...issue }) === LINES_MAX) break;
+    if (issue !== undefined && issues.push({ offset, ...issue }) === LINES_MAX) break;
   }
-  return found;
+  return issues;
 }
 
 /**
  * Warns about unusual spaces in a valid document. kubectl reads them as part of a key or value,
  * which is seldom intended.
  */
-export function findOddSpaces(
+export function findUnusualSpaces(
   text: string,
   document: Document.Parsed,
 ): ReturnType<typeof findPastedLines> {
   const [start, end] = document.range;
-  if (!HAS_ODD_SPACE.test(text.slice(start, end))) return [];
+  if (!ANY_UNUSUAL_SPACE.test(text.slice(start, end))) return [];
   return findMistakes(text, document, [start, end]).map((issue) => ({
     ...issue,
     what: `${issue.what} is read as part of a key or value`,

@@ -54,24 +54,26 @@ export function parseScalar(text: string): PlainScalar {
 
 function numberOrText(text: string): PlainScalar {
   // kubectl drops every underscore of a number, but after a leading point only those between digits.
-  const isStrict = text.startsWith(".") && /(?<![0-9])_|_(?![0-9])/.test(text);
-  const bare = isStrict ? text : text.replaceAll("_", "");
-  const integer = integerOf(bare);
+  const keepsUnderscores = text.startsWith(".") && /(?<![0-9])_|_(?![0-9])/.test(text);
+  const withoutUnderscores = keepsUnderscores ? text : text.replaceAll("_", "");
+  const integer = integerOf(withoutUnderscores);
   if (integer !== undefined) return integer;
-  const float = FLOAT.test(bare) ? Number(bare) : Number.NaN;
+  const float = FLOAT.test(withoutUnderscores) ? Number(withoutUnderscores) : Number.NaN;
   if (!Number.isFinite(float)) return { kind: "text", value: text };
   // Treat plain digits as an integer even where kubectl falls back to a float, as for `08` or 30
   // digits.
-  return /^[-+]?[0-9]+$/.test(bare) ? exactInteger(BigInt(bare.replace("+", ""))) : numberOf(float);
+  return /^[-+]?[0-9]+$/.test(withoutUnderscores)
+    ? exactInteger(BigInt(withoutUnderscores.replace("+", "")))
+    : numberOf(float);
 }
 
-function integerOf(bare: string): PlainScalar | undefined {
-  const [, sign, prefixed, oldOctal, decimal] = INTEGER.exec(bare) ?? [];
+function integerOf(withoutUnderscores: string): PlainScalar | undefined {
+  const [, sign, prefixed, oldOctal, decimal] = INTEGER.exec(withoutUnderscores) ?? [];
   if (sign === undefined) return undefined;
   const digits = prefixed ?? decimal ?? `0o${oldOctal ?? "0"}`;
-  const size = BigInt(digits.toLowerCase());
-  if (prefixed !== undefined && size >= UINT64_LIMIT) return undefined;
-  return exactInteger(sign === "-" ? -size : size);
+  const magnitude = BigInt(digits.toLowerCase());
+  if (prefixed !== undefined && magnitude >= UINT64_LIMIT) return undefined;
+  return exactInteger(sign === "-" ? -magnitude : magnitude);
 }
 
 function exactInteger(value: bigint): PlainScalar {

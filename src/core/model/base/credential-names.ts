@@ -12,7 +12,7 @@ const CREDENTIAL_WORD =
  * Words that indicate a credential only at the end of a name, because they have other common
  * meanings.
  */
-const LAST_WORD = /\b(?:keys?|(?:db|pg|smtp)?pass|pw|auth|cookie|connection ?string)$/;
+const CREDENTIAL_LAST_WORD = /\b(?:keys?|(?:db|pg|smtp)?pass|pw|auth|cookie|connection ?string)$/;
 
 const QUALIFIED_KEY =
   /\b(?:api|access|secret|private|license|master|auth|app|ssh|signing|encryption) ?keys?\b/;
@@ -46,8 +46,8 @@ export const CREDENTIAL_HINT = /pass|pw|secret|token|cred|key|dsn|auth|cookie|co
 
 /** The lower-case words of a name in any spelling, joined by spaces. The domain of a label or annotation is left out. */
 function wordsOf(name: string): string {
-  const own = name.slice(name.lastIndexOf("/") + 1).slice(-NAME_LENGTH_MAX);
-  const words = own.match(/[A-Z]{2,}s(?![a-z])|[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+/g) ?? [];
+  const unprefixedName = name.slice(name.lastIndexOf("/") + 1).slice(-NAME_LENGTH_MAX);
+  const words = unprefixedName.match(/[A-Z]{2,}s(?![a-z])|[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+/g) ?? [];
   return words.join(" ").toLowerCase().replace(ENCODING, "");
 }
 
@@ -65,7 +65,9 @@ export function isSettingName(name: string): boolean {
 export function isCredentialName(name: string): boolean {
   if (!CREDENTIAL_HINT.test(name)) return false;
   const words = wordsOf(name);
-  const hasWord = [CREDENTIAL_WORD, LAST_WORD, QUALIFIED_KEY].some((each) => each.test(words));
+  const hasWord = [CREDENTIAL_WORD, CREDENTIAL_LAST_WORD, QUALIFIED_KEY].some((each) =>
+    each.test(words),
+  );
   return hasWord && !isSettingName(name);
 }
 
@@ -90,11 +92,11 @@ const VALUE = /\\"(?:(?!\\").)*(?:\\")?|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|\S+/y;
  *
  * @param prefixPattern Must have the `g` flag.
  */
-export function maskAfter(text: string, lead: RegExp): string {
+export function maskAfter(text: string, prefixPattern: RegExp): string {
   if (!CREDENTIAL_HINT.test(text)) return text;
   let masked = "";
   let end = 0;
-  for (const match of text.matchAll(lead)) {
+  for (const match of text.matchAll(prefixPattern)) {
     const name = match.slice(1).find((group) => group !== undefined) ?? "";
     if (match.index < end || !isCredentialName(name)) continue;
     const start = match.index + match[0].length;

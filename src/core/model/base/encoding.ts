@@ -18,17 +18,17 @@ export function utf8Size(text: string): number {
 export function takeFitting<Item>(
   items: readonly Item[],
   bytesMax: number,
-  textOf: (item: Item) => string = commaText,
+  serialize: (item: Item) => string = toJsonWithComma,
 ): Item[] {
   let sizeBytes = 0;
   const end = items.findIndex((each) => {
-    sizeBytes += utf8Size(textOf(each));
+    sizeBytes += utf8Size(serialize(each));
     return sizeBytes > bytesMax;
   });
   return items.slice(0, end < 0 ? items.length : end);
 }
 
-function commaText(item: unknown): string {
+function toJsonWithComma(item: unknown): string {
   return `${JSON.stringify(item)},`;
 }
 

@@ -53,7 +53,7 @@ const SEPARATOR = /[\s:=_.-]/;
 export function maskCredentials(text: string): string {
   if (!SEPARATOR.test(text)) return text;
   const masked = CREDENTIAL_PATTERNS.reduce(
-    (rest, { shape, left }) => rest.replaceAll(shape, left),
+    (partlyMasked, { shape, left }) => partlyMasked.replaceAll(shape, left),
     text,
   );
   return maskAfter(maskAfter(masked, ASSIGNMENT), PAIR);

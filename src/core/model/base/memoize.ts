@@ -7,8 +7,8 @@ export function memoize<Subject extends object, Rest extends readonly unknown[],
 ): (subject: Subject, ...rest: Rest) => Result {
   const results = new WeakMap<Subject, { readonly rest: Rest; readonly result: Result }>();
   return (subject, ...rest) => {
-    const known = results.get(subject);
-    if (known !== undefined && haveSameItems(known.rest, rest)) return known.result;
+    const cached = results.get(subject);
+    if (cached !== undefined && haveSameItems(cached.rest, rest)) return cached.result;
     const result = compute(subject, ...rest);
     results.set(subject, { rest, result });
     return result;
@@ -26,19 +26,19 @@ export class Memos {
     ...rest: NoInfer<Rest>
   ): Result {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that it wraps
-    const known = this.#memoized.get(compute) as typeof compute | undefined;
-    const memoized = known ?? memoize(compute);
-    if (known === undefined) this.#memoized.set(compute, memoized);
+    const cached = this.#memoized.get(compute) as typeof compute | undefined;
+    const memoized = cached ?? memoize(compute);
+    if (cached === undefined) this.#memoized.set(compute, memoized);
     return memoized(subject, ...rest);
   }
 }
 
 /** A value that is computed at its first use. */
 export function once<Value>(compute: () => Value): () => Value {
-  let known: { readonly value: Value } | undefined;
+  let cached: { readonly value: Value } | undefined;
   return () => {
-    known ??= { value: compute() };
-    return known.value;
+    cached ??= { value: compute() };
+    return cached.value;
   };
 }
 
@@ -57,14 +57,14 @@ export function memoizeLast<Subject extends object, Result>(
  * Caches the results of a pure function for short strings, and clears the cache at `countMax`
  * entries.
  */
-export function memoizeByText<Result extends object>(
+export function memoizeByString<Result extends object>(
   compute: (text: string) => Result,
   { countMax, lengthMax }: { readonly countMax: number; readonly lengthMax: number },
 ): (text: string) => Result {
   const results = new Map<string, Result>();
   return (text) => {
-    const known = results.get(text);
-    if (known !== undefined) return known;
+    const cached = results.get(text);
+    if (cached !== undefined) return cached;
     const result = compute(text);
     if (text.length > lengthMax) return result;
     if (results.size === countMax) results.clear();
@@ -86,26 +86,26 @@ const SLICE_LENGTH = 256;
 export function memoizeScan<Item extends object, Result>(
   scan: (slice: readonly Item[]) => readonly Result[],
 ): (items: readonly Item[]) => readonly Result[] {
-  const scanned = new WeakMap<
+  const scansByFirstItem = new WeakMap<
     Item,
     { readonly items: readonly Item[]; readonly slices: readonly (readonly Result[])[] }
   >();
   return memoize((items: readonly Item[]) => {
     const [first] = items;
     if (first === undefined || items.length <= SLICE_LENGTH) return scan(items);
-    const known = scanned.get(first);
+    const cached = scansByFirstItem.get(first);
     // Drop the cache entry of any item that used to be first, which would keep its old list alive.
-    if (known === undefined) for (const item of items) scanned.delete(item);
+    if (cached === undefined) for (const item of items) scansByFirstItem.delete(item);
     const stale = new Set(
-      findReplaced(known?.items ?? [], items).map((index) => Math.floor(index / SLICE_LENGTH)),
+      findReplaced(cached?.items ?? [], items).map((index) => Math.floor(index / SLICE_LENGTH)),
     );
     const slices = Array.from(
       { length: Math.ceil(items.length / SLICE_LENGTH) },
       (_, at) =>
-        (stale.has(at) ? undefined : known?.slices[at]) ??
+        (stale.has(at) ? undefined : cached?.slices[at]) ??
         scan(items.slice(at * SLICE_LENGTH, (at + 1) * SLICE_LENGTH)),
     );
-    scanned.set(first, { items, slices });
+    scansByFirstItem.set(first, { items, slices });
     return slices.flat();
   });
 }
@@ -114,8 +114,10 @@ export function memoizeScan<Item extends object, Result>(
 export function findReplaced(a: readonly object[], b: readonly object[]): readonly number[] {
   const positions: number[] = [];
   if (a === b) return positions;
-  const shared = Math.min(a.length, b.length);
-  for (let index = 0; index < shared; index += 1) if (a[index] !== b[index]) positions.push(index);
-  for (let index = shared; index < Math.max(a.length, b.length); index += 1) positions.push(index);
+  const commonLength = Math.min(a.length, b.length);
+  for (let index = 0; index < commonLength; index += 1)
+    if (a[index] !== b[index]) positions.push(index);
+  for (let index = commonLength; index < Math.max(a.length, b.length); index += 1)
+    positions.push(index);
   return positions;
 }

@@ -1,8 +1,11 @@
 /** The known key closest to a misspelled one, if at most a third of it differs. */
-export function suggestKey(written: string, known: readonly string[]): string | undefined {
-  if (written.length > 40) return undefined;
-  const ranked = known
-    .map((key) => ({ key, distance: editDistance(written.toLowerCase(), key.toLowerCase()) }))
+export function suggestKey(
+  misspelledKey: string,
+  validKeys: readonly string[],
+): string | undefined {
+  if (misspelledKey.length > 40) return undefined;
+  const ranked = validKeys
+    .map((key) => ({ key, distance: editDistance(misspelledKey.toLowerCase(), key.toLowerCase()) }))
     .toSorted((a, b) => a.distance - b.distance);
   const [best] = ranked;
   return best !== undefined && best.distance <= Math.max(1, best.key.length / 3)

@@ -37,21 +37,21 @@ export function durationText(durationMs: number): string {
 }
 
 /** Matches a commit hash, but not a placeholder such as `working-tree`. */
-const COMMIT_NAME = /^[0-9a-f]+$/;
+const COMMIT_HASH = /^[0-9a-f]+$/;
 
 /** Abbreviates a commit hash. */
 export function shortCommit(commit: string): string {
   if (commit === "") return "no commit";
-  return COMMIT_NAME.test(commit) ? commit.slice(0, 7) : commit;
+  return COMMIT_HASH.test(commit) ? commit.slice(0, 7) : commit;
 }
 
 /** The most characters of user input that a message quotes. */
-const SHOWN_MAX = 100;
+const QUOTED_LENGTH_MAX = 100;
 
 /** Quotes user input for a message, escaping control characters and shortening long text. */
 export function quoted(text: string): string {
-  const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
-  return JSON.stringify(shown).replace(/[\p{Cc}\p{Cf}]/gu, escapeOf);
+  const excerpt = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text;
+  return JSON.stringify(excerpt).replace(/[\p{Cc}\p{Cf}]/gu, escapeOf);
 }
 
 function escapeOf(character: string): string {

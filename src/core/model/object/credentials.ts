@@ -41,7 +41,7 @@ const DEPTH_MAX = 200;
  * @param pointer The value's path in its object, as in `Drift`.
  */
 export function maskValue(pointer: string, value: Json): Json {
-  return maskIn(scopeAt(pointer), value, 0);
+  return maskInScope(scopeAt(pointer), value, 0);
 }
 
 export function holdsCredential(pointer: string, value: Json | undefined): boolean {
@@ -64,14 +64,14 @@ function scopeAt(pointer: string): Scope {
   let pairName: string | undefined;
   for (const segment of pointerSegments(pointer)) {
     const isItem = segment.startsWith("[");
-    if (!isItem) scope = enter(scope, segment, pairName);
+    if (!isItem) scope = scopeOfField(scope, segment, pairName);
     pairName = isItem ? /[[,](?:name|key)="?([^",\]]*)/.exec(segment)?.[1] : undefined;
   }
   return scope;
 }
 
 /** The scope inside a field. `pairName` is the value of its sibling `name` field. */
-function enter(scope: Scope, name: string, pairName: string | undefined): Scope {
+function scopeOfField(scope: Scope, name: string, pairName: string | undefined): Scope {
   if (scope === "selector" || SELECTOR.test(name)) return "selector";
   if (REFERENCE.test(name) || (scope === "reference" && name === "key")) return "reference";
   // A section named `auth` mostly holds settings. Inside a credential, as in a Docker
@@ -84,7 +84,7 @@ function enter(scope: Scope, name: string, pairName: string | undefined): Scope 
   return isCredential ? "credential" : "plain";
 }
 
-function maskIn(scope: Scope, value: Json, depth: number): Json {
+function maskInScope(scope: Scope, value: Json, depth: number): Json {
   if (value === null || typeof value === "boolean") return value;
   if (typeof value !== "object") {
     if (isWithheld(scope) && !isHarmless(String(value))) return WITHHELD;
@@ -93,13 +93,17 @@ function maskIn(scope: Scope, value: Json, depth: number): Json {
   if (depth >= DEPTH_MAX) return "(too deep to show)";
   if (isJsonList(value)) {
     return value.map((item, index) =>
-      maskIn(followsCredentialFlag(value[index - 1], item) ? "credential" : scope, item, depth + 1),
+      maskInScope(
+        followsCredentialFlag(value[index - 1], item) ? "credential" : scope,
+        item,
+        depth + 1,
+      ),
     );
   }
   return Object.fromEntries(
     Object.entries(value).map(([name, member]) => [
       maskCredentials(name),
-      maskIn(scopeOfMember(scope, value, name), member, depth + 1),
+      maskInScope(scopeOfMember(scope, value, name), member, depth + 1),
     ]),
   );
 }
@@ -114,7 +118,7 @@ function scopeOfMember(scope: Scope, object: JsonObject, name: string): Scope {
     return "credential";
   }
   if (isEntryReference(object, name)) return "reference";
-  return enter(scope, name, textAt(object, "name") ?? textAt(object, "key"));
+  return scopeOfField(scope, name, textAt(object, "name") ?? textAt(object, "key"));
 }
 
 /**
@@ -136,7 +140,7 @@ function maskString(text: string, depth: number): string {
   if (!CREDENTIAL_HINT.test(text)) return maskCredentials(text);
   const parsed = /^\s*[[{]/.test(text) ? parseJsonText(text)?.value : undefined;
   if (!isJsonObject(parsed) && !isJsonList(parsed)) return maskLines(maskCredentials(text));
-  const masked = maskIn("plain", parsed, depth + 1);
+  const masked = maskInScope("plain", parsed, depth + 1);
   if (isJsonEqual(masked, parsed)) return text;
   return JSON.stringify(masked, undefined, text.trim().includes("\n") ? 2 : undefined);
 }
@@ -167,19 +171,19 @@ export function maskLines(text: string): string {
   const root: Block = { indent: -1, scope: "plain" };
   const blocks: Block[] = [];
   const isFile = /\n|^requirepass /.test(text);
-  return text.replaceAll(/^([ \t]*(?:- +)?)(\S.*)$/gm, (_, lead: string, line: string) => {
-    while ((blocks.at(-1)?.indent ?? -1) >= lead.length) blocks.pop();
+  return text.replaceAll(/^([ \t]*(?:- +)?)(\S.*)$/gm, (_, indentation: string, line: string) => {
+    while ((blocks.at(-1)?.indent ?? -1) >= indentation.length) blocks.pop();
     const parent = blocks.at(-1) ?? root;
     const [, head = "", name, value = line] = ASSIGNMENT.exec(line) ?? [];
     // Below a credential, what looks like `name=` may be a line of base64.
     if (name === undefined || (parent.scope === "credential" && !/:\s*$/.test(head))) {
-      return lead + maskRest(parent.scope, isFile ? maskDirective(line) : line);
+      return indentation + maskLineRemainder(parent.scope, isFile ? maskDirective(line) : line);
     }
-    const scope = enter(parent.scope, name, parent.pairName);
+    const scope = scopeOfField(parent.scope, name, parent.pairName);
     if (name === "name") parent.pairName = value.trim().replaceAll(/["']/g, "");
-    blocks.push({ indent: lead.length, scope });
+    blocks.push({ indent: indentation.length, scope });
     const opensBlock = /^(?:[|>][+-]?|[[{])\s*$/.test(value);
-    return lead + head + (opensBlock ? value : maskRest(scope, value));
+    return indentation + head + (opensBlock ? value : maskLineRemainder(scope, value));
   });
 }
 
@@ -188,7 +192,7 @@ function maskDirective(line: string): string {
   return isCredentialName(name) && !isHarmless(value) ? head + WITHHELD : line;
 }
 
-function maskRest(scope: Scope, text: string): string {
+function maskLineRemainder(scope: Scope, text: string): string {
   if (isWithheld(scope)) return isHarmless(text) ? text : WITHHELD;
   return maskAfter(text, INLINE).replaceAll(
     XML_ELEMENT,

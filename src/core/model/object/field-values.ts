@@ -26,20 +26,20 @@ export function findFieldValues(body: Json, field: string): FieldValues {
   for (const part of [...dotted.split("."), ...(key === undefined ? [] : [key])]) {
     const isList = part.endsWith("[]");
     const name = isList ? part.slice(0, -2) : part;
-    found = combine(found, (from) =>
+    found = applyStep(found, (from) =>
       isList ? itemsOf(stepInto(from, name)) : stepInto(from, name),
     );
   }
   return found;
 }
 
-function combine(before: FieldValues, step: (from: FieldValue) => FieldValues): FieldValues {
+function applyStep(before: FieldValues, step: (from: FieldValue) => FieldValues): FieldValues {
   const steps = before.values.map(step);
   return {
     values: steps.flatMap(({ values }) => values),
     typeMismatches: [
       ...before.typeMismatches,
-      ...steps.flatMap(({ typeMismatches: misfits }) => misfits),
+      ...steps.flatMap(({ typeMismatches }) => typeMismatches),
     ],
   };
 }
@@ -55,7 +55,7 @@ function stepInto({ path, value }: FieldValue, name: string): FieldValues {
 }
 
 function itemsOf(list: FieldValues): FieldValues {
-  return combine(list, ({ path, value }) => {
+  return applyStep(list, ({ path, value }) => {
     if (!isJsonList(value)) return { values: [], typeMismatches: [{ path, expected: "a list" }] };
     const items = value.map((item, index) => ({ path: `${path}[${index}]`, value: item }));
     return { values: items.filter((item) => item.value !== null), typeMismatches: [] };

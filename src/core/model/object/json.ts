@@ -124,8 +124,8 @@ export function parseJsonText(text: string): { readonly value: Json } | undefine
   if (value === undefined || !isWithinLimits(value, DEPTH_MAX)) return undefined;
   // Detect repeated keys: outside of strings a colon follows each key, but `JSON.parse` keeps a
   // repeated key only once.
-  const keysWritten = text.replaceAll(STRING, "").split(":").length - 1;
-  return keysWritten === countKeys(value) ? { value } : undefined;
+  const sourceKeyCount = text.replaceAll(STRING, "").split(":").length - 1;
+  return sourceKeyCount === countKeys(value) ? { value } : undefined;
 }
 
 function isWithinLimits(value: Json, depthLeft: number): boolean {
@@ -138,6 +138,6 @@ function isWithinLimits(value: Json, depthLeft: number): boolean {
 function countKeys(value: Json): number {
   if (typeof value !== "object" || value === null) return 0;
   const members = Object.values(value);
-  const own = isJsonList(value) ? 0 : members.length;
-  return members.reduce<number>((sum, each) => sum + countKeys(each), own);
+  const ownKeyCount = isJsonList(value) ? 0 : members.length;
+  return members.reduce<number>((sum, each) => sum + countKeys(each), ownKeyCount);
 }

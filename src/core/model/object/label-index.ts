@@ -88,12 +88,12 @@ function candidatesFor<Item>(index: LabelIndex<Item>, selector: Json): readonly 
  * The pairs of `matchLabels`, plus each `In` expression with a single value, which is equivalent.
  */
 function pairsOf(selector: Json): readonly (readonly [string, Json])[] {
-  const written = Object.entries(objectAt(selector, "matchLabels") ?? {});
-  const single = listAt(selector, "matchExpressions").flatMap((expression) => {
-    const [value, ...more] = listAt(expression, "values");
+  const labelPairs = Object.entries(objectAt(selector, "matchLabels") ?? {});
+  const expressionPairs = listAt(selector, "matchExpressions").flatMap((expression) => {
+    const [value, ...otherValues] = listAt(expression, "values");
     const isSingle =
-      textAt(expression, "operator") === "In" && value !== undefined && more.length === 0;
+      textAt(expression, "operator") === "In" && value !== undefined && otherValues.length === 0;
     return isSingle ? [[textAt(expression, "key") ?? "", value] as const] : [];
   });
-  return [...written, ...single];
+  return [...labelPairs, ...expressionPairs];
 }

@@ -10,14 +10,14 @@ export interface ResourceNames {
   readonly isNamespaced: boolean;
 }
 
-const TYPED_ID = /^([A-Za-z][A-Za-z0-9]*)(?:\.([a-z0-9.-]+))?\/(?:([^\s/]+)\/)?([^\s/]+)$/;
+const RESOURCE_ARGUMENT = /^([A-Za-z][A-Za-z0-9]*)(?:\.([a-z0-9.-]+))?\/(?:([^\s/]+)\/)?([^\s/]+)$/;
 
 /**
  * Parses `type[.group]/[namespace/]name`. The id's `kind` is the type as the user wrote it, such as
  * `deploy`.
  */
-export function parseTypedId(text: string): ObjectId | undefined {
-  const found = TYPED_ID.exec(text.trim());
+export function parseResourceArgument(text: string): ObjectId | undefined {
+  const found = RESOURCE_ARGUMENT.exec(text.trim());
   if (found === null) return undefined;
   const [, kind = "", group = "", namespace = "", name = ""] = found;
   return { group, kind, namespace, name };
@@ -28,21 +28,26 @@ export function parseTypedId(text: string): ObjectId | undefined {
  * and the core group over others. Any other tie is an error.
  */
 export function findResource(
-  typed: Pick<ObjectId, "group" | "kind">,
-  served: readonly ResourceNames[],
+  requestedType: Pick<ObjectId, "group" | "kind">,
+  servedResources: readonly ResourceNames[],
 ): Parsed<ResourceNames | undefined> {
-  const name = typed.kind.toLowerCase();
-  const group = typed.group.replace(/^v\d+(?:(?:alpha|beta)\d+)?\./, "");
-  const candidates = served.filter((each) => group === "" || each.group === group);
-  const named = candidates.filter(
+  const name = requestedType.kind.toLowerCase();
+  const group = requestedType.group.replace(/^v\d+(?:(?:alpha|beta)\d+)?\./, "");
+  const candidates = servedResources.filter((each) => group === "" || each.group === group);
+  const fullNameMatches = candidates.filter(
     ({ kind, plural }) => kind.toLowerCase() === name || plural === name,
   );
   const matches =
-    named.length > 0 ? named : candidates.filter(({ shortNames }) => shortNames.includes(name));
+    fullNameMatches.length > 0
+      ? fullNameMatches
+      : candidates.filter(({ shortNames }) => shortNames.includes(name));
   const core = matches.find((each) => each.group === "");
   if (core !== undefined || matches.length <= 1) return { ok: true, value: core ?? matches[0] };
   const expected = `one of ${matches.map(kindKey).toSorted().join(", ")}`;
-  return { ok: false, problems: [{ where: typed.kind, what: "matches several kinds", expected }] };
+  return {
+    ok: false,
+    problems: [{ where: requestedType.kind, what: "matches several kinds", expected }],
+  };
 }
 
 /** Text as a DNS label of at most `length` characters. Empty if it has no letter or digit. */

@@ -55,8 +55,8 @@ export function decidePreflight(input: PreflightInput, context: PlanContext): Pr
   if (write.kind === "revert" || !context.snapshot.rules.isPreflighted) {
     return WITHOUT_DRY_RUN.passed;
   }
-  const known = findPassedDryRun(item, write);
-  if (known !== undefined) return { kind: "passed", nextHistory: known };
+  const lastDryRun = findPassedDryRun(item, write);
+  if (lastDryRun !== undefined) return { kind: "passed", nextHistory: lastDryRun };
   if (input.isRecreatable && isKnownImmutable(item, write)) return WITHOUT_DRY_RUN.later;
   return decideFirstDryRun(input, context);
 }
@@ -72,12 +72,13 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
   // webhook.
   const stacks = findChangeBlockers(item, context);
   if (stacks.value.length + stacks.queries.length > 0) return WITHOUT_DRY_RUN.later;
-  const isPrepared = hasPrerequisites(item, context);
+  const arePrerequisitesApplied = hasPrerequisites(item, context);
   // Its Namespace or CRD is written earlier in this plan, so it cannot be dry-run before its own
   // apply.
-  if (areGatesOpen && !isPrepared) return WITHOUT_DRY_RUN.passed;
-  const isLater = !isPrepared || (!areGatesOpen && isAdmissionChanging(item, context));
-  return isLater ? WITHOUT_DRY_RUN.later : findDryRunOutcome(input, context);
+  if (areGatesOpen && !arePrerequisitesApplied) return WITHOUT_DRY_RUN.passed;
+  const mustDefer =
+    !arePrerequisitesApplied || (!areGatesOpen && isAdmissionChanging(item, context));
+  return mustDefer ? WITHOUT_DRY_RUN.later : findDryRunOutcome(input, context);
 }
 
 function findDryRunOutcome(input: PreflightInput, context: PlanContext): PreflightDecision {
@@ -124,15 +125,16 @@ function hasTransfer({ item, write, drift }: PreflightInput, { snapshot }: PlanC
 
 /** The recorded dry run of this desired object, if it passed. It is then not repeated. */
 function findPassedDryRun(item: ObjectState, write: CandidateWrite): ObjectHistory["preflight"] {
-  const known = item.history.preflight;
-  const isPassed = known?.desiredHash === write.desired.hash && typeof known.outcome === "string";
-  return isPassed ? known : undefined;
+  const lastDryRun = item.history.preflight;
+  const isPassed =
+    lastDryRun?.desiredHash === write.desired.hash && typeof lastDryRun.outcome === "string";
+  return isPassed ? lastDryRun : undefined;
 }
 
 /** Whether an earlier dry run of this desired object failed on an immutable field. */
 export function isKnownImmutable(item: ObjectState, write: CandidateWrite): boolean {
-  const known = item.history.preflight;
-  const outcome = known?.desiredHash === write.desired.hash ? known.outcome : undefined;
+  const lastDryRun = item.history.preflight;
+  const outcome = lastDryRun?.desiredHash === write.desired.hash ? lastDryRun.outcome : undefined;
   return typeof outcome === "object" && outcome.code === "immutable";
 }
 

@@ -41,10 +41,10 @@ function findProtection(
   if (isProtectedKind(manifest.id)) {
     return `deleting a ${manifest.id.kind} also deletes other objects or data`;
   }
-  const mark = [manifest.body, live]
+  const protection = [manifest.body, live]
     .map((each) => each && findDeleteProtection(each))
     .find(Boolean);
-  if (mark !== undefined) return mark;
+  if (protection !== undefined) return protection;
   return live === undefined ? undefined : findDataLoss(live, rules);
 }
 
@@ -60,8 +60,12 @@ export function probeRecreation(
   const probeKey = [RECREATE_PROBE_PREFIX, key, hash].join("\n");
   const value = context.snapshot.probes.get(probeKey);
   if (value !== undefined) return { value, queries: [] };
-  const free = live === undefined ? created : withoutAllocatedAddresses(created, live);
-  return { value, queries: [{ type: "probe", ref, key: probeKey, body: probeBody(free) }] };
+  const bodyWithoutAddresses =
+    live === undefined ? created : withoutAllocatedAddresses(created, live);
+  return {
+    value,
+    queries: [{ type: "probe", ref, key: probeKey, body: probeBody(bodyWithoutAddresses) }],
+  };
 }
 
 const RECREATE_ANNOTATION = `${CONTROL_KEYS.recreate}: "allowed"`;

@@ -63,7 +63,7 @@ export function planStep(
     live,
     ...(live === undefined ? NO_MOVES : planOwnershipMoves(item, { ...write, live }, snapshot)),
     after: write.after,
-    restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changed : [],
+    restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changedSources : [],
     ...(write.isPartial === true ? { isPartial: true } : {}),
   };
 }
@@ -76,8 +76,8 @@ export function planOwnershipRelease(
 ): WriteStep {
   const { desired } =
     item.lastApplied.kind === "known" ? item.lastApplied : { desired: item.wanted };
-  const own = ownEntryOf(live, snapshot.rules.manager);
-  const releases = filterUnmanaged(own?.fields ?? EMPTY_SET, item.unmanaged.paths);
+  const ownEntry = ownEntryOf(live, snapshot.rules.manager);
+  const releases = filterUnmanaged(ownEntry?.fields ?? EMPTY_SET, item.unmanaged.paths);
   const { apiVersion } = item.ref;
   const { manager } = snapshot.rules;
   return {
@@ -90,29 +90,32 @@ export function planOwnershipRelease(
     live,
     transfer: planTransfer({ live, manager, apiVersion, moves: [], releases }).patch,
     releases: leavesOf(releases).map(formatPath),
-    stays: [],
+    retainedFields: [],
     after: [],
     restartsFor: [],
   };
 }
 
-const NO_MOVES = { transfer: [], stays: [], releases: [] } as const;
+const NO_MOVES = { transfer: [], retainedFields: [], releases: [] } as const;
 
 function planOwnershipMoves(
   item: ObjectState,
   write: CandidateWrite & { readonly drift: DriftDecision; readonly live: JsonObject },
   snapshot: Snapshot,
-): Pick<WriteStep, "transfer" | "stays" | "releases"> {
+): Pick<WriteStep, "transfer" | "retainedFields" | "releases"> {
   const { live, drift, desired } = write;
   const { manager } = snapshot.rules;
   const { entries } = readManagerEntries(live);
-  const own = ownEntryOf(live, manager);
+  const ownEntry = ownEntryOf(live, manager);
   const unmanagedPaths = item.unmanaged.paths;
-  const unmanaged = filterUnmanaged(own?.fields ?? EMPTY_SET, unmanagedPaths);
+  const unmanaged = filterUnmanaged(ownEntry?.fields ?? EMPTY_SET, unmanagedPaths);
   const foreignOwned =
     write.kind === "revert" ? EMPTY_SET : findForeignOwnedPaths(item, live, snapshot);
-  const ours = [own?.fields ?? drift.formerlyOwned, ...drift.moves.map(({ paths }) => paths)];
-  const owned = unionAll([...ours, foreignOwned]);
+  const ownPathSets = [
+    ownEntry?.fields ?? drift.formerlyOwned,
+    ...drift.moves.map(({ paths }) => paths),
+  ];
+  const owned = unionAll([...ownPathSets, foreignOwned]);
   const dropped = findRemovedPaths(owned, desired.body);
   const removed = differenceSets(dropped, filterUnmanaged(owned, unmanagedPaths));
   const emptyContainers = findEmptiedContainers(owned, desired.body);
@@ -126,20 +129,20 @@ function planOwnershipMoves(
     rules: snapshot.rules,
     object,
   });
-  const inherited =
-    own === undefined && write.kind === "change"
+  const previousToolMoves =
+    ownEntry === undefined && write.kind === "change"
       ? findMovesFromPreviousTool(item, entries, snapshot)
       : [];
-  const blocking = differenceSets(
+  const blockingDefaults = differenceSets(
     findBlockingDefaults(live, desired.expected, removed),
-    own?.fields ?? EMPTY_SET,
+    ownEntry?.fields ?? EMPTY_SET,
   );
   // A client that updates whole objects owns the defaults that the API server filled in.
   const defaultMoves = entries
-    .map((entry) => ({ entry, paths: intersectSets(entry.fields, blocking) }))
+    .map((entry) => ({ entry, paths: intersectSets(entry.fields, blockingDefaults) }))
     .filter(({ paths }) => !isEmptySet(paths));
   // Unmanaged paths stay with their current owners.
-  const moves = [...drift.moves, ...coOwners.moves, ...inherited, ...defaultMoves].map(
+  const moves = [...drift.moves, ...coOwners.moves, ...previousToolMoves, ...defaultMoves].map(
     ({ entry, paths }): Move => ({
       entry,
       paths: differenceSets(paths, filterUnmanaged(paths, unmanagedPaths)),
@@ -147,15 +150,15 @@ function planOwnershipMoves(
   );
   // A dropped field that lost its owner would stay for ever, so we claim it before the apply that
   // removes it.
-  const lost = own === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
+  const ownerlessPaths = ownEntry === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
   const claims = unionAll([
     drift.claims,
-    lost,
-    differenceSets(blocking, filterUnmanaged(blocking, unmanagedPaths)),
+    ownerlessPaths,
+    differenceSets(blockingDefaults, filterUnmanaged(blockingDefaults, unmanagedPaths)),
   ]);
   const { apiVersion } = item.ref;
-  const { byVersion: rollouts } = drift;
-  const releases = unionSets(coOwners.releases, unmanaged);
+  const { byVersion } = drift;
+  const releases = unionSets(coOwners.disownedContainers, unmanaged);
   return {
     transfer: planTransfer({
       live,
@@ -163,10 +166,10 @@ function planOwnershipMoves(
       apiVersion,
       moves,
       claims,
-      byVersion: rollouts,
+      byVersion,
       releases,
     }).patch,
-    stays: describeRetainedPaths(id, live, coOwners.stays),
+    retainedFields: describeRetainedPaths(id, live, coOwners.retainedPaths),
     releases: leavesOf(unmanaged).map(formatPath),
   };
 }
@@ -187,7 +190,7 @@ function findForeignOwnedPaths(
   function isExempt(path: FieldPath): boolean {
     return isNeverTouched(id, formatPath(path), options);
   }
-  const leftovers = entries.map((entry) =>
+  const droppedSectionPaths = entries.map((entry) =>
     filterSet(
       entry.fields,
       (path) =>
@@ -196,7 +199,7 @@ function findForeignOwnedPaths(
         inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined,
     ),
   );
-  return unionAll([findPathsOwnedByOthers(entries, git, isExempt), ...leftovers]);
+  return unionAll([findPathsOwnedByOthers(entries, git, isExempt), ...droppedSectionPaths]);
 }
 
 /**

@@ -31,27 +31,28 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
   const plan = context.decided.get(key);
   const isUnenforced = item !== undefined && isTreatedAsExternal(item);
   const { memos } = context.snapshot;
-  const isSettled = isSyncedExternally(item, memos);
-  const seen = resolveRolloutStatus(context, key);
-  const change = isSettled ? "none" : findChange(item, plan);
-  const ofTemplate = findTemplateChange(context, seen.rollout);
+  const matchesGit = isSyncedExternally(item, memos);
+  const observed = resolveRolloutStatus(context, key);
+  const change = matchesGit ? "none" : findChange(item, plan);
+  const templateChange = findTemplateChange(context, observed.rollout);
   return {
     id,
     memos,
-    ...seen,
+    ...observed,
     desired: isUnenforced ? undefined : item?.wanted.expected,
-    change: change === "none" && ofTemplate === "pending" ? ofTemplate : change,
-    lag: ofTemplate === "sent" ? NEW_TEMPLATE : findLag(item, seen.rollout, context.snapshot),
+    change: change === "none" && templateChange === "pending" ? templateChange : change,
+    operatorLag:
+      templateChange === "sent" ? TEMPLATE_LAG : findLag(item, observed.rollout, context.snapshot),
     isRecreated: item?.isRecreated === true,
-    isDone: item?.ended === "complete",
+    isFinishedJob: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
-    ...(plan === undefined ? UNDECIDED : describeDecided(context, plan)),
-    ...(isUnenforced || isSettled ? { isDrifted: false } : {}),
+    ...(plan === undefined ? UNDECIDED : describePlannedEndpoint(context, plan)),
+    ...(isUnenforced || matchesGit ? { isDrifted: false } : {}),
   };
 }
 
-const NEW_TEMPLATE = waiting("RollingOut", "its pod template changed just now; not observed yet");
-const NO_REACTION = waiting("RollingOut", "its operator has not updated its workloads yet");
+const TEMPLATE_LAG = waiting("RollingOut", "its pod template changed just now; not observed yet");
+const OPERATOR_LAG = waiting("RollingOut", "its operator has not updated its workloads yet");
 
 /**
  * The change of the workload from which a custom resource takes its pod template. A workload that
@@ -72,21 +73,22 @@ function findLag(
   item: ObjectState | undefined,
   rollout: EdgeEndpoint["rollout"],
   snapshot: Snapshot,
-): EdgeEndpoint["lag"] {
+): EdgeEndpoint["operatorLag"] {
   const expected = item?.history.progress?.reaction;
-  return rollout && findAwaitedReaction(expected, rollout, snapshot.nowMs) && NO_REACTION;
+  return rollout && findAwaitedReaction(expected, rollout, snapshot.nowMs) && OPERATOR_LAG;
 }
 
 type ObservedEndpoint = Pick<EdgeEndpoint, "observation" | "rollout" | "missingPermission">;
 
 function resolveRolloutStatus(context: PlanContext, key: ObjectKey): ObservedEndpoint {
-  const ofOtherStack = findOtherStackStatus(context.snapshot, key);
-  if (ofOtherStack !== undefined) return { observation: "present", rollout: ofOtherStack };
-  const seen = context.snapshot.observations.get(key);
-  if (seen?.kind === "unreadable" && isDenial(seen)) {
-    return { observation: "unreadable", rollout: undefined, missingPermission: seen.reason };
+  const otherStackStatus = findOtherStackStatus(context.snapshot, key);
+  if (otherStackStatus !== undefined) return { observation: "present", rollout: otherStackStatus };
+  const observed = context.snapshot.observations.get(key);
+  if (observed?.kind === "unreadable" && isDenial(observed)) {
+    return { observation: "unreadable", rollout: undefined, missingPermission: observed.reason };
   }
-  const observation = seen?.kind ?? (findListedDependent(context, key) ? "unreadable" : "absent");
+  const observation =
+    observed?.kind ?? (findListedDependent(context, key) ? "unreadable" : "absent");
   if (observation !== "present") return { observation, rollout: undefined };
   const rollout = context.snapshot.rollouts.get(key);
   return { observation: rollout === undefined ? "unreadable" : observation, rollout };
@@ -134,7 +136,7 @@ function findOtherStackStatus(snapshot: Snapshot, key: ObjectKey): EdgeEndpoint[
     .find((each) => each !== undefined);
 }
 
-type Decided = Pick<
+type PlannedEndpoint = Pick<
   EdgeEndpoint,
   | "planned"
   | "isBeingRecreated"
@@ -146,9 +148,9 @@ type Decided = Pick<
   | "mayRecover"
 >;
 
-const UNDECIDED: Decided = { isDrifted: false, error: undefined, stall: undefined };
+const UNDECIDED: PlannedEndpoint = { isDrifted: false, error: undefined, stall: undefined };
 
-function describeDecided(context: PlanContext, plan: ObjectPlan): Decided {
+function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): PlannedEndpoint {
   const stall = plan.cause?.message ?? "it made no progress";
   return {
     planned: changesSpec(plan) ? plan.step?.expected : undefined,
@@ -227,10 +229,10 @@ function findChange(
  * Whether a changed Secret or ConfigMap is about to restart its pods. A rate-limited restart does
  * not count, so that a source that keeps changing holds no dependent.
  */
-function isRestartPending({ mode, restart, skipping }: ObjectState): boolean {
+function isRestartPending({ mode, restart, skipStatus }: ObjectState): boolean {
   if (restart.deferredUntilMs !== undefined) return false;
-  const isWritten = mode.mode === "enforce" && skipping.skip === undefined;
-  return isWritten && restart.changed.length + restart.predicted.length > 0;
+  const isWritten = mode.mode === "enforce" && skipStatus.skip === undefined;
+  return isWritten && restart.changedSources.length + restart.predictedSources.length > 0;
 }
 
 /** Whether the plan has a step that changes the object, as opposed to bookkeeping. */

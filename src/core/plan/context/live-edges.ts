@@ -15,7 +15,7 @@ import {
 } from "../../rollout/graph/associations/association-index.ts";
 import { findLiveEdges } from "../../rollout/graph/edges.ts";
 import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
-import { type Edge, pairOf } from "../../rollout/graph/model/edge.ts";
+import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
 import { isFoundByLabels, isPodSetup } from "../../rollout/graph/structure/edges.ts";
 import { findOwners, MEMBER_PATH, metadataPath } from "../inventory/membership.ts";
 import { belongsToStack, findLive } from "../model/snapshot.ts";
@@ -33,12 +33,12 @@ interface ObjectBody {
 function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;
   const input = { manifests: desired.manifests, associations: rules.associations };
-  const live = [...context.select(selectReferring).values()];
-  const lastApplied = context.select(selectAppliedOrder).values();
+  const live = [...context.select(selectWithReferences).values()];
+  const lastApplied = context.select(selectAppliedWithAfter).values();
   const orphans = live.flatMap(({ id, body }) => {
     const key = objectKey(id);
     const isOrphan = members.has(key) && !context.states.has(key);
-    return isOrphan ? [{ id, body: withoutForeignOrder(body, rules) }] : [];
+    return isOrphan ? [{ id, body: withoutForeignOrderAnnotations(body, rules) }] : [];
   });
   const dropped = findDroppedEdges([...lastApplied, ...orphans], input);
   const found = [
@@ -48,26 +48,26 @@ function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
     ...findUnmanagedEdges(context),
   ].filter((edge) => !edge.informational && !isInGit(edge, context));
   // An object of another stack that this pass has read is found twice.
-  return uniqueBy(found, pairOf);
+  return uniqueBy(found, edgeKey);
 }
 
 function isInGit({ dependent, target }: Edge, { edgesFrom }: PlanContext): boolean {
   return (edgesFrom.get(objectKey(dependent)) ?? []).some((edge) => dequal(edge.target, target));
 }
 
-export function mayRefer(object: JsonObject, catalogue: AssociationIndex): boolean {
+export function mayHaveReferences(object: JsonObject, catalogue: AssociationIndex): boolean {
   return (
     annotationOf(object, CONTROL_KEYS.after) !== undefined || catalogue.has(kindKey(idOf(object)))
   );
 }
 
-function selectReferring(key: ObjectKey, { snapshot }: PlanContext): ObjectBody | undefined {
+function selectWithReferences(key: ObjectKey, { snapshot }: PlanContext): ObjectBody | undefined {
   const body = findLive(key, snapshot);
   const catalogue = snapshot.memos.call(indexAssociations, snapshot.rules.associations);
-  return body && mayRefer(body, catalogue) ? { id: idOf(body), body } : undefined;
+  return body && mayHaveReferences(body, catalogue) ? { id: idOf(body), body } : undefined;
 }
 
-function selectAppliedOrder(key: ObjectKey, { states }: PlanContext): ObjectBody | undefined {
+function selectAppliedWithAfter(key: ObjectKey, { states }: PlanContext): ObjectBody | undefined {
   const item = states.get(key);
   if (item?.isPending !== true || item.lastApplied.kind !== "known") return undefined;
   const { body } = item.lastApplied.desired;
@@ -92,7 +92,7 @@ function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[]
     for (const key of referring ?? rollouts?.keys() ?? []) {
       const object = rollouts?.get(key)?.object;
       if (object === undefined || states.has(key) || !belongsToStack(object, otherStack)) continue;
-      live.push({ id: idOf(object), body: withoutForeignOrder(object, rules) });
+      live.push({ id: idOf(object), body: withoutForeignOrderAnnotations(object, rules) });
     }
     if (live.length === 0) return [];
     const input = { manifests: desired.manifests, associations };
@@ -118,7 +118,7 @@ function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): rea
 function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
   const { states, snapshot } = context;
   const { dependents, desired, rules, otherStacks } = snapshot;
-  const seen = context.select(selectUnmanaged).values();
+  const cachedObjects = context.select(selectUnmanaged).values();
   const found = [...dependents.values()]
     .flatMap(({ objects }) => objects)
     .filter((object) => {
@@ -126,35 +126,40 @@ function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
       // This list is the only source for the live references of an unreadable object.
       return item === undefined || item.observation?.kind === "unreadable";
     });
-  const unmanaged = [...seen, ...found];
+  const unmanaged = [...cachedObjects, ...found];
   if (unmanaged.length === 0) return [];
   const { manifests } = desired;
-  const ofOtherStacks = otherStacks.flatMap((otherStack) => {
-    const theirs = unmanaged.filter((object) => belongsToStack(object, otherStack));
-    return edgesOf(theirs, { manifests, associations: otherStack.associations });
+  const otherStackEdges = otherStacks.flatMap((otherStack) => {
+    const stackObjects = unmanaged.filter((object) => belongsToStack(object, otherStack));
+    return edgesOf(stackObjects, { manifests, associations: otherStack.associations });
   });
-  return [...edgesOf(unmanaged, { manifests, associations: rules.associations }), ...ofOtherStacks];
+  return [
+    ...edgesOf(unmanaged, { manifests, associations: rules.associations }),
+    ...otherStackEdges,
+  ];
 }
 
 function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Edge[] {
   const bodies = objects.map((body) => ({ id: idOf(body), body }));
   const references = findLiveEdges(bodies, input);
-  const ordered = bodies.filter(({ body }) => isOrderApplied(body));
+  const ordered = bodies.filter(({ body }) => isAfterAppliedByAgent(body));
   if (ordered.length === 0) return references;
   const set = indexManifests(input);
-  const orders = ordered.map(({ id, body }) =>
+  const orderAnnotations = ordered.map(({ id, body }) =>
     findAfterEdges({ id, body, where: objectKey(id) }, set),
   );
-  const after = orders.flatMap(({ edges }) => edges);
-  const replaced = new Set([...after, ...orders.flatMap(({ off }) => off)].map(pairOf));
-  return [...references.filter((edge) => !replaced.has(pairOf(edge))), ...after];
+  const after = orderAnnotations.flatMap(({ edges }) => edges);
+  const replaced = new Set(
+    [...after, ...orderAnnotations.flatMap(({ disabled }) => disabled)].map(edgeKey),
+  );
+  return [...references.filter((edge) => !replaced.has(edgeKey(edge))), ...after];
 }
 
 /**
  * Whether the manager that applied the ApplySet label also applied `lockstep.dev/after`. An
  * annotation that was set by hand does not count.
  */
-function isOrderApplied(object: JsonObject): boolean {
+function isAfterAppliedByAgent(object: JsonObject): boolean {
   if (annotationOf(object, CONTROL_KEYS.after) === undefined) return false;
   return findOwners(object, ORDER_PATH).some(
     ({ operation, subresource, fields }) =>
@@ -169,20 +174,20 @@ const ORDER_PATH = metadataPath("annotations", CONTROL_KEYS.after);
  * never came from Git. Drift on an orphan is not reverted, so such an annotation could hold its
  * target for ever, or every prune if it is invalid.
  */
-export function withoutForeignOrder(
+export function withoutForeignOrderAnnotations(
   live: JsonObject,
-  of: { readonly manager: string; readonly renamedFrom: readonly string[] },
+  rules: { readonly manager: string; readonly renamedFrom: readonly string[] },
 ): JsonObject {
   const metadata = objectAt(live, "metadata") ?? {};
   const annotations = objectAt(metadata, "annotations") ?? {};
-  const orders = Object.keys(annotations).filter(isOrderKey);
-  if (orders.length === 0) return live;
-  const names = [of.manager, ...of.renamedFrom];
+  const orderAnnotations = Object.keys(annotations).filter(isOrderKey);
+  if (orderAnnotations.length === 0) return live;
+  const names = [rules.manager, ...rules.renamedFrom];
   function isOurs(key: string): boolean {
     const owners = findOwners(live, metadataPath("annotations", key));
     return owners.some((entry) => names.some((name) => isOwnEntry(entry, name)));
   }
-  const foreign = new Set(orders.filter((key) => !isOurs(key)));
+  const foreign = new Set(orderAnnotations.filter((key) => !isOurs(key)));
   if (foreign.size === 0) return live;
   const kept = Object.entries(annotations).filter(([key]) => !foreign.has(key));
   return { ...live, metadata: { ...metadata, annotations: Object.fromEntries(kept) } };

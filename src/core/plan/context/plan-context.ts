@@ -104,7 +104,7 @@ export function findEarlierManifest(
   commit: string,
   context: PlanContext,
 ): Queried<EarlierManifest | undefined> {
-  const value = context.snapshot.earlier.get(manifestAtKey(objectKey(ref.id), commit));
+  const value = context.snapshot.earlierManifests.get(manifestAtKey(objectKey(ref.id), commit));
   return { value, queries: value === undefined ? [{ type: "manifest-at", ref, commit }] : [] };
 }
 

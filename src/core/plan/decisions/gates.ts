@@ -58,10 +58,12 @@ export function decideGates(
   const isHeld = gates.holds.some(({ blockers }) => blockers !== undefined);
   const results = isHeld ? [gates] : [gates, runRules(CONFIRMATION_RULES, subject)];
   const holds = results.flatMap((each) => each.holds);
-  const found = holds.flatMap((each) => each.blockers ?? []);
+  const allBlockers = holds.flatMap((each) => each.blockers ?? []);
   const blockers =
-    write.kind === "change" ? found : found.filter(({ to }) => !isBeingRestored(to, context));
-  const waitsForCreate = found.length > 0 && blockers.length === 0;
+    write.kind === "change"
+      ? allBlockers
+      : allBlockers.filter(({ to }) => !isBeingRestored(to, context));
+  const waitsForCreate = allBlockers.length > 0 && blockers.length === 0;
   return {
     blockers: blockers.map((each) => withNote(each, context)),
     overrides: [...edges.gates, edges.skew].flatMap((each) => each.overrides),
@@ -96,10 +98,12 @@ function withNote(blocker: Blocker, context: PlanContext): Blocker {
 }
 
 /** Why Lockstep does not update the object; `undefined` if it does. */
-function explainNotUpdated({ live, mode, skipping }: ObjectState): string | undefined {
+function explainNotUpdated({ live, mode, skipStatus }: ObjectState): string | undefined {
   if (mode.mode === "off") return `its mode is off${originText(mode)}`;
-  if (skipping.skip !== undefined) return explainSkip(skipping.skip);
+  if (skipStatus.skip !== undefined) return explainSkip(skipStatus.skip);
   if (mode.mode === "observe") return `it is not updated in mode observe${originText(mode)}`;
-  const isMade = mode.mode === "create-only" && live !== undefined;
-  return isMade ? `it is not updated in mode create-only${originText(mode)}` : undefined;
+  const isCreateOnlyAndExists = mode.mode === "create-only" && live !== undefined;
+  return isCreateOnlyAndExists
+    ? `it is not updated in mode create-only${originText(mode)}`
+    : undefined;
 }

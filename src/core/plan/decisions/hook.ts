@@ -26,7 +26,7 @@ const BLOCKERS_MAX = 20;
 export function decideHook(item: ObjectState, hook: Hook, context: PlanContext): ObjectPlan {
   const plan = planHook(item, context);
   const deleteAtMs = item.hook?.deleteAtMs ?? 0;
-  const message = `${hook.phase} phase, on ${hook.occasions.join(" and ")}`;
+  const message = `${hook.phase} phase, on ${hook.operations.join(" and ")}`;
   const isSettled = plan.phase === "Done" || plan.phase === "Ready";
   return {
     ...plan,
@@ -41,7 +41,7 @@ function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   if (status === "managed" || item.mode.mode === "off") return decideObject(item, context);
   if (status === "pending") return planRun(item, context);
   const plan = completePlan(item, context, NOTHING_DECIDED);
-  if (item.ended !== "failed") return { ...plan, conditions: [] };
+  if (item.jobOutcome !== "failed") return { ...plan, conditions: [] };
   const retry = `to retry, commit a change or set the annotation ${RETRY_KEY} of ConfigMap ${stackObjectName(context.snapshot.rules.name)} to a new value`;
   const message = `${describeFailure(item, context)}; ${retry}`;
   return { ...plan, conditions: [], cause: { pod: "", reason: "Failed", message } };
@@ -81,5 +81,8 @@ function decideReplacement(item: ObjectState, context: PlanContext): Partial<Dec
   });
   if (blockers.length > 0) return { blockers, untilMs };
   const step = planStep(item, { ...write, drift: NOTHING_DECIDED.drift, after }, context.snapshot);
-  return { hasQueries, step: { ...step, why: "recreate", transfer: [], stays: [], releases: [] } };
+  return {
+    hasQueries,
+    step: { ...step, why: "recreate", transfer: [], retainedFields: [], releases: [] },
+  };
 }

@@ -31,7 +31,7 @@ import { decideGates, type GateDecision } from "./gates.ts";
  * state. A closed gate holds the whole pending change, but not the revert.
  */
 export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
-  if (item.ended !== undefined) return completePlan(item, context, NOTHING_DECIDED);
+  if (item.jobOutcome !== undefined) return completePlan(item, context, NOTHING_DECIDED);
   const {
     holds: [hold],
     untilMs,
@@ -42,7 +42,7 @@ export function decideObject(item: ObjectState, context: PlanContext): ObjectPla
   }
   const drift = item.live === undefined ? NO_DRIFT : decideDrift(item, item.live, context);
   requestQueries(context, drift.queries);
-  if (item.skipping.skip !== undefined) {
+  if (item.skipStatus.skip !== undefined) {
     const skipped = { ...NOTHING_DECIDED, drift, hasQueries: drift.hasQueries, isSkipped: true };
     return completePlan(item, context, skipped);
   }
@@ -85,8 +85,8 @@ function withOwnershipRelease(
   { snapshot }: PlanContext,
 ): Decision {
   const { live } = item;
-  const isReady = live !== undefined && item.owner.kind === "ours" && !isDecided(decision);
-  if (!isReady || !item.ownsUnmanagedPaths || isRevertRequested(item)) return decision;
+  const mayRelease = live !== undefined && item.owner.kind === "ours" && !isDecided(decision);
+  if (!mayRelease || !item.ownsUnmanagedPaths || isRevertRequested(item)) return decision;
   return { ...decision, step: planOwnershipRelease(item, live, snapshot) };
 }
 
@@ -133,17 +133,18 @@ function listReverts(
   desired: DesiredObject,
 ): readonly Pick<WriteAttempt, "write" | "drift">[] {
   const scope = revertScopeOf(item);
-  const { record } = item.restart;
-  const target = scope === "all" && record !== undefined ? record : desired;
+  const { lastAppliedWithMarks } = item.restart;
+  const target =
+    scope === "all" && lastAppliedWithMarks !== undefined ? lastAppliedWithMarks : desired;
   const isDrifted = item.live === undefined || findReverted(drift, scope).length > 0;
   if (isDrifted) return [planRevert(target, drift, scope)];
-  if (record === undefined || isRevertRequested(item)) return [];
-  return [{ write: { kind: "revert", desired: record, why: "record" }, drift }];
+  if (lastAppliedWithMarks === undefined || isRevertRequested(item)) return [];
+  return [{ write: { kind: "revert", desired: lastAppliedWithMarks, why: "record" }, drift }];
 }
 
-function changeOf({ restart, wanted }: ObjectState): CandidateWrite {
-  const isForSources = restart.isDue && restart.isAlone;
-  return { kind: "change", desired: wanted, ...(isForSources ? { why: "restart" } : {}) };
+function changeOf({ restart, wanted: desired }: ObjectState): CandidateWrite {
+  const isRestartOnly = restart.isDue && restart.isRestartOnly;
+  return { kind: "change", desired, ...(isRestartOnly ? { why: "restart" } : {}) };
 }
 
 function isChangeWanted(item: ObjectState): boolean {
@@ -185,12 +186,12 @@ function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   if (isRecreatable && error?.code === "immutable") {
     return decideRecreation(attempt, { preflight, error }, context);
   }
-  const seen = addFindings(attempt, gates, preflight, context);
+  const seen = withGatesAndPreflight(attempt, gates, preflight, context);
   return mayProceed(gates, preflight) ? acceptWrite(attempt, { seen, gates }, context) : seen;
 }
 
 /** Adds the results of the gates and the dry run to the decision so far. */
-function addFindings(
+function withGatesAndPreflight(
   { item, write, before }: WriteAttempt,
   gates: GateDecision,
   preflight: PreflightDecision,
@@ -222,8 +223,8 @@ function mayProceed(gates: GateDecision, preflight: PreflightDecision): boolean 
   return isOpen(gates) && (preflight.kind === "passed" || preflight.kind === "asking");
 }
 
-function isOpen({ blockers, waitsForNextPass: waitsForSnapshot }: GateDecision): boolean {
-  return blockers.length === 0 && !waitsForSnapshot;
+function isOpen({ blockers, waitsForNextPass }: GateDecision): boolean {
+  return blockers.length === 0 && !waitsForNextPass;
 }
 
 /**
@@ -235,7 +236,7 @@ function isOpen({ blockers, waitsForNextPass: waitsForSnapshot }: GateDecision):
  */
 function acceptWrite(
   { item, write, drift }: WriteAttempt,
-  free: { readonly seen: Decision; readonly gates: GateDecision },
+  checked: { readonly seen: Decision; readonly gates: GateDecision },
   context: PlanContext,
 ): Decision {
   const isAbsenceCached = item.live === undefined && !context.snapshot.freshlyRead.has(item.key);
@@ -245,11 +246,11 @@ function acceptWrite(
   ];
   requestQueries(context, queries);
   return {
-    ...free.seen,
+    ...checked.seen,
     // An error about the last applied state no longer matters once a change replaces it.
-    error: write.kind === "change" ? undefined : free.seen.error,
-    hasQueries: free.seen.hasQueries || queries.length > 0,
-    step: planStep(item, { ...write, drift, after: free.gates.after }, context.snapshot),
+    error: write.kind === "change" ? undefined : checked.seen.error,
+    hasQueries: checked.seen.hasQueries || queries.length > 0,
+    step: planStep(item, { ...write, drift, after: checked.gates.after }, context.snapshot),
   };
 }
 
@@ -265,7 +266,10 @@ function decideRecreation(
   const { item, write, drift, before } = attempt;
   const { kind, desired } = write;
   const gates = decideGates(item, context, { kind, body: desired.body, isRecreate: true });
-  const held = { ...addFindings(attempt, gates, seen.preflight, context), error: before.error };
+  const held = {
+    ...withGatesAndPreflight(attempt, gates, seen.preflight, context),
+    error: before.error,
+  };
   if (!isOpen(gates)) return held;
   const {
     holds: [hold],

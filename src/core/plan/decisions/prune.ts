@@ -28,11 +28,11 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
       user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),
     ),
   );
-  const isAwaited = plans.some(
+  const isInUseAwaited = plans.some(
     ({ waits, step }) => (waits ?? step?.after)?.some((key) => inUse.has(key)) === true,
   );
   return [
-    ...(isAwaited ? decideOrphans(orphans, inUse, context) : plans),
+    ...(isInUseAwaited ? decideOrphans(orphans, inUse, context) : plans),
     ...holdUnreadable(context),
   ];
 }
@@ -46,9 +46,9 @@ function decideOrphans(
   // Lazy, because this builds graphs of the whole stack, and kept orphans such as claims may stay
   // for years.
   const inputs = once(() => {
-    const built = buildPruneInputs(orphans, inUse, context);
-    requestQueries(context, built.queries);
-    return built;
+    const pruneInputs = buildPruneInputs(orphans, inUse, context);
+    requestQueries(context, pruneInputs.queries);
+    return pruneInputs;
   });
   return orphans.map(
     (orphan) => decideKeptOrTerminating(orphan, context) ?? decideDelete(orphan, inputs()),
@@ -57,17 +57,17 @@ function decideOrphans(
 
 /** The plan of an orphan that is already terminating or is kept; `undefined` for any other. */
 function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPlan | undefined {
-  const { ref, object, keep } = orphan;
-  const plan = { ref, behind: [], step: undefined, ...carryOverHistory(orphan, context) };
+  const { ref, object, keepReason } = orphan;
+  const plan = { ref, blockingStacks: [], step: undefined, ...carryOverHistory(orphan, context) };
   if (isTerminating(object)) {
     return { ...plan, action: "prune", reason: describeTerminating(object), terminating: true };
   }
-  return keep === undefined ? undefined : { ...plan, action: "keep", reason: keep };
+  return keepReason === undefined ? undefined : { ...plan, action: "keep", reason: keepReason };
 }
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {
   const { key, ref, object } = orphan;
-  const plan = { ref, behind: [], ...carryOverHistory(orphan, inputs.context) };
+  const plan = { ref, blockingStacks: [], ...carryOverHistory(orphan, inputs.context) };
   const {
     holds: [hold],
     untilMs,
@@ -152,7 +152,7 @@ function holdUnreadable(context: PlanContext): readonly OrphanPlan[] {
         action: "hold",
         reason: `it cannot be read (${cause})`,
         ...(ownMode === undefined ? {} : { ownMode }),
-        behind: [],
+        blockingStacks: [],
         requeueAtMs: undefined,
         step: undefined,
       },

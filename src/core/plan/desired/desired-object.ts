@@ -1,5 +1,5 @@
 import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
-import { mayInfer, type OwnershipRules } from "../../drift/ownership/rules/allow-rules.ts";
+import { mayInferAllowance, type OwnershipRules } from "../../drift/ownership/rules/allow-rules.ts";
 import {
   declaresNoData,
   isDataKind,
@@ -11,7 +11,7 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import { canonicalText, type JsonObject, objectAt } from "../../model/object/json.ts";
-import { marksText, type RestartMarks, withMarks } from "../../rollout/restart/marks.ts";
+import { formatMarks, type RestartMarks, withMarks } from "../../rollout/restart/marks.ts";
 import type { StackRules } from "../model/snapshot.ts";
 
 /** An object as Lockstep applies it, with a hash for comparison. */
@@ -60,24 +60,28 @@ function hashBody(
   rules: StackRules,
   digest: Digest,
 ): Hashes {
-  const hash = digest(canonicalText(labelBody(body, rules)));
+  const hash = digest(canonicalText(withStackLabels(body, rules)));
   // Generated values differ after a restart, and this hash is stored where it must not reveal
   // secrets.
   return { hash, createdHash: rendered === undefined ? hash : digest(rendered) };
 }
 
 function stampDesiredObject(
-  of: Manifest,
+  manifest: Manifest,
   rules: StackRules,
   revision: string,
   hashes: Hashes,
 ): DesiredObject {
-  const body = stampBody(labelBody(of.body, rules), revision, of.digest);
+  const body = withRevisionAnnotations(
+    withStackLabels(manifest.body, rules),
+    revision,
+    manifest.digest,
+  );
   return { body, created: body, expected: body, ...hashes, revision };
 }
 
 /** Adds the labels that mark an object as a member of the stack. */
-export function labelBody(body: JsonObject, rules: StackRules): JsonObject {
+export function withStackLabels(body: JsonObject, rules: StackRules): JsonObject {
   return withMetadata(withoutControlKeys(body, rules), "labels", {
     [CONTROL_KEYS.stack]: rules.name,
     [CONTROL_KEYS.partOf]: rules.applySetId,
@@ -85,7 +89,11 @@ export function labelBody(body: JsonObject, rules: StackRules): JsonObject {
 }
 
 /** Adds the annotations for the commit, and for the manifest's digest if it has one. */
-export function stampBody(body: JsonObject, revision: string, digest?: string): JsonObject {
+export function withRevisionAnnotations(
+  body: JsonObject,
+  revision: string,
+  digest?: string,
+): JsonObject {
   const rendered = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
   return withMetadata(body, "annotations", { [CONTROL_KEYS.revision]: revision, ...rendered });
 }
@@ -95,8 +103,8 @@ export function stampBody(body: JsonObject, revision: string, digest?: string): 
  * which count only on live objects.
  */
 function withoutControlKeys(body: JsonObject, { skipLabels }: StackRules): JsonObject {
-  const bare = withoutKeys(body, "annotations", [CONTROL_KEYS.mode]);
-  return withoutKeys(bare, "labels", skipLabels);
+  const withoutMode = withoutKeys(body, "annotations", [CONTROL_KEYS.mode]);
+  return withoutKeys(withoutMode, "labels", skipLabels);
 }
 
 /**
@@ -109,13 +117,13 @@ function withoutKeys(
   keys: readonly string[],
 ): JsonObject {
   const metadata = objectAt(body, "metadata") ?? {};
-  const present = objectAt(metadata, field) ?? {};
-  const kept = Object.entries(present).filter(([key]) => !keys.includes(key));
-  const isWhole = kept.length > 0 && kept.length === Object.keys(present).length;
-  if (isWhole || metadata[field] === undefined) return body;
-  const { [field]: _, ...rest } = metadata;
-  const left = kept.length === 0 ? {} : { [field]: Object.fromEntries(kept) };
-  return { ...body, metadata: { ...rest, ...left } };
+  const entries = objectAt(metadata, field) ?? {};
+  const kept = Object.entries(entries).filter(([key]) => !keys.includes(key));
+  const isUnchanged = kept.length > 0 && kept.length === Object.keys(entries).length;
+  if (isUnchanged || metadata[field] === undefined) return body;
+  const { [field]: _, ...otherMetadata } = metadata;
+  const remainingField = kept.length === 0 ? {} : { [field]: Object.fromEntries(kept) };
+  return { ...body, metadata: { ...otherMetadata, ...remainingField } };
 }
 
 function withMetadata(
@@ -124,8 +132,8 @@ function withMetadata(
   added: Readonly<Record<string, string>>,
 ): JsonObject {
   const metadata = objectAt(body, "metadata") ?? {};
-  const present = objectAt(metadata, field) ?? {};
-  return { ...body, metadata: { ...metadata, [field]: { ...present, ...added } } };
+  const entries = objectAt(metadata, field) ?? {};
+  return { ...body, metadata: { ...metadata, [field]: { ...entries, ...added } } };
 }
 
 /**
@@ -137,17 +145,17 @@ export function withRestartMarks(
   marks: RestartMarks,
   { template, digest }: { readonly template: readonly string[]; readonly digest: Digest },
 ): DesiredObject {
-  const text = marksText(marks);
+  const text = formatMarks(marks);
   if (text === "") return desired;
   const body = withMarks(desired.body, marks, template);
-  function path(other: JsonObject): JsonObject {
+  function addMarks(other: JsonObject): JsonObject {
     return other === desired.body ? body : withMarks(other, marks, template);
   }
   return {
     ...desired,
     body,
-    created: path(desired.created),
-    expected: path(desired.expected),
+    created: addMarks(desired.created),
+    expected: addMarks(desired.expected),
     hash: digest(`${desired.hash}\n${text}`),
   };
 }
@@ -188,7 +196,9 @@ export function findDataWriters(
       ? entries.some((each) => isOwnEntry(each, rules.manager) && !ownsData(each))
       : declaresNoData(applied);
   if (!wasEmpty) return readDataWriters(live);
-  const programs = entries.filter((each) => ownsData(each) && mayInfer(each, "/data", rules));
+  const programs = entries.filter(
+    (each) => ownsData(each) && mayInferAllowance(each, "/data", rules),
+  );
   return [...new Set(programs.map(({ manager }) => manager))].toSorted();
 }
 

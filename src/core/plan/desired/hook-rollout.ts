@@ -1,7 +1,7 @@
 import type { Hook } from "../../manifests/hook-annotations.ts";
 import { findHookEdges } from "../../manifests/hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../manifests/hooks/state.ts";
-import { belongsToRun, shortTtlMsOf, stampTask } from "../../manifests/hooks/task.ts";
+import { belongsToRun, shortTtlMsOf, buildRunTask } from "../../manifests/hooks/task.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
@@ -9,7 +9,7 @@ import {
   type Graph,
   type HookOrder,
   mergeEdges,
-  pairOf,
+  edgeKey,
 } from "../../rollout/graph/model/edge.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { failed, waiting } from "../../rollout/verdict.ts";
@@ -44,19 +44,19 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /** Determines which hooks are still to be applied, and which of them other objects wait for. */
-export function describeRollout(snapshot: Snapshot, states: ObjectStates): HookRollout {
+export function describeHookRollout(snapshot: Snapshot, states: ObjectStates): HookRollout {
   const { graph } = snapshot.desired;
   const order = graph.hooks;
   if (order === undefined) return { states: states.hooks, unfinished: new Set(), state: "" };
   const state = advanceRuns(snapshot, states);
   const { hooks } = states;
-  const described =
+  const hookStates =
     state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, snapshot, state, order);
   const unfinished = new Set(
-    described.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
+    hookStates.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
   );
   const isRecorded = state !== undefined && !hooks.every(isReadOnly);
-  return { states: described, unfinished, state: isRecorded ? renderHookState(state) : undefined };
+  return { states: hookStates, unfinished, state: isRecorded ? renderHookState(state) : undefined };
 }
 
 /** The edges to enforce while these hooks are unfinished. */
@@ -66,12 +66,12 @@ export function findGatedEdges(
 ): readonly Edge[] {
   if (order === undefined) return edges.filter((edge) => !edge.informational);
   const added = mergeEdges(findHookEdges(order, (key) => unfinished.has(key)));
-  const known = new Set(
-    added.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(pairOf),
+  const existingPairs = new Set(
+    added.length === 0 ? [] : order.edges.filter((edge) => !edge.informational).map(edgeKey),
   );
   return [
     ...order.edges,
-    ...added.filter((edge) => edge.gate.kind !== "exists" || !known.has(pairOf(edge))),
+    ...added.filter((edge) => edge.gate.kind !== "exists" || !existingPairs.has(edgeKey(edge))),
   ].filter((edge) => !edge.informational);
 }
 
@@ -95,12 +95,12 @@ function describeHooks(
   const tasks = hooks
     .filter(({ manifest }) => manifest.hook?.isTask === true)
     .map((item) => describeTask(item, state.runs.get(item.key), snapshot));
-  const open = tasks.filter(({ ended }) => ended !== "complete");
+  const unfinishedTasks = tasks.filter(({ jobOutcome }) => jobOutcome !== "complete");
   const context = {
     state,
-    hasOpenTask: open.length > 0,
-    isInstalling: open.some(
-      ({ manifest }) => manifest.hook?.occasions.includes("upgrade") === false,
+    hasOpenTask: unfinishedTasks.length > 0,
+    isInstalling: unfinishedTasks.some(
+      ({ manifest }) => manifest.hook?.operations.includes("upgrade") === false,
     ),
     used: snapshot.memos.call(findUsedByMain, order),
   };
@@ -117,17 +117,17 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
   const { status } = run;
   switch (status) {
     case "pending": {
-      const created = stampTask(item.wanted.created, run);
+      const created = buildRunTask(item.wanted.created, run);
       const wanted = { ...item.wanted, created, body: created, expected: created, hash: run.id };
       const verdict = waiting("TargetNotApplied", "the hook has not run yet");
       return { ...asNew(item), wanted, hook: { status, verdict } };
     }
     case "running": {
-      const isSeen = belongsToRun(item.live, run) || snapshot.freshlyRead.has(item.key);
+      const isObserved = belongsToRun(item.live, run) || snapshot.freshlyRead.has(item.key);
       return {
         ...asNew(item),
         isPending: false,
-        queries: isSeen ? item.queries : [{ type: "object", ref: item.ref }],
+        queries: isObserved ? item.queries : [{ type: "object", ref: item.ref }],
         hook: { status, verdict: waiting("NotReady", "the hook has not completed") },
       };
     }
@@ -140,7 +140,7 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
         verdict: failed("the hook did not complete"),
         deleteAtMs: findDeleteTime(item, run),
       };
-      return { ...item, ended: "failed", isPending: false, hook };
+      return { ...item, jobOutcome: "failed", isPending: false, hook };
     }
   }
 }
@@ -177,15 +177,16 @@ function describeSupport(item: ObjectState, hook: Hook, context: SupportContext)
 
 function isSupportDue(
   { key }: ObjectState,
-  { occasions }: Hook,
+  { operations }: Hook,
   { state, isInstalling }: SupportContext,
 ): boolean {
-  if (occasions.includes(state.occasion) || state.runs.get(key)?.status === "pending") return true;
-  return isInstalling && occasions.includes("install");
+  if (operations.includes(state.operation) || state.runs.get(key)?.status === "pending")
+    return true;
+  return isInstalling && operations.includes("install");
 }
 
 function isUnfinished(item: ObjectState, { rollouts, memos }: Snapshot): boolean {
-  if (item.hook?.status !== "managed") return item.ended !== "complete";
+  if (item.hook?.status !== "managed") return item.jobOutcome !== "complete";
   if (hasChange(item, memos)) return true;
   const rollout = rollouts.get(item.key);
   const isAwaited =
@@ -194,7 +195,7 @@ function isUnfinished(item: ObjectState, { rollouts, memos }: Snapshot): boolean
 }
 
 function asDone(item: ObjectState, hook: HookProgress): ObjectState {
-  return { ...item, ended: "complete", isPending: false, hook };
+  return { ...item, jobOutcome: "complete", isPending: false, hook };
 }
 
 /**
@@ -206,10 +207,10 @@ function asNew(item: ObjectState): ObjectState {
   return {
     ...item,
     lastApplied,
-    ended: undefined,
+    jobOutcome: undefined,
     isPending: true,
     isRecreated: false,
-    request: undefined,
+    revertRequest: undefined,
   };
 }
 

@@ -1,4 +1,4 @@
-import { eventsOf, type Hook, type HookOperation } from "../../manifests/hook-annotations.ts";
+import { hookEventsOf, type Hook, type HookOperation } from "../../manifests/hook-annotations.ts";
 import {
   type HookState,
   hasFailed,
@@ -30,7 +30,7 @@ interface RunInputs {
   readonly snapshot: Snapshot;
   readonly states: ObjectStates;
   readonly before: HookState | undefined;
-  readonly occasion: HookOperation;
+  readonly operation: HookOperation;
   readonly isRetry: boolean;
 }
 
@@ -45,19 +45,19 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
   const before = parseHookState(snapshot.hooks?.state ?? "");
   const content = digestsOf(snapshot).all;
   const isSameContent = before?.content === content;
-  const occasion = isSameContent ? before.occasion : findOccasion(snapshot, states, before);
-  if (occasion === undefined) return undefined;
+  const operation = isSameContent ? before.operation : findOperation(snapshot, states, before);
+  if (operation === undefined) return undefined;
   const request = snapshot.hooks?.retry;
   const retry = request === undefined ? (before?.retry ?? "-") : shortDigest(snapshot, request);
   const isRetry = !isSameContent || before.retry !== retry;
-  const context = { snapshot, states, before, occasion, isRetry };
+  const context = { snapshot, states, before, operation, isRetry };
   const runs = new Map<string, Run>();
   for (const item of states.hooks) {
     const { hook } = item.manifest;
     const run = hook && findRun(item, hook, context);
     if (run !== undefined) runs.set(item.key, run);
   }
-  return { occasion, content, retry, runs };
+  return { operation, content, retry, runs };
 }
 
 /** Whether the object has a desired change to apply, as opposed to drift. */
@@ -69,14 +69,14 @@ export function isReadOnly({ mode }: ObjectState): boolean {
   return mode.mode === "observe" || mode.mode === "off";
 }
 
-function findOccasion(
+function findOperation(
   snapshot: Snapshot,
   states: ObjectStates,
   before: HookState | undefined,
 ): HookOperation | undefined {
   const runs = [...(before?.runs.values() ?? [])];
   const isInstalled =
-    before?.occasion === "upgrade" ||
+    before?.operation === "upgrade" ||
     (runs.length > 0 && runs.every(({ status }) => status === "complete")) ||
     states.some(({ key }) => provesInstall(key, snapshot)) ||
     [...snapshot.members].some((key) => provesInstall(key, snapshot));
@@ -93,7 +93,7 @@ function findOccasion(
 function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   const object = findLive(key, snapshot);
   if (object === undefined) return false;
-  if (isProtectedKind(idOf(object)) || eventsOf(object).length > 0) return false;
+  if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined) return true;
   if (snapshot.desired.graph.hooks?.early.has(key) === true) return false;
   return snapshot.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
@@ -104,8 +104,8 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
   const last = recorded && observeRun(recorded, item, context.snapshot);
   // An install hook that never completed is still due after the next commit.
   const isOutstanding =
-    last !== undefined && last.status !== "complete" && hook.occasions.includes("install");
-  if (!hook.occasions.includes(context.occasion) && !isOutstanding) {
+    last !== undefined && last.status !== "complete" && hook.operations.includes("install");
+  if (!hook.operations.includes(context.operation) && !isOutstanding) {
     return last?.status === "complete" ? last : undefined;
   }
   return findDueRun(item, last, context);
@@ -129,13 +129,13 @@ function findDueRun(item: ObjectState, last: Run | undefined, context: RunInputs
 /** Without recorded state, a task that was already applied for this content counts as its run. */
 function adoptRun(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
   const applied = states.get(item.manifest.hook?.writtenAs ?? item.key) ?? item;
-  const { lastApplied, live, ended } = applied;
-  const isOfRevision =
+  const { lastApplied, live, jobOutcome } = applied;
+  const isFromActiveRevision =
     lastApplied.kind === "known" && lastApplied.desired.revision === snapshot.desired.revision;
-  if (applied.isPending || (states.hasMainChange && !isOfRevision)) return run;
+  if (applied.isPending || (states.hasMainChange && !isFromActiveRevision)) return run;
   return live !== undefined && applied === item
     ? { ...run, id: uidOf(live) }
-    : { ...run, status: ended ?? "complete", endedAtMs: snapshot.nowMs };
+    : { ...run, status: jobOutcome ?? "complete", endedAtMs: snapshot.nowMs };
 }
 
 function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
@@ -152,9 +152,9 @@ function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["st
   const { key, live, manifest } = item;
   if (manifest.hook?.isTask === false) return item.isPending ? "pending" : "complete";
   if (live !== undefined && belongsToRun(live, run)) return statusOf(live);
-  const gone = snapshot.gone.get(key);
-  if (gone !== undefined && belongsToRun(gone, run)) {
-    return statusOf(gone) === "running" ? "lost" : statusOf(gone);
+  const deletedJob = snapshot.deletedJobs.get(key);
+  if (deletedJob !== undefined && belongsToRun(deletedJob, run)) {
+    return statusOf(deletedJob) === "running" ? "lost" : statusOf(deletedJob);
   }
   const isCertain = snapshot.freshlyRead.has(key) && item.observation?.kind !== "unreadable";
   return run.status === "running" && isCertain ? "lost" : run.status;
@@ -166,8 +166,8 @@ function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["st
  */
 function contentFor(manifest: Manifest, snapshot: Snapshot): string {
   const main =
-    manifest.hook?.occasions.includes("upgrade") === true ? digestsOf(snapshot).main : "";
-  return shortDigest(snapshot, main + textOf(manifest));
+    manifest.hook?.operations.includes("upgrade") === true ? digestsOf(snapshot).main : "";
+  return shortDigest(snapshot, main + serializeManifest(manifest));
 }
 
 interface Digests {
@@ -184,14 +184,14 @@ function digestManifests(manifests: readonly Manifest[], digest: Digest, memos: 
   const others = manifests.filter(({ hook }) => hook?.isTask !== true);
   const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
   const main = digest(others.map((each) => memos.call(digestManifest, each, digest)).join());
-  return { main, all: shortDigest({ digest }, main + tasks.map(textOf).join()) };
+  return { main, all: shortDigest({ digest }, main + tasks.map(serializeManifest).join()) };
 }
 
 function digestManifest(manifest: Manifest, digest: Digest): string {
-  return digest(textOf(manifest));
+  return digest(serializeManifest(manifest));
 }
 
-function textOf(manifest: Manifest): string {
+function serializeManifest(manifest: Manifest): string {
   return manifest.digest ?? canonicalText(manifest.body);
 }
 

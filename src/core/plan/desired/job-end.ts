@@ -27,11 +27,11 @@ interface JobState {
  */
 export function findDeletedJobOutcome(
   desiredHash: string,
-  seen: { readonly isGone: boolean; readonly history: ObjectHistory },
+  job: { readonly isGone: boolean; readonly history: ObjectHistory },
 ): JobEnd["outcome"] | undefined {
-  const { ended } = seen.history;
+  const { ended } = job.history;
   const isSame = ended?.desiredHash === desiredHash.slice(0, HASH_LENGTH);
-  return seen.isGone && isSame ? ended.outcome : undefined;
+  return job.isGone && isSame ? ended.outcome : undefined;
 }
 
 /**
@@ -43,14 +43,14 @@ export function findDeletedJobOutcome(
  */
 export function recordDeletedJob(
   history: ObjectHistory,
-  seen: {
+  job: {
     readonly isGone: boolean;
     readonly isSame: boolean;
     readonly last: JsonObject | undefined;
   },
   desiredHash: string,
 ): ObjectHistory {
-  const { isGone, isSame, last } = seen;
+  const { isGone, isSame, last } = job;
   if (!isGone || !isSame || last === undefined || uidOf(last) !== history.uid) return history;
   const outcome = outcomeOf(last);
   return outcome === undefined

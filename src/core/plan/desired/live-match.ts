@@ -16,13 +16,15 @@ import type { ObjectState } from "./object-state.ts";
  * that the API server normalises counts as different.
  */
 export function matchesManifest(live: JsonObject, manifest: JsonObject): boolean {
-  const { metadata, ...rest } = manifest;
-  const marks = ["labels", "annotations"].flatMap((field) =>
+  const { metadata, ...content } = manifest;
+  const metadataValues = ["labels", "annotations"].flatMap((field) =>
     Object.entries(objectAt(metadata, field) ?? {})
       .filter(([key]) => !CONTROL_KEY_NAMES.has(key))
       .map(([key, value]) => ({ value, has: valueAt(live, "metadata", field, key) })),
   );
-  return contains(live, rest) && marks.every(({ value, has }) => isJsonEqual(value, has));
+  return (
+    contains(live, content) && metadataValues.every(({ value, has }) => isJsonEqual(value, has))
+  );
 }
 
 /** Lockstep's control keys are left out of the comparison. */
@@ -50,7 +52,7 @@ export function isDesiredApplied({
   wanted,
 }: Pick<ObjectState, "lastApplied" | "restart" | "wanted">): boolean {
   if (lastApplied.kind !== "known") return false;
-  return (restart.record ?? lastApplied.desired).hash === wanted.hash;
+  return (restart.lastAppliedWithMarks ?? lastApplied.desired).hash === wanted.hash;
 }
 
 /**
@@ -62,6 +64,6 @@ export function isSyncedExternally(item: ObjectState | undefined, memos: Memos):
   return memos.call(matchesManifest, item.live, item.wanted.expected);
 }
 
-export function isObservedOrSkipped({ mode, skipping }: ObjectState): boolean {
-  return mode.mode === "observe" || skipping.skip !== undefined;
+export function isObservedOrSkipped({ mode, skipStatus }: ObjectState): boolean {
+  return mode.mode === "observe" || skipStatus.skip !== undefined;
 }

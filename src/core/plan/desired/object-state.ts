@@ -65,9 +65,9 @@ export interface ObjectState {
   readonly tier: number;
   readonly hook?: HookProgress;
   readonly mode: ChosenMode;
-  readonly skipping: SkipFinding;
+  readonly skipStatus: SkipFinding;
   /** A one-off revert, requested by an annotation on the live object. */
-  readonly request: RevertRequest | undefined;
+  readonly revertRequest: RevertRequest | undefined;
   readonly observation: Observation | undefined;
   readonly live: JsonObject | undefined;
   readonly owner: Owner;
@@ -88,10 +88,10 @@ export interface ObjectState {
   /** Lockstep applied it before, and it has since been deleted or replaced. */
   readonly isRecreated: boolean;
   /** The outcome of a deleted Job that ran this manifest. It is not run again. */
-  readonly ended: JobEnd["outcome"] | undefined;
+  readonly jobOutcome: JobEnd["outcome"] | undefined;
   readonly history: ObjectHistory;
   /** The edits that the watch observed, and our field manager. */
-  readonly seen: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string };
+  readonly watchedEdits: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string };
   /** Empty until the object's turn to be decided. */
   readonly restart: RestartState;
   /** Queries that must be answered before any object is decided. */
@@ -101,16 +101,16 @@ export interface ObjectState {
 /** Whether a workload has to restart for its sources: the Secrets and ConfigMaps that it uses. */
 export interface RestartState {
   /** Sources whose content changed since the pods started. */
-  readonly changed: readonly ObjectKey[];
+  readonly changedSources: readonly ObjectKey[];
   /** The changed sources that were observed in the cluster, not predicted. */
-  readonly live: readonly ObjectId[];
+  readonly observedSources: readonly ObjectId[];
   /**
    * Sources that were absent and that a list by label would not show. They are read before the pods
    * are replaced.
    */
-  readonly missing: readonly ObjectId[];
+  readonly missingSources: readonly ObjectId[];
   /** Sources whose content this pass changes. The restart follows in a later pass. */
-  readonly predicted: readonly ObjectKey[];
+  readonly predictedSources: readonly ObjectKey[];
   /**
    * When the wait for further changes ends, in epoch milliseconds; `undefined` if nothing changed
    * or the restart does not wait for a time.
@@ -123,27 +123,27 @@ export interface RestartState {
   /** The desired object carries the marks of the new content. */
   readonly isDue: boolean;
   /** Git has no change for the workload, so a write would only restart it. */
-  readonly isAlone: boolean;
+  readonly isRestartOnly: boolean;
   /** The last applied state plus the restart marks to record; `undefined` if there are none. */
-  readonly record: DesiredObject | undefined;
+  readonly lastAppliedWithMarks: DesiredObject | undefined;
   /** Restart marks that are kept in the history, because the workload does not carry them. */
-  readonly noted: RecordedSources | undefined;
+  readonly recordedSources: RecordedSources | undefined;
   /** This pass writes a source whose resulting content is not known yet. */
   readonly waitsForSource: boolean;
 }
 
 const NO_RESTART: RestartState = {
-  changed: [],
-  live: [],
-  missing: [],
-  predicted: [],
+  changedSources: [],
+  observedSources: [],
+  missingSources: [],
+  predictedSources: [],
   dueAtMs: undefined,
   waitsForRollout: false,
   deferredUntilMs: undefined,
   isDue: false,
-  isAlone: false,
-  record: undefined,
-  noted: undefined,
+  isRestartOnly: false,
+  lastAppliedWithMarks: undefined,
+  recordedSources: undefined,
   waitsForSource: false,
 };
 
@@ -170,9 +170,13 @@ export function buildObjectState(
     inputs,
   );
   const isGone = observation?.kind === "absent";
-  const gone = { isGone, isSame: wasApplied(lastApplied, wanted), last: snapshot.gone.get(key) };
-  const history = recordDeletedJob(stored, gone, wanted.createdHash);
-  const ended = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
+  const deletedJob = {
+    isGone,
+    isSame: wasApplied(lastApplied, wanted),
+    last: snapshot.deletedJobs.get(key),
+  };
+  const history = recordDeletedJob(stored, deletedJob, wanted.createdHash);
+  const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
   const commits = takeOver.kind === "asking" ? takeOver.commits : [];
   return {
     key,
@@ -180,8 +184,8 @@ export function buildObjectState(
     manifest,
     tier: snapshot.desired.graph.tiers.get(key) ?? 0,
     mode,
-    skipping: findSkip(live, snapshot.rules, snapshot.nowMs, manifest.body),
-    request: findRevertRequest(live, { mode, history, rules: snapshot.rules }),
+    skipStatus: findSkip(live, snapshot.rules, snapshot.nowMs, manifest.body),
+    revertRequest: findRevertRequest(live, { mode, history, rules: snapshot.rules }),
     observation,
     live,
     owner,
@@ -193,11 +197,11 @@ export function buildObjectState(
     unmanaged,
     warnings,
     ownsUnmanagedPaths,
-    ended,
-    isPending: ended === undefined && needsApply(wanted, { live, lastApplied, mode }),
+    jobOutcome,
+    isPending: jobOutcome === undefined && needsApply(wanted, { live, lastApplied, mode }),
     isRecreated: history.uid !== "" && (live === undefined || uidOf(live) !== history.uid),
     history,
-    seen: findWatchedEdits(key, live, snapshot),
+    watchedEdits: findWatchedEdits(key, live, snapshot),
     restart: NO_RESTART,
     queries: [
       ...queryIf(observation === undefined, { type: "object", ref }),
@@ -242,11 +246,11 @@ function buildDesiredObjects(
   };
   if (applied?.kind !== "known") return { ...current, lastApplied: applied };
   // A placeholder that Git now drops or replaces must not be blanked in the meantime.
-  const filled = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
+  const filledPlaceholders = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
   const last = withoutUnmanagedPaths(
     applied.manifest,
     { rules, revision: applied.revision, digest, memos },
-    { live, unmanaged: { ...unmanaged, paths: [...unmanaged.paths, ...filled] } },
+    { live, unmanaged: { ...unmanaged, paths: [...unmanaged.paths, ...filledPlaceholders] } },
   );
   return {
     ...current,
@@ -262,10 +266,11 @@ function findWatchedEdits(
   key: ObjectKey,
   live: JsonObject | undefined,
   { edits, rules }: Snapshot,
-): ObjectState["seen"] {
-  const known = edits?.get(key);
-  const isCurrent = live !== undefined && known?.resourceVersion === resourceVersionOf(live);
-  return { edits: isCurrent ? known.edits : [], ownManager: rules.manager };
+): ObjectState["watchedEdits"] {
+  const watchedHistory = edits?.get(key);
+  const isCurrent =
+    live !== undefined && watchedHistory?.resourceVersion === resourceVersionOf(live);
+  return { edits: isCurrent ? watchedHistory.edits : [], ownManager: rules.manager };
 }
 
 function ownerOf(
@@ -335,20 +340,20 @@ function findAppliedManifest(
     seen.digest === undefined
       ? revision === snapshot.desired.revision
       : seen.digest === manifest.digest;
-  const earlier = isCurrent
+  const appliedManifest = isCurrent
     ? manifest
-    : snapshot.earlier.get(manifestAtKey(key, revision, seen.digest));
-  if (earlier === undefined) return undefined;
-  if (earlier === "unreachable") return { kind: "unreachable", revision };
+    : snapshot.earlierManifests.get(manifestAtKey(key, revision, seen.digest));
+  if (appliedManifest === undefined) return undefined;
+  if (appliedManifest === "unreachable") return { kind: "unreachable", revision };
   // A manifest in another API version can be neither compared with the live object nor applied at
   // this version's URL.
-  if (earlier === "lost" || earlier.apiVersion !== manifest.apiVersion) {
+  if (appliedManifest === "lost" || appliedManifest.apiVersion !== manifest.apiVersion) {
     return { kind: "lost", revision };
   }
   // The applied manifest was rendered from other inputs. Reverting to this one would take a change
   // past its gates.
-  if (earlier.digest !== seen.digest) return { kind: "lost", revision };
-  return { kind: "known", manifest: earlier, revision };
+  if (appliedManifest.digest !== seen.digest) return { kind: "lost", revision };
+  return { kind: "known", manifest: appliedManifest, revision };
 }
 
 export function wasApplied(lastApplied: LastApplied | undefined, wanted: DesiredObject): boolean {
@@ -367,10 +372,11 @@ export function readWrittenRevision(
   stored: string,
   rules: StackRules,
 ): string | undefined {
-  const written = annotationOf(live, CONTROL_KEYS.revision);
-  if (written === undefined || stored === "" || written === stored) return written;
+  const annotatedValue = annotationOf(live, CONTROL_KEYS.revision);
+  if (annotatedValue === undefined || stored === "" || annotatedValue === stored)
+    return annotatedValue;
   const isOurs = findOwners(live, REVISION_PATH).some((entry) => isOwnEntry(entry, rules.manager));
-  return isOurs ? written : undefined;
+  return isOurs ? annotatedValue : undefined;
 }
 
 const RENDERED_PATH = metadataPath("annotations", CONTROL_KEYS.rendered);
@@ -385,15 +391,15 @@ export function readAppliedDigest(
   { appliedDigest, appliedRevision }: ObjectHistory,
   rules: StackRules,
 ): string | undefined {
-  const written = appliedDigestOf(live);
-  if (live === undefined || written === undefined || written === appliedDigest) {
+  const annotatedValue = appliedDigestOf(live);
+  if (live === undefined || annotatedValue === undefined || annotatedValue === appliedDigest) {
     return appliedDigest;
   }
   const isTrusted =
     findOwners(live, RENDERED_PATH).some((entry) => isOwnEntry(entry, rules.manager)) ||
     (appliedDigest === undefined &&
       readWrittenRevision(live, appliedRevision, rules) !== undefined);
-  return isTrusted ? written : appliedDigest;
+  return isTrusted ? annotatedValue : appliedDigest;
 }
 
 /** Whether the desired or the applied manifest was rendered from secret values. */

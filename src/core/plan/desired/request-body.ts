@@ -56,14 +56,18 @@ export function probeBody(desired: JsonObject): JsonObject {
 export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject): JsonObject {
   const spec = objectAt(desired, "spec");
   if (spec === undefined || kindKey(idOf(live)) !== "Service") return desired;
-  const held = new Set(ADDRESSES.flatMap((name) => textsIn(objectAt(live, "spec")?.[name])));
-  const taken = new Set(portsOf(live).flatMap(({ nodePort = null }) => nodePort));
+  const allocatedAddresses = new Set(
+    ADDRESSES.flatMap((name) => addressesIn(objectAt(live, "spec")?.[name])),
+  );
+  const allocatedNodePorts = new Set(portsOf(live).flatMap(({ nodePort = null }) => nodePort));
   function isFree(name: string, value: Json): boolean {
-    return !ADDRESSES.includes(name) || textsIn(value).every((text) => !held.has(text));
+    return (
+      !ADDRESSES.includes(name) || addressesIn(value).every((text) => !allocatedAddresses.has(text))
+    );
   }
   const rest = Object.entries(spec).filter(([name, value]) => isFree(name, value));
   const ports = portsOf(desired).map(({ nodePort = null, ...port }) =>
-    nodePort === null || taken.has(nodePort) ? port : { ...port, nodePort },
+    nodePort === null || allocatedNodePorts.has(nodePort) ? port : { ...port, nodePort },
   );
   return { ...desired, spec: { ...Object.fromEntries(rest), ...(ports.length > 0 && { ports }) } };
 }
@@ -71,7 +75,7 @@ export function withoutAllocatedAddresses(desired: JsonObject, live: JsonObject)
 const ADDRESSES: readonly string[] = ["clusterIP", "clusterIPs", "healthCheckNodePort"];
 
 /** The addresses in a field, as strings. `None` is left out, because it allocates no address. */
-function textsIn(value: Json | undefined): readonly string[] {
+function addressesIn(value: Json | undefined): readonly string[] {
   const values = Array.isArray(value) ? value : [value];
   return values.filter((each) => each !== undefined && each !== "None").map(String);
 }
@@ -86,35 +90,39 @@ function portsOf(service: JsonObject): readonly JsonObject[] {
  */
 export function withoutPaths(body: JsonObject, paths: readonly FieldPath[]): JsonObject {
   return paths.reduce<JsonObject>((rest, path) => {
-    const left = without(rest, path);
-    return isJsonObject(left) ? left : {};
+    const remainder = removePath(rest, path);
+    return isJsonObject(remainder) ? remainder : {};
   }, body);
 }
 
 /** Removes one path from a value. Returns `undefined` if the value becomes empty. */
-function without(value: Json, [element, ...below]: FieldPath): Json | undefined {
+function removePath(value: Json, [element, ...remainingPath]: FieldPath): Json | undefined {
   if (element === undefined) return undefined;
   const found = resolvePath(value, [element]);
   if (found.kind === "missing") return value;
-  const left = without(found.value, below);
-  if (isJsonList(value)) return unlessEmpty(replaceItem(value, found.value, left));
+  const remainder = removePath(found.value, remainingPath);
+  if (isJsonList(value)) return unlessEmpty(replaceItem(value, found.value, remainder));
   return isJsonObject(value) && element.kind === "field"
-    ? unlessEmpty(replaceMember(value, element.name, left))
+    ? unlessEmpty(replaceMember(value, element.name, remainder))
     : value;
 }
 
-function replaceItem(list: readonly Json[], item: Json, left: Json | undefined): readonly Json[] {
+function replaceItem(
+  list: readonly Json[],
+  item: Json,
+  remainder: Json | undefined,
+): readonly Json[] {
   const at = list.indexOf(item);
   return list.flatMap((each, index) => {
     if (index !== at) return [each];
-    return left === undefined ? [] : [left];
+    return remainder === undefined ? [] : [remainder];
   });
 }
 
-function replaceMember(map: JsonObject, name: string, left: Json | undefined): JsonObject {
+function replaceMember(map: JsonObject, name: string, remainder: Json | undefined): JsonObject {
   const members = Object.entries(map).flatMap(([key, each]): [string, Json][] => {
     if (key !== name) return [[key, each]];
-    return left === undefined ? [] : [[key, left]];
+    return remainder === undefined ? [] : [[key, remainder]];
   });
   return Object.fromEntries(members);
 }

@@ -15,8 +15,8 @@ import {
   buildDesiredObject,
   type DesiredInputs,
   type DesiredObject,
-  labelBody,
-  stampBody,
+  withStackLabels,
+  withRevisionAnnotations,
 } from "./desired-object.ts";
 
 /** A desired object without its unmanaged paths, and the warnings about them. */
@@ -33,50 +33,53 @@ export interface ManagedObject {
  */
 export function withoutUnmanagedPaths(
   manifest: Manifest,
-  stamp: DesiredInputs,
+  inputs: DesiredInputs,
   {
     live,
     unmanaged,
   }: { readonly live: JsonObject | undefined; readonly unmanaged: UnmanagedPaths },
 ): ManagedObject {
-  const whole = buildDesiredObject(manifest, stamp);
+  const fullDesired = buildDesiredObject(manifest, inputs);
   if (
     unmanaged.paths.length === 0 &&
     unmanaged.atomic.length === 0 &&
     unmanaged.overruled === undefined
   ) {
-    return { desired: whole, warnings: [], ownsUnmanagedPaths: false };
+    return { desired: fullDesired, warnings: [], ownsUnmanagedPaths: false };
   }
 
   const entries = live === undefined ? [] : readManagerEntries(live).entries;
-  const how = {
+  const options = {
     unmanaged: unmanaged.paths.filter(({ kind }) => kind !== "copied"),
     shape: shapeOf(entries.map(({ fields }) => fields)),
     choose: () => undefined,
   };
-  const { body } = replaceUnmanaged(manifest.body, how);
-  const { places } = replaceUnmanaged(manifest.body, { ...how, unmanaged: unmanaged.paths });
-  const labelled = labelBody(body, stamp.rules);
+  const { body } = replaceUnmanaged(manifest.body, options);
+  const { unmanagedValues } = replaceUnmanaged(manifest.body, {
+    ...options,
+    unmanaged: unmanaged.paths,
+  });
+  const labelled = withStackLabels(body, inputs.rules);
   const applied = live === undefined ? labelled : withLiveValues(labelled, live, unmanaged.paths);
   function expectedOn(object: JsonObject): JsonObject {
-    const kept = replaceUnmanaged(whole.created, {
-      ...how,
+    const withLiveUnmanaged = replaceUnmanaged(fullDesired.created, {
+      ...options,
       choose: (path) => valueIn(object, path),
     });
-    return withLiveValues(kept.body, object, unmanaged.paths);
+    return withLiveValues(withLiveUnmanaged.body, object, unmanaged.paths);
   }
   const desired: DesiredObject = {
-    ...whole,
-    body: stampBody(applied, whole.revision, manifest.digest),
-    expected: live === undefined ? whole.created : expectedOn(live),
-    hash: stamp.digest(canonicalText(withoutCopiedValues(labelled, unmanaged.paths))),
+    ...fullDesired,
+    body: withRevisionAnnotations(applied, fullDesired.revision, manifest.digest),
+    expected: live === undefined ? fullDesired.created : expectedOn(live),
+    hash: inputs.digest(canonicalText(withoutCopiedValues(labelled, unmanaged.paths))),
   };
-  const own = entries.find((each) => isOwnEntry(each, stamp.rules.manager));
+  const ownEntry = entries.find((each) => isOwnEntry(each, inputs.rules.manager));
   return {
     desired,
-    warnings: warnOfUnmanagedPaths(manifest, unmanaged, places),
+    warnings: warnOfUnmanagedPaths(manifest, unmanaged, unmanagedValues),
     ownsUnmanagedPaths:
-      own !== undefined && !isEmptySet(filterUnmanaged(own.fields, unmanaged.paths)),
+      ownEntry !== undefined && !isEmptySet(filterUnmanaged(ownEntry.fields, unmanaged.paths)),
   };
 }
 

@@ -3,7 +3,7 @@ import { isCertainlyAdded } from "../../drift/additions.ts";
 import type { DriftInput, FoundDrift } from "../../drift/analysis.ts";
 import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
-import { ownedText } from "../../drift/owned-text.ts";
+import { serializeOwnedValues } from "../../drift/owned-text.ts";
 import {
   EMPTY_SET,
   type FieldSet,
@@ -106,13 +106,14 @@ export function decideDrift(
   const base = item.lastApplied.kind === "known" ? item.lastApplied.desired : item.wanted;
   const subject = { item, base, live, context };
   const result = verifyLiveObject(subject);
-  if (isMissing(result)) return { ...NO_DRIFT, hasQueries: true, queries: result.queries };
+  if (isPendingQueries(result)) return { ...NO_DRIFT, hasQueries: true, queries: result.queries };
   if (result === "stale") return { ...NO_DRIFT, isDriftUnknown: true };
   const applied =
     typeof result === "object" && result.kind === "applied" ? result.object : undefined;
-  const searched = findConfirmedDrift(driftInput(subject, applied), subject);
-  if (isMissing(searched)) return { ...NO_DRIFT, hasQueries: true, queries: searched.queries };
-  const { found: differences, ignored, allowedPaths, byVersion: rollouts } = searched;
+  const confirmedDrift = findConfirmedDrift(driftInput(subject, applied), subject);
+  if (isPendingQueries(confirmedDrift))
+    return { ...NO_DRIFT, hasQueries: true, queries: confirmedDrift.queries };
+  const { found: differences, ignored, allowedPaths, byVersion } = confirmedDrift;
   const found = differences.filter((each) =>
     isReportable(each, {
       isNew: item.lastApplied.kind === "none",
@@ -133,7 +134,7 @@ export function decideDrift(
     isDriftUnknown: false,
     claims: unionAll(found.map((each) => each.claims)),
     formerlyOwned: findFormerlyOwned(subject, applied),
-    byVersion: rollouts,
+    byVersion,
     verified: isSettled
       ? { desiredHash: base.hash, ownedDigest: ownedDigest(live, context.snapshot) }
       : undefined,
@@ -188,20 +189,23 @@ function isReportable(
  * unchanged since the last check. `unknown`: there is no last applied state, or a webhook did not
  * answer. `stale`: the dry run conflicted even after a fresh read.
  */
-function verifyLiveObject(subject: DriftSubject): VerificationResult | Missing {
+function verifyLiveObject(subject: DriftSubject): VerificationResult | PendingQueries {
   const { item, base, live, context } = subject;
   if (item.lastApplied.kind !== "known") return "unknown";
-  const present = { desiredHash: base.hash, ownedDigest: ownedDigest(live, context.snapshot) };
-  if (isJsonEqual(item.history.verified ?? null, present)) return "verified";
-  const verification = { uid: uidOf(live), verified: present, receipt: receiptKindOf(item) };
+  const currentHashes = {
+    desiredHash: base.hash,
+    ownedDigest: ownedDigest(live, context.snapshot),
+  };
+  if (isJsonEqual(item.history.verified ?? null, currentHashes)) return "verified";
+  const verification = { uid: uidOf(live), verified: currentHashes, receipt: receiptKindOf(item) };
   if (context.snapshot.hasReceipt?.(verification) === true) return "verified";
-  const freshRead: Missing = { queries: [{ type: "object", ref: item.ref }] };
-  if (lacksOwnedField(subject) && !isFreshlySeen(subject)) return freshRead;
+  const freshRead: PendingQueries = { queries: [{ type: "object", ref: item.ref }] };
+  if (lacksOwnedField(subject) && !isFreshlyRead(subject)) return freshRead;
   const result = findDryRun(subject);
-  if (isMissing(result)) return result;
+  if (isPendingQueries(result)) return result;
   if (result.kind === "accepted") return { kind: "applied", object: result.object };
   const { error } = result;
-  if (error.code === "conflict") return isFreshlySeen(subject) ? "stale" : freshRead;
+  if (error.code === "conflict") return isFreshlyRead(subject) ? "stale" : freshRead;
   return error.code === "webhook-failed" ? "unknown" : { kind: "refused", error };
 }
 
@@ -210,23 +214,25 @@ function verifyLiveObject(subject: DriftSubject): VerificationResult | Missing {
  * this suggests a watch event sent under the CRD's previous schema.
  */
 function lacksOwnedField({ live, context }: DriftSubject): boolean {
-  const own = isBuiltInKind(live) ? undefined : ownEntryOf(live, context.snapshot.rules.manager);
+  const ownEntry = isBuiltInKind(live)
+    ? undefined
+    : ownEntryOf(live, context.snapshot.rules.manager);
   return (
-    own !== undefined &&
-    leavesOf(own.fields).some((path) => resolvePath(live, path).kind === "missing")
+    ownEntry !== undefined &&
+    leavesOf(ownEntry.fields).some((path) => resolvePath(live, path).kind === "missing")
   );
 }
 
-function isFreshlySeen({ item, context }: DriftSubject): boolean {
+function isFreshlyRead({ item, context }: DriftSubject): boolean {
   return context.snapshot.freshlyRead.has(item.key);
 }
 
 /** Returned in place of a result until these queries are answered. */
-interface Missing {
+interface PendingQueries {
   readonly queries: readonly Query[];
 }
 
-function isMissing(result: object | string | undefined): result is Missing {
+function isPendingQueries(result: object | string | undefined): result is PendingQueries {
   return typeof result === "object" && "queries" in result;
 }
 
@@ -243,8 +249,8 @@ export function ownedDigest(live: JsonObject, { memos, rules, digest }: Snapshot
 }
 
 function digestOwned(live: JsonObject, manager: string, digest: Digest): string {
-  const own = ownEntryOf(live, manager);
-  return own === undefined ? "" : digest(ownedText(live, own));
+  const ownEntry = ownEntryOf(live, manager);
+  return ownEntry === undefined ? "" : digest(serializeOwnedValues(live, ownEntry));
 }
 
 interface DriftSubject {
@@ -255,7 +261,7 @@ interface DriftSubject {
 }
 
 /** A dry-run apply against exactly this uid and resourceVersion. */
-function findDryRun({ item, base, live, context }: DriftSubject): DryRunResult | Missing {
+function findDryRun({ item, base, live, context }: DriftSubject): DryRunResult | PendingQueries {
   const key = [item.key, base.hash, uidOf(live), resourceVersionOf(live)].join("\n");
   const result = context.snapshot.dryRuns.get(key);
   if (result !== undefined) return result;
@@ -265,20 +271,20 @@ function findDryRun({ item, base, live, context }: DriftSubject): DryRunResult |
 
 function driftInput(
   { item, base, live, context }: DriftSubject,
-  applied: JsonObject | undefined,
+  dryRunApplied: JsonObject | undefined,
 ): DriftInput {
   const { rules } = context.snapshot;
   return {
     id: item.manifest.id,
     live,
     desired: item.lastApplied.kind === "lost" ? "unknown" : base.body,
-    applied,
+    dryRunApplied,
     pending: item.wanted.body,
     rules,
     neverTouched: { revert: rules.revertPaths, labels: rules.skipLabels },
     unmanaged: item.unmanaged.paths,
-    created: item.wanted.created,
-    atomicEdits: item.seen.edits.filter(isAtomicEdit),
+    fullDesired: item.wanted.created,
+    atomicEdits: item.watchedEdits.edits.filter(isAtomicEdit),
   };
 }
 
@@ -290,7 +296,7 @@ function driftInput(
 function findConfirmedDrift(
   input: DriftInput,
   subject: DriftSubject,
-): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | Missing {
+): Pick<DriftDecision, "found" | "ignored" | "allowedPaths" | "byVersion"> | PendingQueries {
   const { item, live } = subject;
   const first = findDrift(input);
   const reported = first.allowed.filter(({ by }) => by !== "serialization");
@@ -299,22 +305,24 @@ function findConfirmedDrift(
   const allowedPaths = first.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
     .map(({ location: path }) => path);
-  const rollouts = readVersions(subject, first.found);
+  const byVersion = readVersions(subject, first.found);
   const probe = first.needsProbe ? findProbe(subject) : undefined;
-  if (isMissing(rollouts) || isMissing(probe)) {
-    return { queries: [rollouts, probe].filter(isMissing).flatMap(({ queries }) => queries) };
+  if (isPendingQueries(byVersion) || isPendingQueries(probe)) {
+    return {
+      queries: [byVersion, probe].filter(isPendingQueries).flatMap(({ queries }) => queries),
+    };
   }
-  const clean = probe?.kind === "clean" ? probe.object : undefined;
-  const isKnownAsIs = rollouts.size === 0 && clean === undefined;
-  const { found } = isKnownAsIs ? first : findDrift({ ...input, clean, byVersion: rollouts });
-  if (probe?.kind !== "impossible") return { found, ignored, allowedPaths, byVersion: rollouts };
-  const certain = found.filter(
+  const dryRunCreated = probe?.kind === "clean" ? probe.object : undefined;
+  const isFirstResultFinal = byVersion.size === 0 && dryRunCreated === undefined;
+  const { found } = isFirstResultFinal ? first : findDrift({ ...input, dryRunCreated, byVersion });
+  if (probe?.kind !== "impossible") return { found, ignored, allowedPaths, byVersion };
+  const certainDrift = found.filter(
     (each) => each.drift.class !== "added" || isCertainlyAdded(each, live),
   );
-  return { found: certain, ignored, allowedPaths, byVersion: rollouts };
+  return { found: certainDrift, ignored, allowedPaths, byVersion };
 }
 
-function findProbe({ item, base, context }: DriftSubject): ProbeResult | Missing {
+function findProbe({ item, base, context }: DriftSubject): ProbeResult | PendingQueries {
   const key = `${item.key}\n${base.hash}`;
   const probe = context.snapshot.probes.get(key);
   if (probe !== undefined) return probe;
@@ -329,20 +337,20 @@ function findProbe({ item, base, context }: DriftSubject): ProbeResult | Missing
 function readVersions(
   subject: DriftSubject,
   found: readonly FoundDrift[],
-): ObjectByVersion | Missing {
+): ObjectByVersion | PendingQueries {
   const { item, live } = subject;
   const isNeeded = item.isPending || found.some(isUnrevertibleAddition);
-  const wanted = isNeeded ? otherVersionsOf(live) : [];
-  if (wanted.length === 0) return NO_VERSIONS;
-  const results = wanted.map((apiVersion) => findAtVersion(subject, apiVersion));
-  const queries = results.filter(isMissing).flatMap((each) => each.queries);
+  const apiVersions = isNeeded ? otherVersionsOf(live) : [];
+  if (apiVersions.length === 0) return NO_VERSIONS;
+  const results = apiVersions.map((apiVersion) => findAtVersion(subject, apiVersion));
+  const queries = results.filter(isPendingQueries).flatMap((each) => each.queries);
   if (queries.length > 0) return { queries };
   const read = results.flatMap((observation, index): readonly (readonly [string, JsonObject])[] => {
     const isUsable =
-      !isMissing(observation) &&
+      !isPendingQueries(observation) &&
       observation.kind === "present" &&
       isSameState(observation.object, live);
-    return isUsable ? [[wanted[index] ?? "", observation.object]] : [];
+    return isUsable ? [[apiVersions[index] ?? "", observation.object]] : [];
   });
   return new Map([[item.ref.apiVersion, live], ...read]);
 }
@@ -350,7 +358,7 @@ function readVersions(
 function findAtVersion(
   { item, live, context }: DriftSubject,
   apiVersion: string,
-): Observation | Missing {
+): Observation | PendingQueries {
   const ref = { id: item.ref.id, apiVersion };
   const key = [item.key, apiVersion, uidOf(live), resourceVersionOf(live)].join("\n");
   return context.snapshot.versions.get(key) ?? { queries: [{ type: "at-version", ref, key }] };

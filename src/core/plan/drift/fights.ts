@@ -36,13 +36,13 @@ export function decideFights(
   { rules, nowMs }: Pick<Snapshot, "rules" | "nowMs">,
 ): FightDecision | undefined {
   if (drift.hasQueries || drift.isDriftUnknown) return undefined;
-  const at = { rules: rules.fights, nowMs };
+  const fightContext = { rules: rules.fights, nowMs };
   const foreignChanges = isWritable(item) ? findForeignChanges(item, drift) : [];
-  const fights = recordForeignChanges(item.history.fights, foreignChanges, at);
-  const time = chooseRevertTime(fights, foreignChanges, at);
+  const fights = recordForeignChanges(item.history.fights, foreignChanges, fightContext);
+  const time = chooseRevertTime(fights, foreignChanges, fightContext);
   const isDue = time.atMs !== undefined && time.atMs <= nowMs;
   // A revert that a user requested is not rate-limited.
-  const isDeferred = !isDue && item.request?.scope === undefined;
+  const isDeferred = !isDue && item.revertRequest?.scope === undefined;
   return { fights, foreignChanges, time, isDeferred: foreignChanges.length > 0 && isDeferred };
 }
 
@@ -87,6 +87,6 @@ function foreignChangeOf(drift: Drift): ForeignChange {
  * Names the manager that caused a drift: from `managedFields`, or else from a watched edit or an
  * earlier ownership transfer.
  */
-export function attributeDrift(found: FoundDrift, { history, seen }: ObjectState): Drift {
-  return attributeFromWatch(attributeTransferred(found, history.transferred), seen);
+export function attributeDrift(found: FoundDrift, { history, watchedEdits }: ObjectState): Drift {
+  return attributeFromWatch(attributeTransferred(found, history.transferred), watchedEdits);
 }

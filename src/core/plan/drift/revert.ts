@@ -4,7 +4,10 @@ import type { UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { EMPTY_SET } from "../../drift/ownership/fields/field-set.ts";
 import { type FieldPath, formatPath } from "../../drift/ownership/fields/path.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
-import { findUnconditionalRule, nameAllowRule } from "../../drift/ownership/rules/allow-rules.ts";
+import {
+  findUnconditionalRule,
+  describeAllowRule,
+} from "../../drift/ownership/rules/allow-rules.ts";
 import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
 import { findUnmanaged, type UnmanagedPath } from "../../drift/unmanaged/unmanaged-path.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
@@ -22,17 +25,17 @@ import { type DriftDecision, needsRevert } from "./detection.ts";
  */
 export function revertScopeOf({
   mode,
-  request,
-}: Pick<ObjectState, "mode" | "request">): RevertScope {
-  return (mode.mode === "enforce" ? undefined : request?.scope) ?? "all";
+  revertRequest,
+}: Pick<ObjectState, "mode" | "revertRequest">): RevertScope {
+  return (mode.mode === "enforce" ? undefined : revertRequest?.scope) ?? "all";
 }
 
 /** Whether a user requested a revert in a mode that does not revert by itself. */
 export function isRevertRequested({
   mode,
-  request,
-}: Pick<ObjectState, "mode" | "request">): boolean {
-  return mode.mode !== "enforce" && request?.scope !== undefined;
+  revertRequest,
+}: Pick<ObjectState, "mode" | "revertRequest">): boolean {
+  return mode.mode !== "enforce" && revertRequest?.scope !== undefined;
 }
 
 /** The differences that the revert undoes. */
@@ -50,8 +53,8 @@ export function planRevert(
 ): { readonly write: CandidateWrite; readonly drift: DriftDecision } {
   if (scope === "all") return { write: { kind: "revert", desired }, drift };
   const unenforced = drift.found.filter((each) => needsRevert(each) && !isInScope(each, scope));
-  const places = unenforced.filter(isNoLongerOwned).map(({ location: path }) => path);
-  const body = withoutPaths(desired.body, places);
+  const omittedPaths = unenforced.filter(isNoLongerOwned).map(({ location: path }) => path);
+  const body = withoutPaths(desired.body, omittedPaths);
   return {
     write: { kind: "revert", desired: { ...desired, body }, isPartial: true },
     drift: {
@@ -80,23 +83,28 @@ export function findUnenforcedPaths(
   { isSuspended = false, rules }: Pick<Snapshot, "isSuspended" | "rules">,
 ): UnenforcedPaths {
   if (fights === NO_FIGHTS) return ALL_ENFORCED;
-  const why = explainUnenforced(item) ?? (isSuspended ? "the stack is suspended" : undefined);
-  if (why !== undefined) return new Map([["", why]]);
+  const reason = explainUnenforced(item) ?? (isSuspended ? "the stack is suspended" : undefined);
+  if (reason !== undefined) return new Map([["", reason]]);
   return new Map(
-    [...fights.paths].flatMap(([path, { managers, isTaken }]) => {
-      const release = path === "" ? undefined : findUnmanaged(item.unmanaged.paths, path);
-      if (release === undefined) {
+    [...fights.paths].flatMap(([path, { managers, isDrifted }]) => {
+      const unmanagedPath = path === "" ? undefined : findUnmanaged(item.unmanaged.paths, path);
+      if (unmanagedPath === undefined) {
         const location = { id: item.manifest.id, path };
         const [rule, ...others] = managers.map((each) =>
           findUnconditionalRule(each, location, rules),
         );
         // No rule allows removing a field or deleting the object.
-        const isAllowed = rule !== undefined && !others.includes(undefined) && !isTaken;
-        return isAllowed && path !== "" ? [[path, nameAllowRule(rule)] as const] : [];
+        const isAllowed = rule !== undefined && !others.includes(undefined) && !isDrifted;
+        return isAllowed && path !== "" ? [[path, describeAllowRule(rule)] as const] : [];
       }
-      const { by, holder } = release;
+      const { by, controllerOrRule } = unmanagedPath;
       return [
-        [path, by === "ignore" ? `ignored by a rule (${holder})` : `${holder} sets it`] as const,
+        [
+          path,
+          by === "ignore"
+            ? `ignored by a rule (${controllerOrRule})`
+            : `${controllerOrRule} sets it`,
+        ] as const,
       ];
     }),
   );
@@ -106,10 +114,10 @@ const ALL_ENFORCED: UnenforcedPaths = new Map();
 
 /** Why no drift of the object is reverted. */
 function explainUnenforced(item: ObjectState): string | undefined {
-  const { isOwnedByOther, live, mode, owner, skipping } = item;
+  const { isOwnedByOther, live, mode, owner, skipStatus } = item;
   if (mode.mode === "off") return "mode off";
   if (isOwnedByOther && owner.kind === "other") return `${owner.name} owns it`;
-  if (skipping.skip !== undefined) return explainSkip(skipping.skip);
+  if (skipStatus.skip !== undefined) return explainSkip(skipStatus.skip);
   const isUnenforced =
     mode.mode === "observe" || (mode.mode === "create-only" && live !== undefined);
   return isUnenforced && !isRevertRequested(item) ? `mode ${mode.mode}` : undefined;
@@ -129,21 +137,31 @@ export function withoutAllowedPaths(
     return { body, expected };
   }
   const before = lastApplied.kind === "known" ? lastApplied.desired.body : body;
-  const unmanaged = allowedPaths.filter((path) => isSame(before, body, path)).map(asUnmanagedPath);
-  const how = { unmanaged, shape: undefined };
+  const unmanaged = allowedPaths
+    .filter((path) => hasSameValueAt(before, body, path))
+    .map(asUnmanagedPath);
+  const options = { unmanaged, shape: undefined };
   return {
-    body: replaceUnmanaged(body, { ...how, choose: () => undefined }).body,
-    expected: replaceUnmanaged(expected, { ...how, choose: (path) => valueIn(live, path) }).body,
+    body: replaceUnmanaged(body, { ...options, choose: () => undefined }).body,
+    expected: replaceUnmanaged(expected, { ...options, choose: (path) => valueIn(live, path) })
+      .body,
   };
 }
 
-function isSame(a: JsonObject, b: JsonObject, path: FieldPath): boolean {
-  const [unenforced, right] = [valueIn(a, path), valueIn(b, path)];
-  return unenforced !== undefined && right !== undefined && isJsonEqual(unenforced, right);
+function hasSameValueAt(a: JsonObject, b: JsonObject, path: FieldPath): boolean {
+  const [unenforced, rightValue] = [valueIn(a, path), valueIn(b, path)];
+  return (
+    unenforced !== undefined && rightValue !== undefined && isJsonEqual(unenforced, rightValue)
+  );
 }
 
 function asUnmanagedPath(path: FieldPath): UnmanagedPath {
-  return { kind: "path", path: formatPath(path), by: "ignore", holder: "ownership.allow" };
+  return {
+    kind: "path",
+    path: formatPath(path),
+    by: "ignore",
+    controllerOrRule: "ownership.allow",
+  };
 }
 
 /**

@@ -36,7 +36,10 @@ function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): D
   if (!mayHaveCycle(context)) return NONE;
   const waits = filterStuck(findPermanentWaits(context, orphans), context);
   const successors = new Map(
-    [...waits].map(([key, all]) => [key, all.map(({ target }) => objectKey(target))]),
+    [...waits].map(([key, objectWaits]) => [
+      key,
+      objectWaits.map(({ target }) => objectKey(target)),
+    ]),
   );
   const cycles = findComponents(successors).filter(({ length }) => length > 1);
   return new Map(cycles.flatMap((members) => describeComponent(members, waits)));
@@ -62,9 +65,14 @@ function filterStuck(found: Waits, context: PlanContext): Waits {
   const stuck = new Map(found);
   for (let size = -1; size !== stuck.size; ) {
     size = stuck.size;
-    for (const [key, all] of found) if (!all.some(isPermanent)) stuck.delete(key);
+    for (const [key, objectWaits] of found) if (!objectWaits.some(isPermanent)) stuck.delete(key);
   }
-  return new Map([...stuck].map(([key, all]) => [key, all.filter(isPermanent).toSorted(byTarget)]));
+  return new Map(
+    [...stuck].map(([key, objectWaits]) => [
+      key,
+      objectWaits.filter(isPermanent).toSorted(byTarget),
+    ]),
+  );
 
   function isPermanent({ reason, target }: PermanentWait): boolean {
     const key = objectKey(target);
@@ -115,20 +123,21 @@ function waitsOf(key: ObjectKey, plan: ObjectPlan, context: PlanContext): readon
   const item = context.states.get(key);
   if (item === undefined || !isHeldPermanently(plan) || !isStable(item, context)) return [];
   const { id } = plan.ref;
-  const others = plan.blockers.length - 1;
+  const otherGateCount = plan.blockers.length - 1;
   return plan.blockers
     .filter(({ note, reason }) => note === undefined && reasonInfo(reason).endsBy === "write")
     .map(({ to, gate, origin, reason }) => {
-      const isOfTarget = reason === "VersionAhead";
-      return { dependent: id, target: to, gate, origin, reason, isReverse: isOfTarget, others };
+      const isReverse = reason === "VersionAhead";
+      return { dependent: id, target: to, gate, origin, reason, isReverse, otherGateCount };
     });
 }
 
 /** Whether the object is held, and has no revert planned or due either. */
 function isHeldPermanently(plan: ObjectPlan): boolean {
   const isHeld = plan.phase === "DelayingChanges" && plan.action === "hold";
-  const isToRevert = plan.isDriftUnknown || plan.drifts.some(({ action }) => action !== "ignored");
-  return isHeld && !isToRevert;
+  const mayNeedRevert =
+    plan.isDriftUnknown || plan.drifts.some(({ action }) => action !== "ignored");
+  return isHeld && !mayNeedRevert;
 }
 
 /**
@@ -152,17 +161,19 @@ function waitsOfOrphan(
   if (action !== "hold" || requeueAtMs !== undefined || !isLiveRolledOut(ref.id, context)) {
     return [];
   }
-  return waits.flatMap((by): readonly PermanentWait[] => {
-    const target = ids.get(by) ?? context.states.get(by)?.manifest.id;
-    if (target === undefined || isNeededInGit(ref.id, by, context)) return [];
+  return waits.flatMap((dependentKey): readonly PermanentWait[] => {
+    const target = ids.get(dependentKey) ?? context.states.get(dependentKey)?.manifest.id;
+    if (target === undefined || isNeededInGit(ref.id, dependentKey, context)) return [];
     const wait = { gate: "its deletion", origin: "", reason: undefined, isReverse: true };
-    return [{ dependent: ref.id, target, ...wait, others: waits.length - 1 }];
+    return [{ dependent: ref.id, target, ...wait, otherGateCount: waits.length - 1 }];
   });
 }
 
 /** Whether the dependent's manifest refers to the orphan. Only a new commit ends that wait. */
-function isNeededInGit(id: ObjectId, by: ObjectKey, { edgesFrom }: PlanContext): boolean {
-  return (edgesFrom.get(by) ?? []).some(({ target }) => objectKey(target) === objectKey(id));
+function isNeededInGit(id: ObjectId, dependentKey: ObjectKey, { edgesFrom }: PlanContext): boolean {
+  return (edgesFrom.get(dependentKey) ?? []).some(
+    ({ target }) => objectKey(target) === objectKey(id),
+  );
 }
 
 /**

@@ -7,7 +7,7 @@ import type { GateOverride, GateResult } from "../../rollout/gates/result.ts";
 import { checkSkew } from "../../rollout/gates/skew.ts";
 import { waveEdge } from "../../rollout/graph/annotations/waves.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
-import { type Edge, pairOf } from "../../rollout/graph/model/edge.ts";
+import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
 import { findStatusQueries, resolveEndpoint } from "../context/endpoints.ts";
 import { findGitLockstepEdgesTo, findLockstepEdgesTo } from "../context/live-edges.ts";
 import { type PlanContext } from "../context/plan-context.ts";
@@ -42,7 +42,7 @@ export function evaluateEdges(
 ): WriteEdges {
   const self = resolveEndpoint(context, item.manifest.id);
   const dependents = findDependentEdges(item, context, { self, ...write }).map((edge) =>
-    endOf(context, edge, edge.dependent),
+    resolveEdge(context, edge, edge.dependent),
   );
   const paths = context.snapshot.rules.versionPaths;
   const isChange = write.kind === "change";
@@ -51,7 +51,7 @@ export function evaluateEdges(
     externals: readonly ExternalLookup[],
   ): WriteEdges {
     const skew = checkSkew({ self, targets, dependents, ...write }, paths);
-    const gates = isChange ? targets.map((end) => evaluateGate(end, paths)) : [];
+    const gates = isChange ? targets.map((resolvedEdge) => evaluateGate(resolvedEdge, paths)) : [];
     const ids = [...dependents, ...targets].map(({ endpoint }) => endpoint.id);
     const queries = findStatusQueries(context, [self.id, ...ids]);
     return { self, targets, dependents, gates, skew, externals, queries };
@@ -61,29 +61,34 @@ export function evaluateEdges(
     ? withoutRepairBlockingEdges(item, [...own, ...findEarlierWaveEdges(item, context)], context)
     : own;
   const inCluster = evaluate(
-    edges.map((edge) => endOf(context, edge, edge.target)),
+    edges.map((edge) => resolveEdge(context, edge, edge.target)),
     [],
   );
   if (edges.every(({ external }) => external === "")) return inCluster;
   // An external target is queried only if the write is held without its result, and its Secret is not about to change.
   const blockers = [...inCluster.gates, inCluster.skew].flatMap((each) => each.blockers);
-  const holding = new Set(blockers.map(({ to }) => objectKey(to)));
+  const blockingKeys = new Set(blockers.map(({ to }) => objectKey(to)));
   const { targets, externals } = withExternals(
     inCluster.targets,
     context,
-    ({ edge, endpoint }) => endpoint.change === "none" && holding.has(objectKey(edge.target)),
+    ({ edge, endpoint }) => endpoint.change === "none" && blockingKeys.has(objectKey(edge.target)),
   );
   return evaluate(targets, externals);
 }
 
 function withExternals(
-  ends: readonly ResolvedEdge[],
+  resolvedEdges: readonly ResolvedEdge[],
   context: PlanContext,
-  isNeeded: (end: ResolvedEdge) => boolean,
+  isNeeded: (resolvedEdge: ResolvedEdge) => boolean,
 ): Pick<WriteEdges, "targets" | "externals"> {
-  const lookups = ends.map((end) => (isNeeded(end) ? findExternal(context, end.edge) : undefined));
+  const lookups = resolvedEdges.map((resolvedEdge) =>
+    isNeeded(resolvedEdge) ? findExternal(context, resolvedEdge.edge) : undefined,
+  );
   return {
-    targets: ends.map((end, index) => ({ ...end, external: lookups[index]?.value })),
+    targets: resolvedEdges.map((resolvedEdge, index) => ({
+      ...resolvedEdge,
+      external: lookups[index]?.value,
+    })),
     externals: lookups.filter((each) => each !== undefined),
   };
 }
@@ -94,11 +99,11 @@ interface Overrides extends Pick<WriteEdges, "externals" | "queries"> {
 
 /** The gates of an applied object that are open only through `unknownVersion: allow`. They are reported until the version is known. */
 export function findOverrides(item: ObjectState, context: PlanContext): Overrides {
-  const ends = (context.edgesFrom.get(item.key) ?? [])
+  const resolvedEdges = (context.edgesFrom.get(item.key) ?? [])
     .filter((edge) => withUnknownVersionPolicy(context, edge).unknownVersion === "allow")
-    .map((edge) => endOf(context, edge, edge.target));
-  if (ends.length === 0) return { overrides: [], externals: [], queries: [] };
-  const { targets, externals } = withExternals(ends, context, () => true);
+    .map((edge) => resolveEdge(context, edge, edge.target));
+  if (resolvedEdges.length === 0) return { overrides: [], externals: [], queries: [] };
+  const { targets, externals } = withExternals(resolvedEdges, context, () => true);
   const self = resolveEndpoint(context, item.manifest.id);
   const write = {
     kind: "change",
@@ -108,11 +113,14 @@ export function findOverrides(item: ObjectState, context: PlanContext): Override
     dependents: [],
   } as const;
   const paths = context.snapshot.rules.versionPaths;
-  const gates = targets.map((end) => evaluateGate(end, paths));
+  const gates = targets.map((resolvedEdge) => evaluateGate(resolvedEdge, paths));
   return {
     overrides: [...gates, checkSkew(write, paths)].flatMap((each) => each.overrides),
     externals,
-    queries: findStatusQueries(context, [...ends.map(({ endpoint }) => endpoint.id), self.id]),
+    queries: findStatusQueries(context, [
+      ...resolvedEdges.map(({ endpoint }) => endpoint.id),
+      self.id,
+    ]),
   };
 }
 
@@ -132,7 +140,7 @@ function findDependentEdges(
   return mayLower ? findLockstepEdgesTo(context, key) : findGitLockstepEdgesTo(context, key);
 }
 
-function endOf(context: PlanContext, edge: Edge, other: ObjectId): ResolvedEdge {
+function resolveEdge(context: PlanContext, edge: Edge, other: ObjectId): ResolvedEdge {
   return {
     edge: withUnknownVersionPolicy(context, edge),
     endpoint: resolveEndpoint(context, other),
@@ -157,17 +165,19 @@ function findEarlierWaveEdges(
   const direct = (context.edgesFrom.get(key) ?? []).filter(
     ({ gate }) => gate.kind !== "exists" && gate.kind !== "ready",
   );
-  const awaited = new Set(direct.map(({ target }) => objectKey(target)));
-  const before = [...awaited].filter((target) => (waves.byObject.get(target) ?? own) < own);
+  const awaitedKeys = new Set(direct.map(({ target }) => objectKey(target)));
+  const earlierWaveTargets = [...awaitedKeys].filter(
+    (target) => (waves.byObject.get(target) ?? own) < own,
+  );
   // A pending object of the previous wave holds this one, and waits for the earlier waves itself.
-  if (before.every((target) => context.states.get(target)?.isPending)) {
+  if (earlierWaveTargets.every((target) => context.states.get(target)?.isPending)) {
     return [];
   }
   return context
     .findPlans(waveIfUnsettled, own)
-    .filter(({ ref }) => !awaited.has(objectKey(ref.id)))
+    .filter(({ ref }) => !awaitedKeys.has(objectKey(ref.id)))
     .map(({ ref }) => waveEdge(manifest.id, ref.id))
-    .filter((edge) => !waves.overridden.has(pairOf(edge)));
+    .filter((edge) => !waves.overridden.has(edgeKey(edge)));
 }
 
 function waveIfUnsettled(

@@ -27,11 +27,11 @@ export function findExternal(context: PlanContext, edge: Edge): ExternalLookup |
   const observation = context.snapshot.observations.get(objectKey(edge.target));
   if (target === undefined || observation === undefined) return undefined;
   if (observation.kind === "absent" || observation.kind === "not-served") return undefined;
-  const rollout = context.snapshot.external.get(externalKey(target));
-  const isMissing = rollout === undefined || isOutdated(rollout, observation);
+  const status = context.snapshot.external.get(externalKey(target));
+  const isMissing = status === undefined || isOutdated(status, observation);
   return {
     target,
-    value: rollout?.result,
+    value: status?.result,
     queries: isMissing ? [{ type: "external", ...target }] : [],
   };
 }
@@ -60,7 +60,7 @@ function targetOf({ target, external }: Edge): ExternalTarget | undefined {
   return { ref: { id: target, apiVersion: "v1" }, kind: external };
 }
 
-function isOutdated(rollout: ExternalStatus, secret: Observation): boolean {
-  if (rollout.freshness === "fresh" || secret.kind !== "present") return false;
-  return rollout.secretVersion !== resourceVersionOf(secret.object);
+function isOutdated(status: ExternalStatus, secret: Observation): boolean {
+  if (status.freshness === "fresh" || secret.kind !== "present") return false;
+  return status.secretVersion !== resourceVersionOf(secret.object);
 }

@@ -24,5 +24,5 @@ export function findChangeBlockers(
   { ref, restart }: ObjectState,
   context: PlanContext,
 ): Queried<readonly Blocker[]> {
-  return restart.isDue && restart.isAlone ? NONE : findStackBlockers(ref, context);
+  return restart.isDue && restart.isRestartOnly ? NONE : findStackBlockers(ref, context);
 }

@@ -21,7 +21,7 @@ export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
     const plan = {
       ref,
       hook: true,
-      behind: [],
+      blockingStacks: [],
       requeueAtMs: undefined,
       step: undefined,
     } as const;
@@ -34,15 +34,15 @@ export function planHookDeletes(context: PlanContext): readonly OrphanPlan[] {
   });
 }
 
-function isDeletable({ isMember, mode, skipping }: ObjectState): boolean {
-  return isMember && mode.mode === "enforce" && skipping.skip === undefined;
+function isDeletable({ isMember, mode, skipStatus }: ObjectState): boolean {
+  return isMember && mode.mode === "enforce" && skipStatus.skip === undefined;
 }
 
 /** Why no orphan may be pruned yet: the previous version is in use until the hooks before the rollout have completed. */
 export function findHookHold(context: PlanContext): string | undefined {
   const unfinished = listHooks(context).find(
-    ({ manifest: { hook }, ended }) =>
-      hook?.isTask === true && hook.phase !== "post" && ended !== "complete",
+    ({ manifest: { hook }, jobOutcome }) =>
+      hook?.isTask === true && hook.phase !== "post" && jobOutcome !== "complete",
   );
   return unfinished && `waits for the hook ${unfinished.key} to complete`;
 }

@@ -102,8 +102,8 @@ export class DecisionTable {
 
   /** @returns Whether its plan changed. */
   #decide(entry: Entry): boolean {
-    const { key, rank, marked, plan: before } = entry;
-    this.#states.restamp(entry);
+    const { key, rank, stateWithRestarts, plan: before } = entry;
+    this.#states.refreshRevision(entry);
     const {
       value: { item, plan },
       inputs,
@@ -115,10 +115,10 @@ export class DecisionTable {
     const hasChanged = !isSamePlan(before, plan);
     if (hasChanged) {
       entry.plan = plan;
-      this.#context.notePlanChange(entry, before);
+      this.#context.regroupPlan(entry, before);
     }
     const readers = this.#readers.of(key);
-    if (readers.size > 0 && (hasChanged || !isSameState(marked, item))) {
+    if (readers.size > 0 && (hasChanged || !isSameState(stateWithRestarts, item))) {
       for (const reader of readers) if (reader.rank > rank) this.#queue[reader.rank] = 1;
     }
     return hasChanged;
@@ -144,11 +144,11 @@ function decideEntry(
   entry: Entry,
   context: PlanContext,
 ): { readonly item: ObjectState; readonly plan: ObjectPlan } {
-  invariant(entry.base !== undefined, "objects are described before they are decided");
-  entry.marked = entry.base;
-  const { value: item, queries } = withRestartState(entry.base, context);
+  invariant(entry.stateWithHooks !== undefined, "objects are described before they are decided");
+  entry.stateWithRestarts = entry.stateWithHooks;
+  const { value: item, queries } = withRestartState(entry.stateWithHooks, context);
   requestQueries(context, queries);
-  entry.marked = item;
+  entry.stateWithRestarts = item;
   const { hook } = item.manifest;
   return {
     item,

@@ -19,11 +19,11 @@ export interface Entry {
   rank: number;
   /** The manifest at the revision that the live object was applied from, kept when a newer revision became active. */
   applied: { readonly revision: string; readonly manifest: Manifest } | undefined;
-  described: ObjectState | undefined;
+  initialState: ObjectState | undefined;
   /** `initialState`, plus the progress of a hook. */
-  base: ObjectState | undefined;
+  stateWithHooks: ObjectState | undefined;
   /** `stateWithHooks`, plus restarts. Only objects later in the order see it. */
-  marked: ObjectState | undefined;
+  stateWithRestarts: ObjectState | undefined;
   plan: ObjectPlan | undefined;
 }
 
@@ -59,8 +59,8 @@ export class Entries {
    * Stores an object's state and updates the indexes. The state is `undefined` if Git no longer has
    * the object.
    */
-  describe(entry: Entry, described: ObjectState | undefined): void {
-    const [before, applied] = [appliedRevisionOf(entry.described), appliedRevisionOf(described)];
+  setInitialState(entry: Entry, described: ObjectState | undefined): void {
+    const [before, applied] = [appliedRevisionOf(entry.initialState), appliedRevisionOf(described)];
     if (before !== undefined && before !== applied) this.#byApplied.delete(before, entry);
     if (applied !== undefined) this.#byApplied.add(applied, entry);
     toggle(
@@ -68,14 +68,14 @@ export class Entries {
       entry,
       described !== undefined && (applied === undefined || described.isPending),
     );
-    entry.described = described;
+    entry.initialState = described;
   }
 
   /**
    * Looks up the retained manifest of a previously active revision, which saves a checkout of that
    * revision.
    */
-  recall(key: string): Manifest | undefined {
+  findRetainedManifest(key: string): Manifest | undefined {
     const entry = this.#byKey.get(subjectOf(key) ?? "");
     if (entry?.applied === undefined) return undefined;
     return manifestAtKey(entry.key, entry.applied.revision) === key
@@ -89,15 +89,17 @@ export class Entries {
     before: DesiredState | undefined,
   ): { readonly changed: readonly ObjectKey[]; readonly removed: readonly Entry[] } {
     const { manifests, graph } = snapshot.desired;
-    const changed = before === undefined ? [] : this.#leaveRevision(before, snapshot);
+    const changed =
+      before === undefined ? [] : this.#findAffectedByRevisionChange(before, snapshot);
     let hasNewTier = false;
     const listed = this.#listed.slice(0, manifests.length);
     for (const index of graph === before?.graph
       ? findReplaced(before.manifests, manifests)
       : manifests.keys()) {
-      const [same, manifest] = [listed[index], manifests[index]];
+      const [previousEntry, manifest] = [listed[index], manifests[index]];
       if (manifest === undefined) break;
-      const entry = same?.manifest === manifest ? same : this.#findOrCreate(manifest);
+      const entry =
+        previousEntry?.manifest === manifest ? previousEntry : this.#findOrCreate(manifest);
       const tier = graph.tiers.get(entry.key) ?? 0;
       if (tier !== entry.tier || !dequal(entry.manifest, manifest)) changed.push(entry.key);
       hasNewTier ||= tier !== entry.tier;
@@ -118,9 +120,9 @@ export class Entries {
       tier: -1,
       rank: -1,
       applied: undefined,
-      described: undefined,
-      base: undefined,
-      marked: undefined,
+      initialState: undefined,
+      stateWithHooks: undefined,
+      stateWithRestarts: undefined,
       plan: undefined,
     };
     this.#byKey.set(key, entry);
@@ -134,14 +136,14 @@ export class Entries {
     const removed = this.#listed.filter(({ rank }) => rank < 0);
     for (const entry of removed) {
       this.#byKey.delete(entry.key);
-      this.describe(entry, undefined);
+      this.setInitialState(entry, undefined);
     }
     this.#listed = listed;
     return removed;
   }
 
   /** @returns The objects that the new revision affects even if their manifests are the same. */
-  #leaveRevision(before: DesiredState, snapshot: Snapshot): ObjectKey[] {
+  #findAffectedByRevisionChange(before: DesiredState, snapshot: Snapshot): ObjectKey[] {
     const { revision } = before;
     const changed = [...findGraphChanges(before.graph, snapshot.desired.graph)].flatMap(
       (key) => this.get(String(key))?.key ?? [],
@@ -152,8 +154,8 @@ export class Entries {
       }
     }
     const next = snapshot.desired.revision;
-    const returning = next === revision ? [] : this.#byApplied.get(next);
-    return [...changed, ...[...this.#pending, ...returning].map(({ key }) => key)];
+    const appliedAtNextRevision = next === revision ? [] : this.#byApplied.get(next);
+    return [...changed, ...[...this.#pending, ...appliedAtNextRevision].map(({ key }) => key)];
   }
 }
 

@@ -6,7 +6,7 @@ import { invariant } from "../../model/base/invariant.ts";
 import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { PlanContext } from "../context/plan-context.ts";
-import { describeRollout, findGatedEdges } from "../desired/hook-rollout.ts";
+import { describeHookRollout, findGatedEdges } from "../desired/hook-rollout.ts";
 import { hasChange } from "../desired/hook-runs.ts";
 import { buildObjectState, type ObjectState } from "../desired/object-state.ts";
 import { findUnmanagedPathInputs } from "../desired/unmanaged-paths.ts";
@@ -70,7 +70,7 @@ export class StateTable {
     this.#desired = snapshot.desired;
     const changed: Input[] = [];
     for (const entry of this.#dirty) {
-      if (this.#describe(entry)) changed.push(entry.key);
+      if (this.#rebuildState(entry)) changed.push(entry.key);
       yield;
     }
     this.#dirty.clear();
@@ -81,44 +81,46 @@ export class StateTable {
    * Rebuilds a state that still names an earlier revision, before the object is replanned. A commit
    * does not rebuild the states of objects that it leaves unchanged.
    */
-  restamp(entry: Entry): void {
-    if (entry.described?.wanted.revision !== this.#desired?.revision) this.#describe(entry);
+  refreshRevision(entry: Entry): void {
+    if (entry.initialState?.wanted.revision !== this.#desired?.revision) this.#rebuildState(entry);
   }
 
-  #describe(entry: Entry): boolean {
+  #rebuildState(entry: Entry): boolean {
     const stateInputs = this.#unmanagedInputs;
     invariant(stateInputs !== undefined, "released paths are indexed before objects are described");
     const { value, inputs } = this.#context.run(BEFORE_ALL, entry.key, () =>
       buildObjectState(entry.manifest, this.#context.snapshot, stateInputs),
     );
     this.#readers.set(entry, inputs);
-    this.#entries.describe(entry, value);
+    this.#entries.setInitialState(entry, value);
     // A hook keeps its progress until `#updateHooks` replaces it, so that its readers are not replanned for nothing.
-    const staysHook = entry.manifest.hook !== undefined && entry.base?.manifest.hook !== undefined;
-    return !staysHook && this.#setBase(entry, value);
+    const isStillHook =
+      entry.manifest.hook !== undefined && entry.stateWithHooks?.manifest.hook !== undefined;
+    return !isStillHook && this.#setBase(entry, value);
   }
 
   #setBase(entry: Entry, item: ObjectState): boolean {
-    const hasChanged = !isSameState(entry.base, item);
-    entry.base = item;
-    if (hasChanged) this.#context.noteObjectChange(entry.key);
+    const hasChanged = !isSameState(entry.stateWithHooks, item);
+    entry.stateWithHooks = item;
+    if (hasChanged) this.#context.invalidateObject(entry.key);
     return hasChanged;
   }
 
   #updateUnmanagedInputs(snapshot: Snapshot): void {
-    const { live, ...rest } = snapshot.autoscalers;
-    const { live: knownLive, ...knownRest } = this.#autoscalers;
-    const isSameRest = dequal(rest, knownRest);
-    if (isSameRest && snapshot.desired === this.#desired && haveSameItems(live, knownLive)) return;
+    const { live, ...settings } = snapshot.autoscalers;
+    const { live: previousLive, ...previousSettings } = this.#autoscalers;
+    const areSettingsSame = dequal(settings, previousSettings);
+    if (areSettingsSame && snapshot.desired === this.#desired && haveSameItems(live, previousLive))
+      return;
     const before = this.#unmanagedInputs?.autoscalers ?? new Map<ObjectKey, unknown>();
-    this.#autoscalers = { ...rest, live: [...live], listFailed: new Map(rest.listFailed) };
+    this.#autoscalers = { ...settings, live: [...live], listFailed: new Map(settings.listFailed) };
     const desired = { manifests: this.#findAutoscalers(snapshot.desired.manifests) };
     this.#unmanagedInputs = findUnmanagedPathInputs({
       ...snapshot,
       desired,
       autoscalers: this.#autoscalers,
     });
-    const affected = isSameRest
+    const affected = areSettingsSame
       ? findDifferentKeys(before, this.#unmanagedInputs.autoscalers).flatMap(
           (key) => this.#entries.get(key) ?? [],
         )
@@ -127,13 +129,15 @@ export class StateTable {
   }
 
   #updateHooks({ desired: { graph } }: Snapshot): readonly Input[] {
-    for (const entry of this.#hooks) this.restamp(entry);
-    const hooks = this.#hooks.flatMap(({ described }) => described ?? []);
-    const rollout = describeRollout(this.#context.snapshot, {
+    for (const entry of this.#hooks) this.refreshRevision(entry);
+    const hooks = this.#hooks.flatMap(({ initialState }) => initialState ?? []);
+    const rollout = describeHookRollout(this.#context.snapshot, {
       hooks,
-      get: (key) => this.#entries.get(key)?.described,
+      get: (key) => this.#entries.get(key)?.initialState,
       some: (test) =>
-        this.#entries.listed.some(({ described }) => described !== undefined && test(described)),
+        this.#entries.listed.some(
+          ({ initialState }) => initialState !== undefined && test(initialState),
+        ),
       hasMainChange: hooks.length > 0 && this.#context.select(selectMainChange).size > 0,
     });
     this.#hookState = rollout.state;
@@ -145,7 +149,7 @@ export class StateTable {
     if (haveSameItems(edgeInputs, this.#edgeInputs)) return changed;
     this.#edgeInputs = edgeInputs;
     const dependents = this.#context.setEdges(findGatedEdges(graph, rollout.unfinished));
-    for (const key of dependents) this.#context.noteObjectChange(key);
+    for (const key of dependents) this.#context.invalidateObject(key);
     return [...changed, ...dependents, ALL_EDGES];
   }
 }

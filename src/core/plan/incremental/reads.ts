@@ -16,7 +16,7 @@ export class ReadLog {
     return this.#inputs !== undefined;
   }
 
-  note(input: Input): void {
+  recordRead(input: Input): void {
     if (input !== this.#ownKey) this.#inputs?.push(input);
   }
 
@@ -72,7 +72,7 @@ export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, V
   }
 
   get(key: Key): Value | undefined {
-    this.#log.note(subjectOf(key) ?? UNTRACKED);
+    this.#log.recordRead(subjectOf(key) ?? UNTRACKED);
     return this.#find(key);
   }
 
@@ -105,7 +105,7 @@ export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, V
   }
 
   #copy(): Map<Key, Value> {
-    this.#log.note(UNTRACKED);
+    this.#log.recordRead(UNTRACKED);
     const all = new Map<Key, Value>();
     for (const key of this.#listKeys()) {
       const value = this.#find(key);

@@ -21,7 +21,9 @@ export class PlanState {
 
   constructor(snapshot: Snapshot) {
     const log = new ReadLog();
-    this.#snapshot = new TrackedSnapshot(snapshot, log, (key) => this.#entries.recall(key));
+    this.#snapshot = new TrackedSnapshot(snapshot, log, (key) =>
+      this.#entries.findRetainedManifest(key),
+    );
     this.context = new TrackedContext(this.#snapshot, this.#entries, log);
     this.#states = new StateTable(this.context, this.#entries);
     this.#decisions = new DecisionTable(this.context, this.#entries, this.#states);
@@ -40,9 +42,11 @@ export class PlanState {
    * of date.
    */
   *observe(given: Snapshot, changed: Iterable<ObjectKey>): Generator<void, void> {
-    const known = this.#desired;
-    const isSame = known?.revision === given.desired.revision && dequal(known, given.desired);
-    const snapshot = { ...given, desired: isSame ? known : given.desired };
+    const previousDesired = this.#desired;
+    const isSame =
+      previousDesired?.revision === given.desired.revision &&
+      dequal(previousDesired, given.desired);
+    const snapshot = { ...given, desired: isSame ? previousDesired : given.desired };
     const hasTimePassed = snapshot.nowMs !== this.#snapshot.raw.nowMs;
     const fields = this.#snapshot.update(snapshot);
     if (!isSame) this.#activate(snapshot);
@@ -50,7 +54,7 @@ export class PlanState {
       for (const entry of this.#decisions.findExpired(snapshot.nowMs)) this.#invalidate(entry);
     }
     for (const input of [UNTRACKED, ...fields]) this.#invalidateReaders(input);
-    for (const key of changed) this.#noteChange(key);
+    for (const key of changed) this.#invalidateKey(key);
     for (const input of yield* this.#states.update(snapshot)) {
       const entry = typeof input === "string" ? this.#entries.get(input) : undefined;
       if (entry !== undefined) this.#decisions.invalidate(entry);
@@ -61,7 +65,7 @@ export class PlanState {
   /** The queries that must be answered before any object can be decided. */
   findStateQueries(): readonly Query[] {
     if (this.context.select(selectWithQueries).size === 0) return [];
-    return this.#entries.listed.flatMap(({ base }) => base?.queries ?? []);
+    return this.#entries.listed.flatMap(({ stateWithHooks }) => stateWithHooks?.queries ?? []);
   }
 
   decide(): Generator<void, void> {
@@ -74,7 +78,7 @@ export class PlanState {
 
   #activate(snapshot: Snapshot): void {
     const { changed, removed } = this.#entries.activate(snapshot, this.#desired);
-    this.context.noteNewRevision(
+    this.context.resetForRevision(
       removed.length === 0 && snapshot.desired.graph === this.#desired?.graph,
     );
     this.#desired = snapshot.desired;
@@ -82,15 +86,15 @@ export class PlanState {
       this.#states.remove(entry);
       this.#decisions.remove(entry);
     }
-    for (const key of changed) this.#noteChange(key);
+    for (const key of changed) this.#invalidateKey(key);
     for (const entry of this.#decisions.active) this.#invalidate(entry);
   }
 
-  #noteChange(key: ObjectKey): void {
+  #invalidateKey(key: ObjectKey): void {
     const entry = this.#entries.get(key);
     if (entry !== undefined) this.#invalidate(entry);
     this.#invalidateReaders(key);
-    this.context.noteObjectChange(key);
+    this.context.invalidateObject(key);
   }
 
   #invalidate(entry: Entry): void {

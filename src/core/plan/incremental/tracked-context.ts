@@ -62,7 +62,9 @@ export class TrackedContext implements PlanContext {
       log,
       (key) => {
         const entry = entries.get(key);
-        return entry !== undefined && entry.rank <= this.#position ? entry.marked : entry?.base;
+        return entry !== undefined && entry.rank <= this.#position
+          ? entry.stateWithRestarts
+          : entry?.stateWithHooks;
       },
       () => entries.listed.map(({ key }) => key),
     );
@@ -82,20 +84,20 @@ export class TrackedContext implements PlanContext {
   }
 
   get queries(): PlanContext["queries"] {
-    return this.#openRequests().queries;
+    return this.#ensureRequests().queries;
   }
 
   get externalTargets(): PlanContext["externalTargets"] {
-    return this.#openRequests().externalTargets;
+    return this.#ensureRequests().externalTargets;
   }
 
   get gatedEdges(): readonly Edge[] {
-    this.#log.note(ALL_EDGES);
+    this.#log.recordRead(ALL_EDGES);
     return this.#gated;
   }
 
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value> {
-    this.#log.note(UNTRACKED);
+    this.#log.recordRead(UNTRACKED);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made its values
     const selection = (this.#selections.get(selector) ??
       new Selection(this.#allKeys())) as Selection<Value>;
@@ -106,7 +108,7 @@ export class TrackedContext implements PlanContext {
   }
 
   findPlans(classify: PlanClassifier, below = Infinity): readonly ObjectPlan[] {
-    this.#log.note(UNTRACKED);
+    this.#log.recordRead(UNTRACKED);
     const groups =
       this.#groups.get(classify) ??
       new PlanGroups(classify, { graph: this.snapshot.desired.graph }, this.#entries.ordered);
@@ -116,17 +118,17 @@ export class TrackedContext implements PlanContext {
   }
 
   shared<Value>(compute: (context: PlanContext) => Value): Value {
-    this.#log.note(compute);
-    const { value, requests } = this.#share(compute);
+    this.#log.recordRead(compute);
+    const { value, requests } = this.#computeShared(compute);
     if (requests !== undefined) this.request(requests);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
     return value as Value;
   }
 
   reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value {
-    const known = this.#reused.get(owner);
+    const cached = this.#reused.get(owner);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
-    if (known !== undefined && haveSameItems(known.inputs, inputs)) return known.value as Value;
+    if (cached !== undefined && haveSameItems(cached.inputs, inputs)) return cached.value as Value;
     const value = compute();
     this.#reused.set(owner, { inputs, value });
     return value;
@@ -165,14 +167,14 @@ export class TrackedContext implements PlanContext {
   refreshShared(isUsed: (input: Input) => boolean): readonly Input[] {
     const before = this.#shared;
     this.#shared = new Map();
-    return [...before].flatMap(([compute, known]) => {
+    return [...before].flatMap(([compute, cached]) => {
       if (!isUsed(compute)) return [];
-      const { value, requests } = this.#share(compute);
-      return dequal(known.value, value) && dequal(known.requests, requests) ? [] : [compute];
+      const { value, requests } = this.#computeShared(compute);
+      return dequal(cached.value, value) && dequal(cached.requests, requests) ? [] : [compute];
     });
   }
 
-  noteObjectChange(key: ObjectKey): void {
+  invalidateObject(key: ObjectKey): void {
     const staleMax = this.#entries.listed.length + this.#snapshot.raw.members.size + STALE_KEYS_MAX;
     for (const [selector, selection] of this.#selections) {
       selection.invalidate(key);
@@ -180,23 +182,23 @@ export class TrackedContext implements PlanContext {
     }
   }
 
-  notePlanChange(entry: Entry, before: ObjectPlan | undefined): void {
+  regroupPlan(entry: Entry, before: ObjectPlan | undefined): void {
     for (const groups of this.#groups.values()) groups.move(entry, before);
   }
 
-  noteNewRevision(hasSameGraph: boolean): void {
+  resetForRevision(hasSameGraph: boolean): void {
     if (!hasSameGraph) this.#groups.clear();
     this.#reused.clear();
   }
 
-  #share(compute: (context: PlanContext) => unknown): Result<unknown> {
+  #computeShared(compute: (context: PlanContext) => unknown): Result<unknown> {
     const result =
       this.#shared.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
     this.#shared.set(compute, result);
     return result;
   }
 
-  #openRequests(): Requests {
+  #ensureRequests(): Requests {
     this.#requests ??= { queries: new Map(), externalTargets: new Map() };
     return this.#requests;
   }

@@ -22,10 +22,14 @@ export class TrackedSnapshot {
    * @param findRetainedManifest Manifests of earlier commits that take precedence over the
    * snapshot's.
    */
-  constructor(snapshot: Snapshot, log: ReadLog, recall: (key: string) => Manifest | undefined) {
+  constructor(
+    snapshot: Snapshot,
+    log: ReadLog,
+    findRetainedManifest: (key: string) => Manifest | undefined,
+  ) {
     this.#snapshot = snapshot;
     this.#log = log;
-    const direct = { ...commonFields(snapshot), ...this.#keyedFields(recall) };
+    const direct = { ...commonFields(snapshot), ...this.#keyedFields(findRetainedManifest) };
     this.view = { ...snapshot, ...direct };
     for (const field of fieldsOf(snapshot)) {
       if (!(field in direct)) {
@@ -60,10 +64,10 @@ export class TrackedSnapshot {
     return changed;
   }
 
-  #keyedFields(recall: (key: string) => Manifest | undefined): Partial<Snapshot> {
+  #keyedFields(findRetainedManifest: (key: string) => Manifest | undefined): Partial<Snapshot> {
     return {
       observations: this.#map((snapshot) => snapshot.observations),
-      gone: this.#map((snapshot) => snapshot.gone),
+      deletedJobs: this.#map((snapshot) => snapshot.deletedJobs),
       edits: this.#map((snapshot) => snapshot.edits),
       stackChecks: this.#map((snapshot) => snapshot.stackChecks),
       dependents: this.#map((snapshot) => snapshot.dependents),
@@ -78,10 +82,10 @@ export class TrackedSnapshot {
         (key) => findStatusWithHealthRule(key, this.#snapshot),
         () => this.#snapshot.rollouts.keys(),
       ),
-      earlier: new TrackedMap(
+      earlierManifests: new TrackedMap(
         this.#log,
-        (key) => recall(key) ?? this.#snapshot.earlier.get(key),
-        () => this.#snapshot.earlier.keys(),
+        (key) => findRetainedManifest(key) ?? this.#snapshot.earlierManifests.get(key),
+        () => this.#snapshot.earlierManifests.keys(),
       ),
     };
   }
@@ -98,30 +102,30 @@ export class TrackedSnapshot {
 
   #set(pick: (snapshot: Snapshot) => ReadonlySet<ObjectKey>): ReadonlySet<ObjectKey> {
     const log = this.#log;
-    const whole = (): ReadonlySet<ObjectKey> => {
-      log.note(UNTRACKED);
+    const readWholeSet = (): ReadonlySet<ObjectKey> => {
+      log.recordRead(UNTRACKED);
       return pick(this.#snapshot);
     };
     return {
       has: (key) => {
-        log.note(key);
+        log.recordRead(key);
         return pick(this.#snapshot).has(key);
       },
       get size(): number {
-        return whole().size;
+        return readWholeSet().size;
       },
-      keys: () => whole().keys(),
-      values: () => whole().values(),
-      entries: () => whole().entries(),
-      forEach: (visit) => whole().forEach(visit),
-      [Symbol.iterator]: () => whole().values(),
+      keys: () => readWholeSet().keys(),
+      values: () => readWholeSet().values(),
+      entries: () => readWholeSet().entries(),
+      forEach: (visit) => readWholeSet().forEach(visit),
+      [Symbol.iterator]: () => readWholeSet().values(),
     };
   }
 
   #read(field: keyof Snapshot): unknown {
     const snapshot = this.#snapshot;
     if (!this.#log.isRecording) return snapshot[field];
-    this.#log.note(field);
+    this.#log.recordRead(field);
     if (!this.#copies.has(field)) {
       this.#copies.set(field, copyContainers(unkeyedPart(snapshot, field)));
     }
@@ -133,21 +137,21 @@ export class TrackedSnapshot {
     ({ sources }: Snapshot): Snapshot["sources"] =>
       sources && {
         ...sources,
-        followed: this.#map((snapshot) => snapshot.sources?.followed),
+        watched: this.#map((snapshot) => snapshot.sources?.watched),
         read: this.#map((snapshot) => snapshot.sources?.read),
       },
   );
 
   readonly #otherStacks = memoize(({ otherStacks }: Snapshot): readonly OtherStack[] => {
     const log = this.#log;
-    return otherStacks.map(({ rollouts, waiting, ...rest }) => ({
-      ...rest,
+    return otherStacks.map(({ rollouts, waiting, ...otherFields }) => ({
+      ...otherFields,
       get rollouts(): OtherStack["rollouts"] {
-        log.note(UNTRACKED);
+        log.recordRead(UNTRACKED);
         return rollouts;
       },
       get waiting(): OtherStack["waiting"] {
-        log.note(UNTRACKED);
+        log.recordRead(UNTRACKED);
         return waiting;
       },
     }));
@@ -172,7 +176,7 @@ function fieldsOf(snapshot: Snapshot): readonly (keyof Snapshot)[] {
 }
 
 function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
-  if (field === "sources") return { ...snapshot.sources, followed: undefined, read: undefined };
+  if (field === "sources") return { ...snapshot.sources, watched: undefined, read: undefined };
   if (field !== "otherStacks") return snapshot[field];
   // `referring` is only read together with `rollouts`.
   const untracked = { rollouts: undefined, referring: undefined, waiting: undefined };

@@ -84,20 +84,25 @@ function writeObject(id: string, { whole, paths }: ObjectFights): readonly Store
  * The stored form of a fight. `seenMs` changes in every pass, so it is omitted; `lastMs` replaces
  * it after a restart.
  */
-function writeFight(known: Fight): StoredFight {
+function writeFight(fightState: Fight): StoredFight {
   return {
-    count: known.count,
-    firstMs: known.firstMs,
-    lastMs: known.lastMs,
-    hasSpent: known.hasSpent,
-    isNeverStopped: known.isNeverStopped,
-    isTaken: known.isTaken,
-    managers: [...known.managers],
-    recentMs: [...known.recentMs],
-    ...(known.slowed === undefined ? {} : { slowed: known.slowed }),
+    count: fightState.count,
+    firstMs: fightState.firstMs,
+    lastMs: fightState.lastMs,
+    hasSpent: fightState.hasExhaustedBudget,
+    isNeverStopped: fightState.isNeverStopped,
+    isTaken: fightState.isDrifted,
+    managers: [...fightState.managers],
+    recentMs: [...fightState.recentMs],
+    ...(fightState.delayedCount === undefined ? {} : { slowed: fightState.delayedCount }),
   };
 }
 
-function readFight({ slowed, hasSpent, isTaken, ...fields }: StoredFight): Fight {
-  return { ...fields, slowed, hasSpent, isTaken, seenMs: fields.lastMs };
+function readFight({
+  slowed: delayedCount,
+  hasSpent: hasExhaustedBudget,
+  isTaken: isDrifted,
+  ...fields
+}: StoredFight): Fight {
+  return { ...fields, delayedCount, hasExhaustedBudget, isDrifted, lastActivityMs: fields.lastMs };
 }

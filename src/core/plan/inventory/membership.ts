@@ -23,13 +23,13 @@ export function isMember(
   live: JsonObject,
   identity: {
     readonly applySetId: string;
-    readonly earlierSets: ReadonlySet<string>;
+    readonly earlierApplySetIds: ReadonlySet<string>;
     readonly manager: string;
     readonly renamedFrom: readonly string[];
   },
 ): boolean {
   const set = labelOf(live, CONTROL_KEYS.partOf) ?? "";
-  if (set !== identity.applySetId && !identity.earlierSets.has(set)) return false;
+  if (set !== identity.applySetId && !identity.earlierApplySetIds.has(set)) return false;
   const names = [identity.manager, ...identity.renamedFrom];
   return readEntriesOf(live, names).some(
     (entry) => names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, MEMBER_PATH),

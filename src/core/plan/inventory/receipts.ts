@@ -46,7 +46,7 @@ export class Receipts {
   /** @param context Everything else that decides what counts as drift: the rules and the program version. */
   constructor(digest: Digest, context: unknown) {
     this.#digest = digest;
-    this.#context = digest(JSON.stringify(context, withoutCollections));
+    this.#context = digest(JSON.stringify(context, jsonReplacer));
   }
 
   /** The text to store. */
@@ -74,11 +74,11 @@ export class Receipts {
    * @param secret Keys the receipts of secret data, so that they cannot be used to test guesses.
    * Without it, such objects get no receipt.
    */
-  open(secret: string | undefined): ReceiptCheck {
+  createCheck(secret: string | undefined): ReceiptCheck {
     if (secret !== this.#secret) {
       this.#secret = secret;
       this.#check = undefined;
-      for (const [key, verification] of this.#keyed) this.note(key, verification);
+      for (const [key, verification] of this.#keyed) this.update(key, verification);
     }
     const stored = this.#stored;
     this.#check ??= (verification) => stored.has(this.#receiptOf(verification, secret) ?? "");
@@ -89,7 +89,7 @@ export class Receipts {
    * Updates an object's receipt, or removes it for `undefined`. A drifted object keeps its receipt,
    * which matches again after the revert.
    */
-  note(key: ObjectKey, verification: Verification | undefined): void {
+  update(key: ObjectKey, verification: Verification | undefined): void {
     if (verification !== undefined && verification.verified === undefined) return;
     if (verification?.receipt === "keyed") this.#keyed.set(key, verification);
     else this.#keyed.delete(key);
@@ -122,7 +122,7 @@ export function fitReceipts(text: string, bytesMax: number): string {
   return text.slice(0, Math.max(0, bytesMax - (bytesMax % RECEIPT_LENGTH)));
 }
 
-function withoutCollections(_: string, value: unknown): unknown {
+function jsonReplacer(_: string, value: unknown): unknown {
   if (value instanceof Map || value instanceof Set) return [...value];
   return value instanceof RegExp ? String(value) : value;
 }

@@ -77,7 +77,7 @@ export function leaseRef(state: ObjectId): ObjectRef {
 /** Renders the state ConfigMap for a server-side apply. */
 export function renderStateConfigMap(
   state: StoredState,
-  of: {
+  identity: {
     readonly id: ObjectId;
     readonly stack: string;
     readonly applySetId: string;
@@ -88,11 +88,11 @@ export function renderStateConfigMap(
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: {
-      name: of.id.name,
-      namespace: of.id.namespace,
-      labels: { [APPLY_SET_KEYS.id]: of.applySetId, [STACK_LABEL]: of.stack },
+      name: identity.id.name,
+      namespace: identity.id.namespace,
+      labels: { [APPLY_SET_KEYS.id]: identity.applySetId, [STACK_LABEL]: identity.stack },
       annotations: {
-        [APPLY_SET_KEYS.tooling]: `lockstep/${of.version}`,
+        [APPLY_SET_KEYS.tooling]: `lockstep/${identity.version}`,
         [APPLY_SET_KEYS.kinds]: state.scope.kinds.join(","),
         [APPLY_SET_KEYS.namespaces]: state.scope.namespaces.join(","),
       },
@@ -279,11 +279,11 @@ function isSameSuspension(a: Suspension | undefined, b: Suspension | undefined):
  * another commit is kept, because that commit may not be fetched yet.
  */
 export function withRevision(
-  newest: StoredState,
+  state: StoredState,
   revision: string,
 ): Pick<StoredState, "revision" | "confirmedPrune"> {
-  const hasEnded = newest.confirmedPrune === newest.revision && revision !== newest.revision;
-  return { revision, confirmedPrune: hasEnded ? "" : newest.confirmedPrune };
+  const hasEnded = state.confirmedPrune === state.revision && revision !== state.revision;
+  return { revision, confirmedPrune: hasEnded ? "" : state.confirmedPrune };
 }
 
 const TEXT_FIELDS = ["fights", "restarts", "offers", "queue", "hooks", "receipts"] as const;

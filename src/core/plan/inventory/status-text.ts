@@ -24,23 +24,23 @@ const OBJECT_BYTES_MIN = 140;
  */
 export function renderStatusText(status: StackStatus): string {
   if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
-    const whole = textOf(status);
-    if (fitsLimit(whole)) return whole;
+    const fullText = serializeStatus(status);
+    if (fitsLimit(fullText)) return fullText;
   }
-  const { leftOut: _, declined: __, ...listed } = status;
+  const { leftOut: _, declined: __, ...baseStatus } = status;
   const unsettled = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
-  const shorter: readonly StackStatus[] = [
-    { ...listed, objects: unsettled, lints: [] },
-    { ...listed, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
+  const reducedStatuses: readonly StackStatus[] = [
+    { ...baseStatus, objects: unsettled, lints: [] },
+    { ...baseStatus, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
   ];
-  return shorter.map(textOf).find(fitsLimit) ?? "";
+  return reducedStatuses.map(serializeStatus).find(fitsLimit) ?? "";
 }
 
 function fitsLimit(text: string): boolean {
   return text.length <= STATUS_BYTES_MAX && utf8Size(text) <= STATUS_BYTES_MAX;
 }
 
-function textOf(status: StackStatus): string {
+function serializeStatus(status: StackStatus): string {
   // Diffs can be as large as their manifests, and the next pass computes them again.
   const objects = status.objects.map((each) =>
     each.diff === undefined ? each : { ...each, diff: undefined },

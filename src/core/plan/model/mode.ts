@@ -43,11 +43,15 @@ export function modeOf(
 }
 
 /** Like `modeOf`, for when only the object's annotation is known. */
-export function chooseMode(id: ObjectId, own: Mode | undefined, rules: ModeRules): ChosenMode {
+export function chooseMode(
+  id: ObjectId,
+  objectMode: Mode | undefined,
+  rules: ModeRules,
+): ChosenMode {
   if (rules.mode === "off") return { mode: "off", origin: "stack" };
-  if (own !== undefined) return { mode: own, origin: "object" };
-  const ofKind = rules.modes.get(kindKey(id));
-  if (ofKind !== undefined) return { mode: ofKind, origin: "kind" };
+  if (objectMode !== undefined) return { mode: objectMode, origin: "object" };
+  const kindMode = rules.modes.get(kindKey(id));
+  if (kindMode !== undefined) return { mode: kindMode, origin: "kind" };
   return { mode: rules.mode, origin: "stack" };
 }
 

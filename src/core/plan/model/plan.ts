@@ -95,7 +95,7 @@ export interface WriteStep {
   /** The paths whose ownership it gives up, formatted by `formatPath`. */
   readonly releases: readonly string[];
   /** Fields that Git drops and that stay, because allowed managers also own them. */
-  readonly stays: readonly Drift[];
+  readonly retainedFields: readonly Drift[];
   /** Steps of this plan that must have succeeded before. */
   readonly after: readonly ObjectKey[];
   /** The Secrets and ConfigMaps for which this step restarts the pods. */
@@ -242,7 +242,7 @@ export interface OrphanPlan {
   readonly ownMode?: Mode | "none";
   readonly unappliedMark?: string;
   /** The other stacks of the configuration that block this prune. */
-  readonly behind: readonly string[];
+  readonly blockingStacks: readonly string[];
   /** The objects that block this prune, if nothing else is known to hold it. */
   readonly waits?: readonly ObjectKey[];
   /** The pod or controller that holds it. */
@@ -303,6 +303,6 @@ export function listWrites(step: WriteStep | DeleteStep): readonly PlannedWrite[
 
 /** The earliest of the defined times. */
 export function earliest(timesMs: readonly (number | undefined)[]): number | undefined {
-  const known = timesMs.filter((each) => each !== undefined);
-  return known.length === 0 ? undefined : known.reduce((a, b) => Math.min(a, b));
+  const definedTimes = timesMs.filter((each) => each !== undefined);
+  return definedTimes.length === 0 ? undefined : definedTimes.reduce((a, b) => Math.min(a, b));
 }

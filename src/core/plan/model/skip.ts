@@ -3,7 +3,7 @@ import {
   explainUnsupported,
   type ProtectionMark,
 } from "../../catalogue/protections/matching.ts";
-import { attribute } from "../../drift/attribution.ts";
+import { attributeToOwners } from "../../drift/attribution.ts";
 import { findLiveProtections } from "../../drift/unmanaged/live-protections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
@@ -65,8 +65,8 @@ export function findSkip(
   const mark = marks.find(({ effect }) => STOPS_UPDATES.has(effect));
   if (mark === undefined) return { skip: undefined, notes };
   if (!rules.allowSkip) {
-    const denied = `${describeMark(mark)} does not stop updates, because skipping is disabled (allowSkip: false)`;
-    return { skip: undefined, notes: [...notes, denied] };
+    const disabledNote = `${describeMark(mark)} does not stop updates, because skipping is disabled (allowSkip: false)`;
+    return { skip: undefined, notes: [...notes, disabledNote] };
   }
   const setter = setterOf(live, mark.key, mark.field);
   return { skip: { label: mark.key, ...setter, until: "", endsAtMs: undefined }, notes };
@@ -88,20 +88,20 @@ function findLabelSkip(live: JsonObject, rules: SkipRules, nowMs: number): SkipF
     const value = labelOf(live, key);
     return value === undefined ? [] : [{ key, value }];
   });
-  const wrong = labels.filter(({ value }) => value !== "true" && value !== "false");
-  const notes = wrong.map(
+  const invalidLabels = labels.filter(({ value }) => value !== "true" && value !== "false");
+  const notes = invalidLabels.map(
     ({ key, value }) =>
       `label ${key} is "${maskedExcerpt(value)}"; set it to "true" to skip the object`,
   );
   const label = labels.find(({ value }) => value === "true")?.key;
   if (label === undefined) {
-    const isIdle = until !== undefined && wrong.length === 0;
-    const idle = `annotation ${CONTROL_KEYS.skipUntil} has no effect without the skip label`;
-    return { skip: undefined, notes: isIdle ? [idle] : notes };
+    const isUntilIneffective = until !== undefined && invalidLabels.length === 0;
+    const ineffectiveNote = `annotation ${CONTROL_KEYS.skipUntil} has no effect without the skip label`;
+    return { skip: undefined, notes: isUntilIneffective ? [ineffectiveNote] : notes };
   }
   if (!rules.allowSkip) {
-    const denied = `label ${label} is ignored, because skipping is disabled (allowSkip: false)`;
-    return { skip: undefined, notes: [...notes, denied] };
+    const disabledNote = `label ${label} is ignored, because skipping is disabled (allowSkip: false)`;
+    return { skip: undefined, notes: [...notes, disabledNote] };
   }
   const found = applySkipUntil(live, { label, until }, nowMs);
   return { skip: found.skip, notes: [...notes, ...found.notes] };
@@ -114,8 +114,8 @@ function applySkipUntil(
 ): SkipFinding {
   const endsAtMs = until === undefined ? undefined : parseTime(until);
   if (endsAtMs !== undefined && endsAtMs <= nowMs) {
-    const ended = `its skip expired at ${maskedExcerpt(until ?? "")}; remove label ${label}`;
-    return { skip: undefined, notes: [ended] };
+    const expiredNote = `its skip expired at ${maskedExcerpt(until ?? "")}; remove label ${label}`;
+    return { skip: undefined, notes: [expiredNote] };
   }
   const skip = {
     label,
@@ -133,6 +133,6 @@ function setterOf(
   key: string,
   field: ProtectionMark["field"],
 ): Pick<Skip, "by" | "at"> {
-  const { manager, at } = attribute(findOwners(live, metadataPath(field, key)));
+  const { manager, at } = attributeToOwners(findOwners(live, metadataPath(field, key)));
   return { by: maskCredentials(manager), at };
 }

@@ -37,7 +37,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** Value of the part-of label: the id of the stack's ApplySet. */
   readonly applySetId: string;
   /** The ApplySet ids of the stack's earlier names. Objects that carry one are taken over. */
-  readonly earlierSets: ReadonlySet<string>;
+  readonly earlierApplySetIds: ReadonlySet<string>;
   /** Our field manager, and its earlier names. */
   readonly manager: string;
   readonly renamedFrom: readonly string[];
@@ -83,7 +83,7 @@ export interface OtherStack {
   readonly name: string;
   readonly applySetId: string;
   /** The ApplySet ids of its earlier names. */
-  readonly earlierSets: ReadonlySet<string>;
+  readonly earlierApplySetIds: ReadonlySet<string>;
   /** The keys of its manifests; `undefined` until they are loaded. */
   readonly keys: ReadonlySet<ObjectKey> | undefined;
   readonly manifests: readonly Manifest[];
@@ -139,7 +139,7 @@ export interface Snapshot {
    */
   readonly observations: ReadonlyMap<ObjectKey, Observation>;
   /** The last state of deleted Jobs, if the watch delivered it. */
-  readonly gone: ReadonlyMap<ObjectKey, JsonObject>;
+  readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
   /** The individual edits that the watch observed. */
   readonly edits?: ReadonlyMap<ObjectKey, WatchedHistory>;
   /** Results of `pods` queries, by namespace. Only pruning reads them. */
@@ -212,7 +212,7 @@ export interface Snapshot {
    * revision.
    * `"lost"`: the commit is not available or lacks the object.
    */
-  readonly earlier: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
+  readonly earlierManifests: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
   /** Results of `dry-run` queries, by key. */
   readonly dryRuns: ReadonlyMap<string, DryRunResult>;
   /** Results of `probe` queries, by key: what a newly created object would hold. */
@@ -396,10 +396,10 @@ export interface UnlistedKind {
 /** Whether a live object carries the label of another stack, under its present name or an earlier one. */
 export function belongsToStack(
   object: JsonObject,
-  { applySetId, earlierSets }: OtherStack,
+  { applySetId, earlierApplySetIds }: OtherStack,
 ): boolean {
   const partOf = labelOf(object, CONTROL_KEYS.partOf) ?? "";
-  return partOf === applySetId || earlierSets.has(partOf);
+  return partOf === applySetId || earlierApplySetIds.has(partOf);
 }
 
 /** An object's rollout status, with the configured health rule of its kind. */
@@ -449,7 +449,7 @@ export interface RecordedSources {
    * The marks that the live workload had at the time, serialized. If those change, they replace
    * `marks`.
    */
-  readonly carried: string;
+  readonly liveMarksText: string;
   readonly marks: RestartMarks;
 }
 

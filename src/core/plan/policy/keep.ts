@@ -24,9 +24,9 @@ export function findKeepReason(
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   const mark = findPruneBan(object);
   if (mark !== undefined) return mark;
-  const unapplied = history.get(objectKey(id))?.unappliedMark;
-  if (unapplied !== undefined) {
-    return `in the last commit that had it, ${unapplied}; delete it by hand`;
+  const unappliedMark = history.get(objectKey(id))?.unappliedMark;
+  if (unappliedMark !== undefined) {
+    return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
   }
   if (!rules.prune.isEnabled) return "pruning is off (prune.enabled)";
   const kind = kindKey(id);
@@ -74,9 +74,11 @@ export function findUnappliedProtection(
  * its author meant to keep the object.
  */
 function findPruneBan(object: JsonObject): string | undefined {
-  const own = { field: "annotations", key: CONTROL_KEYS.prune } as const;
+  const pruneAnnotation = { field: "annotations", key: CONTROL_KEYS.prune } as const;
   const mark =
-    annotationOf(object, own.key) === "disabled" ? own : findProtection(object, PROTECTING_EFFECTS);
+    annotationOf(object, pruneAnnotation.key) === "disabled"
+      ? pruneAnnotation
+      : findProtection(object, PROTECTING_EFFECTS);
   return mark === undefined
     ? findPruneAnnotationError(object)
     : `${describeMark(mark)} protects it from deletion`;

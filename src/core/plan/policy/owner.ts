@@ -67,11 +67,13 @@ export function findTakeOver(
   if (takeOverIn(manifest) !== owner.name) return { kind: "not-wanted" };
   // A stack with our name belongs to another agent, which may read this same repository.
   const hasSameName = owner.name === snapshot.rules.name;
-  const theirs = hasSameName ? (annotationOf(live, CONTROL_KEYS.revision) ?? "") : "";
-  const commits = [...new Set([history.appliedRevision, theirs])].filter((commit) => commit !== "");
+  const liveRevision = hasSameName ? (annotationOf(live, CONTROL_KEYS.revision) ?? "") : "";
+  const commits = [...new Set([history.appliedRevision, liveRevision])].filter(
+    (commit) => commit !== "",
+  );
   const manifests = commits.map((commit) => manifestAt(manifest, commit, snapshot));
-  const unknown = commits.filter((_, index) => manifests[index] === undefined);
-  if (unknown.length > 0) return { kind: "asking", commits: unknown };
+  const unreadCommits = commits.filter((_, index) => manifests[index] === undefined);
+  if (unreadCommits.length > 0) return { kind: "asking", commits: unreadCommits };
   const isUsed = manifests.some(
     (each) => typeof each === "object" && takeOverIn(each) === owner.name,
   );
@@ -88,10 +90,10 @@ function findMove(
   partOf: string,
   { rules, otherStacks, stackChecks }: Snapshot,
 ): "wanted" | "unchecked" | "stays" {
-  if (rules.earlierSets.has(partOf)) return "wanted";
+  if (rules.earlierApplySetIds.has(partOf)) return "wanted";
   // Objects of a renamed stack may still carry its earlier name.
   const otherStack = otherStacks.find(
-    (each) => each.applySetId === partOf || each.earlierSets.has(partOf),
+    (each) => each.applySetId === partOf || each.earlierApplySetIds.has(partOf),
   );
   if (otherStack === undefined) return "stays";
   const key = objectKey(id);
@@ -109,7 +111,7 @@ function manifestAt(
   snapshot: Snapshot,
 ): EarlierManifest | undefined {
   if (commit === snapshot.desired.revision) return manifest;
-  return snapshot.earlier.get(manifestAtKey(objectKey(manifest.id), commit));
+  return snapshot.earlierManifests.get(manifestAtKey(objectKey(manifest.id), commit));
 }
 
 /**
@@ -120,16 +122,16 @@ function manifestAt(
  * @returns `undefined` if no owner is known.
  */
 export function findUnlabelledOwner(
-  seen: { readonly key: ObjectKey; readonly live: JsonObject; readonly history: ObjectHistory },
+  object: { readonly key: ObjectKey; readonly live: JsonObject; readonly history: ObjectHistory },
   { rules, otherStacks }: Pick<Snapshot, "rules" | "otherStacks">,
 ): Owner | undefined {
-  if (seen.history.appliedRevision !== "") return undefined;
-  const otherStack = otherStacks.find(({ keys }) => keys?.has(seen.key) === true);
+  if (object.history.appliedRevision !== "") return undefined;
+  const otherStack = otherStacks.find(({ keys }) => keys?.has(object.key) === true);
   if (otherStack === undefined) return undefined;
   const isApplied = [rules.manager, ...rules.renamedFrom].some(
-    (name) => ownEntryOf(seen.live, name) !== undefined,
+    (name) => ownEntryOf(object.live, name) !== undefined,
   );
-  if (!isApplied || wasReleased(seen.live)) return undefined;
+  if (!isApplied || wasReleased(object.live)) return undefined;
   return { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
 }
 
@@ -165,10 +167,10 @@ function findFlux(
   const name = labelOf(live, key);
   if (name === undefined || labelOf(manifest, key) !== undefined) return undefined;
   const namespace = labelOf(live, `${group}.toolkit.fluxcd.io/namespace`) ?? "";
-  const isNamed = isName(name) && isName(namespace);
+  const hasSafeName = isSafeName(name) && isSafeName(namespace);
   return {
-    name: isNamed ? `Flux (${kind} ${namespace}/${name})` : "Flux",
-    command: isNamed ? `flux suspend ${kind.toLowerCase()} ${name} -n ${namespace}` : "",
+    name: hasSafeName ? `Flux (${kind} ${namespace}/${name})` : "Flux",
+    command: hasSafeName ? `flux suspend ${kind.toLowerCase()} ${name} -n ${namespace}` : "",
   };
 }
 
@@ -176,14 +178,14 @@ const TRACKING = "argocd.argoproj.io/tracking-id";
 const INSTANCE = "app.kubernetes.io/instance";
 
 function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefined {
-  const tracked = annotationOf(manifest, TRACKING) === undefined && annotationOf(live, TRACKING);
+  const trackingId = annotationOf(manifest, TRACKING) === undefined && annotationOf(live, TRACKING);
   const application =
-    typeof tracked === "string" ? tracked.split(":")[0] : findArgoInstanceLabel(live);
+    typeof trackingId === "string" ? trackingId.split(":")[0] : findArgoInstanceLabel(live);
   if (application === undefined) return undefined;
-  const isNamed = isName(application);
+  const hasSafeName = isSafeName(application);
   return {
-    name: isNamed ? `Argo CD (Application ${application})` : "Argo CD",
-    command: isNamed ? `argocd app set ${application} --sync-policy manual` : "",
+    name: hasSafeName ? `Argo CD (Application ${application})` : "Argo CD",
+    command: hasSafeName ? `argocd app set ${application} --sync-policy manual` : "",
   };
 }
 
@@ -199,6 +201,6 @@ function findArgoInstanceLabel(live: JsonObject): string | undefined {
 }
 
 /** Whether untrusted text is a plain name, which is safe in a suggested command. */
-function isName(text: string): boolean {
+function isSafeName(text: string): boolean {
   return /^[a-z0-9][a-z0-9._-]{0,252}$/.test(text);
 }

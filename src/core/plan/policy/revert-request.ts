@@ -1,5 +1,5 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
-import { attribute } from "../../drift/attribution.ts";
+import { attributeToOwners } from "../../drift/attribution.ts";
 import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { isReleaseMarker } from "../../drift/ownership/release.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
@@ -43,7 +43,7 @@ export function findRevertRequest(
   const text = live === undefined ? undefined : annotationOf(live, CONTROL_KEYS.revert)?.trim();
   if (live === undefined || text === undefined) return undefined;
   const { entries } = readManagerEntries(live);
-  const by = maskCredentials(attribute(findOwners(live, PATH)).manager);
+  const by = maskCredentials(attributeToOwners(findOwners(live, PATH)).manager);
   if (text === "all") return { scope: "all", error: "", by };
   const others = entries.filter(
     (entry) => !isOwnEntry(entry, rules.manager) && !isReleaseMarker(entry),
@@ -56,12 +56,13 @@ export function findRevertRequest(
 }
 
 function describeInvalidRequest(text: string, names: readonly string[]): string {
-  const shown = names.slice(0, NAMES_SHOWN_MAX).map(maskedExcerpt);
-  const more = names.length > shown.length ? [`${names.length - shown.length} more`] : [];
-  const known = names.length === 0 ? "none besides Lockstep" : [...shown, ...more].join(", ");
+  const shownNames = names.slice(0, NAMES_SHOWN_MAX).map(maskedExcerpt);
+  const more = names.length > shownNames.length ? [`${names.length - shownNames.length} more`] : [];
+  const managerList =
+    names.length === 0 ? "none besides Lockstep" : [...shownNames, ...more].join(", ");
   const error =
     text === "" ? "empty" : `"${maskedExcerpt(text)}", which owns no field of the object`;
-  return `annotation ${CONTROL_KEYS.revert} is ${error}; expected "all" or one of the object's field managers: ${known}`;
+  return `annotation ${CONTROL_KEYS.revert} is ${error}; expected "all" or one of the object's field managers: ${managerList}`;
 }
 
 const NAMES_SHOWN_MAX = 8;

@@ -28,13 +28,13 @@ export function findAddressSuccessors(
       ({ object }) => !isJsonEqual(withoutAllocatedAddresses(created, object), created),
     );
     if (holders.length === 0) continue;
-    const free = holders.reduce(
+    const bodyWithoutAddresses = holders.reduce(
       (body, { object }) => withoutAllocatedAddresses(body, object),
       created,
     );
     // Delete the old Service only if the API server would accept the new one without those
     // addresses.
-    const probe = probeRecreation(item, { ...item.wanted, created: free }, context);
+    const probe = probeRecreation(item, { ...item.wanted, created: bodyWithoutAddresses }, context);
     queries.push(...probe.queries);
     if (probe.value?.kind !== "clean") continue;
     for (const { key } of holders) successors.set(key, item.key);
@@ -59,13 +59,13 @@ export function withoutDependentsAwaitingSuccessor(
 ): Dependents {
   const result = new Map(dependents);
   for (const [orphan, successor] of successors) {
-    const moving = new Set(
+    const heldKeys = new Set(
       [...findHeldBehind(context, [successor])].map(({ ref }) => objectKey(ref.id)),
     );
     result.set(
       orphan,
       (dependents.get(orphan) ?? []).filter(
-        ({ id, isInGit }) => isInGit || !moving.has(objectKey(id)),
+        ({ id, isInGit }) => isInGit || !heldKeys.has(objectKey(id)),
       ),
     );
   }

@@ -30,11 +30,11 @@ export function needsResourceOf(
   if (message.includes("didn't have free ports")) {
     return hostPortsOf(rollout.object).some((port) => ports.includes(port));
   }
-  const used = findUsedKeys(orphan);
+  const orphanUsedKeys = findUsedKeys(orphan);
   const sharesVolume = findUsedKeys(rollout.object).some(
     (key) =>
       key.startsWith("PersistentVolumeClaim/") &&
-      used.includes(key) &&
+      orphanUsedKeys.includes(key) &&
       !listAt(findLive(key, snapshot), "spec", "accessModes").some((mode) =>
         SHARED_MODES.has(mode),
       ),

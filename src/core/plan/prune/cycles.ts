@@ -56,7 +56,7 @@ export function findOrphanCycles(
 }
 
 /** For each prunable orphan, the objects that it waits for. */
-type Waiting = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
+type OrphanWaits = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 
 /**
  * The orphans that are deleted first to break a cycle across stacks, whose members wait only for
@@ -66,25 +66,31 @@ type Waiting = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
  * @param ownWaits All orphans of this stack that are not kept.
  */
 export function findCycleBreakers(
-  own: Waiting,
+  ownWaits: OrphanWaits,
   otherStacks: readonly OtherStack[],
 ): ReadonlySet<ObjectKey> {
-  const waiting = new Map([...otherStacks.flatMap(findWaiting), ...own]);
+  const waiting = new Map([...otherStacks.flatMap(findOtherStackWaits), ...ownWaits]);
   const successors = new Map(
-    [...waiting].map(([key, on]) => [key, on.filter((each) => waiting.has(each))] as const),
+    [...waiting].map(
+      ([key, awaitedKeys]) => [key, awaitedKeys.filter((each) => waiting.has(each))] as const,
+    ),
   );
   const cycles = findComponents(successors).filter((members) => {
-    const within = new Set(members);
-    return members.every((key) => waiting.get(key)?.every((each) => within.has(each)) === true);
+    const memberKeys = new Set(members);
+    return members.every((key) => waiting.get(key)?.every((each) => memberKeys.has(each)) === true);
   });
   const breakers = cycles.flatMap((members) => members.toSorted(compareText).slice(0, 1));
-  return new Set(breakers.filter((key) => (own.get(key) ?? []).length > 0));
+  return new Set(breakers.filter((key) => (ownWaits.get(key) ?? []).length > 0));
 }
 
 /**
  * The waits of another stack's orphans, except those that are back in its Git since its last pass.
  */
-function findWaiting({ keys, waiting, rollouts }: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
+function findOtherStackWaits({
+  keys,
+  waiting,
+  rollouts,
+}: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
   if (keys === undefined) return [];
   return [...waiting].filter(([key]) => !keys.has(key) && rollouts?.has(key) === true);
 }

@@ -18,7 +18,7 @@ import {
 import { findEdges } from "../../rollout/graph/edges.ts";
 import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
 import type { PodTemplates } from "../../rollout/references/pod-references.ts";
-import { isOrderOnly, withoutForeignOrder } from "../context/live-edges.ts";
+import { isOrderOnly, withoutForeignOrderAnnotations } from "../context/live-edges.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import { findLive } from "../model/snapshot.ts";
 
@@ -28,7 +28,7 @@ export interface Orphan {
   readonly ref: ObjectRef;
   readonly object: JsonObject;
   /** Why it is kept; `undefined` if it may be pruned. */
-  readonly keep: string | undefined;
+  readonly keepReason: string | undefined;
 }
 
 /** An object that depends on an orphan. */
@@ -46,7 +46,7 @@ export type Dependents = ReadonlyMap<ObjectKey, readonly LiveDependent[]>;
 
 /** The dependents of all orphans. */
 export interface LiveDependents {
-  readonly of: Dependents;
+  readonly byOrphan: Dependents;
   /** Set if an order annotation of a live orphan is invalid, so that its targets are unknown. */
   readonly problem: string | undefined;
 }
@@ -80,7 +80,7 @@ function indexDependents(
   const orphanObjects = [...orphans.keys()].flatMap((key) => live.get(key) ?? []);
   const { associations } = context.snapshot.rules;
   const { templates } = context.snapshot.rules.restarts;
-  const ofGit = wantedSets(context).flatMap(
+  const gitPairs = listManifestSets(context).flatMap(
     (set) =>
       dependentsOf([...set.objects, ...orphanObjects], {
         ...set,
@@ -89,46 +89,50 @@ function indexDependents(
         templates,
       }).pairs,
   );
-  const known = new Set(ofGit.map(pairOf));
+  const gitPairKeys = new Set(gitPairs.map(pairOf));
   const options = { associations, stack: "", isInGit: false, orphans, templates };
-  const ofLive = dependentsOf(
+  const liveResult = dependentsOf(
     [...live.values()].filter(({ isFinished }) => !isFinished),
     options,
   );
   // Edges join only neighbouring waves, so the orphans' edges are also computed without the objects
   // that stay.
-  const among = dependentsOf(orphanObjects, options);
-  const liveOnly = [...ofLive.pairs, ...among.pairs].filter((each) => !known.has(pairOf(each)));
-  const found = [...ofGit, ...liveOnly];
+  const orphanResult = dependentsOf(orphanObjects, options);
+  const liveOnly = [...liveResult.pairs, ...orphanResult.pairs].filter(
+    (each) => !gitPairKeys.has(pairOf(each)),
+  );
+  const found = [...gitPairs, ...liveOnly];
   const groups = groupBy(found, ({ target }) => target);
   return {
-    of: new Map([...groups].map(([key, each]) => [key, each.map(({ dependent }) => dependent)])),
-    problem: ofLive.problem,
+    byOrphan: new Map(
+      [...groups].map(([key, each]) => [key, each.map(({ dependent }) => dependent)]),
+    ),
+    problem: liveResult.problem,
   };
 }
 
-interface WantedSet {
+interface ManifestSet {
   readonly stack: string;
   readonly objects: readonly GraphObject[];
   readonly associations: readonly Association[];
 }
 
 /** The manifests of this stack and of the others, each with its configured associations. */
-function wantedSets({ snapshot }: PlanContext): readonly WantedSet[] {
+function listManifestSets({ snapshot }: PlanContext): readonly ManifestSet[] {
   const { desired, rules, otherStacks } = snapshot;
-  const own = new Set(desired.manifests.map(({ id }) => objectKey(id)));
+  const ownKeys = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   const others = otherStacks.map(({ name, manifests, associations }) => ({
     stack: name,
     associations,
-    objects: manifests.filter(({ id }) => !own.has(objectKey(id))).map(wantedObject),
+    objects: manifests.filter(({ id }) => !ownKeys.has(objectKey(id))).map(toGraphObject),
   }));
   return [
-    { stack: "", associations: rules.associations, objects: desired.manifests.map(wantedObject) },
+    { stack: "", associations: rules.associations, objects: desired.manifests.map(toGraphObject) },
     ...others.filter(({ objects }) => objects.length > 0),
   ];
 }
 
-function wantedObject({ id, body }: Manifest): GraphObject {
+function toGraphObject({ id, body }: Manifest): GraphObject {
   return { id, body, where: "" };
 }
 
@@ -158,12 +162,12 @@ function dependentsOf(
   const pairs = edges.flatMap((edge): Pair[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isOrphan = orphans.has(dependent);
-    const counts = isOrphan ? !isInGit : !isOrderOnly(edge);
-    if (edge.informational || !orphans.has(target) || !counts) return [];
+    const holdsPrune = isOrphan ? !isInGit : !isOrderOnly(edge);
+    if (edge.informational || !orphans.has(target) || !holdsPrune) return [];
     return [{ target, dependent: { id: edge.dependent, isInGit, stack, origin: edge.origin } }];
   });
-  const unread = problems.find(({ object }) => orphans.has(objectKey(object.id)));
-  return { pairs, problem: unread?.problem.what };
+  const orphanProblem = problems.find(({ object }) => orphans.has(objectKey(object.id)));
+  return { pairs, problem: orphanProblem?.problem.what };
 }
 
 interface LiveObject extends GraphObject {
@@ -177,7 +181,7 @@ interface LiveObject extends GraphObject {
 function selectLive(key: ObjectKey, { snapshot }: PlanContext): LiveObject | undefined {
   const live = findLive(key, snapshot);
   if (live === undefined) return undefined;
-  const object = withoutForeignOrder(live, snapshot.rules);
+  const object = withoutForeignOrderAnnotations(live, snapshot.rules);
   const metadata = { ...objectAt(object, "metadata"), resourceVersion: null, managedFields: null };
   const body = { ...object, metadata, status: null };
   return { id: idOf(object), body, where: key, isFinished: isFinishedTask(object) };
@@ -219,15 +223,17 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
  * @param prunable The orphans that are to be deleted.
  */
 export function waitForFinalizers(dependents: Dependents, prunable: readonly Orphan[]): Dependents {
-  const finalized = prunable.filter(({ object }) => needsController(object));
-  if (finalized.length === 0) return dependents;
-  const earlier = new Set(finalized.map(({ key }) => key));
-  for (const key of earlier) {
-    for (const { id } of dependents.get(key) ?? []) earlier.add(objectKey(id));
+  const withFinalizers = prunable.filter(({ object }) => needsController(object));
+  if (withFinalizers.length === 0) return dependents;
+  const deletedFirst = new Set(withFinalizers.map(({ key }) => key));
+  for (const key of deletedFirst) {
+    for (const { id } of dependents.get(key) ?? []) deletedFirst.add(objectKey(id));
   }
   // To avoid a cycle, an orphan that must be deleted before some of these resources waits only for
   // one that has no dependents.
-  const free = finalized.find(({ key }) => (dependents.get(key) ?? []).length === 0);
+  const withoutDependents = withFinalizers.find(
+    ({ key }) => (dependents.get(key) ?? []).length === 0,
+  );
   const namespaces = new Set(
     prunable
       .filter(({ object }) => isLongRunning(object))
@@ -235,7 +241,7 @@ export function waitForFinalizers(dependents: Dependents, prunable: readonly Orp
   );
   const result = new Map(dependents);
   for (const { key, object } of prunable) {
-    const awaited = earlier.has(key) ? free : finalized[0];
+    const awaited = deletedFirst.has(key) ? withoutDependents : withFinalizers[0];
     if (awaited === undefined || !mayServeOperator(object, namespaces)) continue;
     const dependent = { id: idOf(awaited.object), isInGit: false, stack: "", origin: "finalizer" };
     result.set(key, [...(dependents.get(key) ?? []), dependent]);

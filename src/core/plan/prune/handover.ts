@@ -30,8 +30,8 @@ const INGRESS = "Ingress.networking.k8s.io";
 
 /** The objects of one namespace between which traffic may move. */
 interface Routes {
-  readonly wanted: readonly Manifest[];
-  readonly dropped: readonly JsonObject[];
+  readonly manifests: readonly Manifest[];
+  readonly orphans: readonly JsonObject[];
   readonly context: PlanContext;
 }
 
@@ -50,8 +50,8 @@ export function findUnreadySuccessor(
   if (!isServing(object, context)) return withoutQueries(undefined);
   const { memos, desired } = context.snapshot;
   const { value: manifests, queries } = findSuccessors(object, {
-    wanted: memos.call(groupWanted, desired.manifests).get(ref.id.namespace) ?? [],
-    dropped: memos.call(groupDropped, prunable).get(ref.id.namespace) ?? [],
+    manifests: memos.call(groupTrafficManifests, desired.manifests).get(ref.id.namespace) ?? [],
+    orphans: memos.call(groupTrafficOrphans, prunable).get(ref.id.namespace) ?? [],
     context,
   });
   const successors = manifests
@@ -62,12 +62,16 @@ export function findUnreadySuccessor(
   return { value: first.value, queries: [...queries, ...first.queries] };
 }
 
-function groupWanted(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
+function groupTrafficManifests(
+  manifests: readonly Manifest[],
+): ReadonlyMap<string, readonly Manifest[]> {
   const routed = manifests.filter(({ body, hook }) => hook === undefined && carriesTraffic(body));
   return groupBy(routed, ({ id }) => id.namespace);
 }
 
-function groupDropped(prunable: readonly Orphan[]): ReadonlyMap<string, readonly JsonObject[]> {
+function groupTrafficOrphans(
+  prunable: readonly Orphan[],
+): ReadonlyMap<string, readonly JsonObject[]> {
   const routed = prunable.map(({ object }) => object).filter(carriesTraffic);
   return groupBy(routed, (object) => idOf(object).namespace);
 }
@@ -92,8 +96,8 @@ function findFirstUnready(
 ): Queried<ObjectPlan | undefined> {
   for (const plan of plans) {
     const { ref, step, phase, mode } = plan;
-    const isFinal = phase === "Ready" || phase === "Skipped" || mode.mode !== "enforce";
-    if (step !== undefined || !isFinal) return withoutQueries(plan);
+    const expectsNoWrite = phase === "Ready" || phase === "Skipped" || mode.mode !== "enforce";
+    if (step !== undefined || !expectsNoWrite) return withoutQueries(plan);
     if (!isLiveRolledOut(ref.id, context)) {
       return { value: plan, queries: findStatusQueries(context, [ref.id]) };
     }
@@ -106,31 +110,31 @@ function findFirstUnready(
  * are kept together, so each inherits the successors of the one that routes to it.
  */
 function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Manifest[]> {
-  const { wanted, dropped } = routes;
+  const { manifests, orphans } = routes;
   if (isKind(orphan, INGRESS)) {
     const hosts = hostsOf(orphan);
-    const backends = wanted
+    const backends = manifests
       .filter(
         ({ body }) => isKind(body, INGRESS) && hostsOf(body).some((host) => hosts.includes(host)),
       )
       .flatMap(({ body }) => backendsOf(body));
-    const services = wanted.filter(({ id }) => backends.includes(objectKey(id)));
-    return withoutQueries(services.flatMap(({ body }) => findSelected(body, wanted)));
+    const services = manifests.filter(({ id }) => backends.includes(objectKey(id)));
+    return withoutQueries(services.flatMap(({ body }) => findSelected(body, manifests)));
   }
   if (isKind(orphan, "Service")) {
     const key = objectKey(idOf(orphan));
     return joinQueried([
-      withoutQueries(wanted.filter((each) => isNewLoadBalancer(each, orphan, routes.context))),
-      ...dropped
+      withoutQueries(manifests.filter((each) => isNewLoadBalancer(each, orphan, routes.context))),
+      ...orphans
         .filter((each) => isKind(each, INGRESS) && backendsOf(each).includes(key))
         .map((ingress) => findSuccessors(ingress, routes)),
     ]);
   }
   const selector = objectAt(orphan, "spec", "selector", "matchLabels");
   return joinQueried([
-    withoutQueries(wanted.filter(({ body }) => selects(selector, body))),
-    ...wanted.map((each) => findBehindSameService(each, orphan, routes)),
-    ...dropped
+    withoutQueries(manifests.filter(({ body }) => selects(selector, body))),
+    ...manifests.map((each) => findBehindSameService(each, orphan, routes)),
+    ...orphans
       .filter((each) => isKind(each, "Service") && selects(selectorOf(each), orphan))
       .map((service) => findSuccessors(service, routes)),
   ]);
@@ -143,29 +147,31 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
 function findBehindSameService(
   { id, body }: Manifest,
   workload: JsonObject,
-  { wanted, context }: Routes,
+  { manifests, context }: Routes,
 ): Queried<readonly Manifest[]> {
   if (kindKey(id) !== "Service") return withoutQueries([]);
   const live = findLive(objectKey(id), context.snapshot);
   if ([body, live].some((each) => selects(selectorOf(each), workload))) {
-    return withoutQueries(findSelected(body, wanted));
+    return withoutQueries(findSelected(body, manifests));
   }
   const commit = annotationOf(workload, CONTROL_KEYS.revision);
   const plans = context.snapshot.memos
-    .call(findSelected, body, wanted)
+    .call(findSelected, body, manifests)
     .flatMap((each) => context.decided.get(objectKey(each.id)) ?? []);
   if (commit === undefined) return withoutQueries([]);
   const unready = findFirstUnready(plans, context);
   if (unready.value === undefined) return withoutQueries([]);
-  const { value: earlier, queries } = findEarlierManifest(
+  const { value: earlierManifest, queries } = findEarlierManifest(
     { id, apiVersion: "v1" },
     commit,
     context,
   );
-  const wasBehind =
-    typeof earlier === "object" ? selects(selectorOf(earlier.body), workload) : earlier !== "lost";
+  const wasSelected =
+    typeof earlierManifest === "object"
+      ? selects(selectorOf(earlierManifest.body), workload)
+      : earlierManifest !== "lost";
   return {
-    value: wasBehind ? findSelected(body, wanted) : [],
+    value: wasSelected ? findSelected(body, manifests) : [],
     queries: [...unready.queries, ...queries],
   };
 }
@@ -219,8 +225,11 @@ function hostsOf(ingress: JsonObject): readonly string[] {
 }
 
 function backendsOf(ingress: JsonObject): readonly ObjectKey[] {
-  const needs = findPrerequisites({ id: idOf(ingress), body: ingress, where: "" }, new Map());
-  return needs.map(({ id }) => objectKey(id));
+  const prerequisites = findPrerequisites(
+    { id: idOf(ingress), body: ingress, where: "" },
+    new Map(),
+  );
+  return prerequisites.map(({ id }) => objectKey(id));
 }
 
 function isKind(body: JsonObject, kind: string): boolean {

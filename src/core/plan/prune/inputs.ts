@@ -26,12 +26,12 @@ export interface PruneInputs extends OrphanGraph {
   /** Reads without which `dependents` is provisional. */
   readonly queries: readonly Query[];
   /** The reason to hold prunes for a hook that has not completed. */
-  readonly hook: string | undefined;
+  readonly hookHold: string | undefined;
   readonly limitError: string | undefined;
   /** The object in Git whose rollout may use the orphan. */
-  readonly unsettled: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
+  readonly findUsingRollout: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
   /** The object in Git that replaces the orphan and cannot serve yet. */
-  readonly unready: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
+  readonly findSuccessor: (orphan: Orphan) => Queried<ObjectPlan | undefined>;
   /** The orphans that are deleted first to break a cycle across stacks. Computed on first use. */
   readonly cycleBreakers: () => ReadonlySet<ObjectKey>;
 }
@@ -43,18 +43,18 @@ export function buildPruneInputs(
 ): PruneInputs {
   const byKey = new Map(orphans.map((each) => [each.key, each]));
   const dependents = findLiveDependents(context, byKey);
-  const prunable = orphans.filter(({ keep }) => keep === undefined);
+  const prunable = orphans.filter(({ keepReason }) => keepReason === undefined);
   const { value: successors, queries } = findAddressSuccessors(prunable, context);
   const waitsFor = waitForFinalizers(
     withoutDependentsAwaitingSuccessor(
-      withoutOrderingEdgesOf(inUse, dependents.of),
+      withoutOrderingEdgesOf(inUse, dependents.byOrphan),
       successors,
       context,
     ),
     prunable,
   );
-  const waiting = once(() => findHeldBehind(context, byKey.keys()));
-  const unsettled = once(() => findUnfinishedRollout(context, waiting()));
+  const heldBehindOrphans = once(() => findHeldBehind(context, byKey.keys()));
+  const findRolloutUser = once(() => findUnfinishedRollout(context, heldBehindOrphans()));
   const graph = {
     context,
     orphans: byKey,
@@ -75,18 +75,18 @@ export function buildPruneInputs(
     }),
     orderError: dependents.problem,
     queries,
-    hook: findHookHold(context),
-    unsettled: ({ key, object }) =>
+    hookHold: findHookHold(context),
+    findUsingRollout: ({ key, object }) =>
       successors.has(key)
         ? findUnfinishedRollout(
             context,
             findHeldBehind(context, [...byKey.keys(), ...successors.values()]),
           )(object)
-        : unsettled()(object),
-    unready: (orphan) =>
+        : findRolloutUser()(object),
+    findSuccessor: (orphan) =>
       successors.has(orphan.key)
         ? withoutQueries(undefined)
-        : findUnreadySuccessor(orphan, prunable, waiting(), context),
+        : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
     // An orphan that waits for its own confirmation must not hold the others through the limit.
     limitError: explainPruneLimit(
       prunable.filter(

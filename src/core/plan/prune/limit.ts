@@ -25,13 +25,13 @@ export function explainPruneLimit(
   const count = withoutReplaced(deleted, snapshot).length;
   if (count === 0) return undefined;
   const isEmpty = desired.manifests.length === 0;
-  const isMany =
+  const exceedsLimit =
     count > rules.prune.objectsMax && count * 100 > rules.prune.percentMax * members.size;
-  if (!isEmpty && !isMany) return undefined;
-  const what = isEmpty
+  if (!isEmpty && !exceedsLimit) return undefined;
+  const cause = isEmpty
     ? "Git contains no objects"
     : `prune limit exceeded (${countText(count, "object")} of ${members.size})`;
-  return `${what}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
+  return `${cause}: to confirm pruning, add the commit trailer "${PRUNE_TRAILER}: ${rules.name}"`;
 }
 
 /**
@@ -52,14 +52,16 @@ const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
  * each new object then replaces only one orphan.
  */
 function withoutReplaced(orphans: readonly Orphan[], snapshot: Snapshot): readonly Orphan[] {
-  const taken = new Set<Manifest>();
+  const matchedManifests = new Set<Manifest>();
   return orphans.filter(({ ref, object }) => {
     const stem = stemOf(ref.id);
     if (stem === "") return true;
     const versions = snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
     if (KUSTOMIZE_HASH.test(ref.id.name)) return versions.length === 0;
-    const successor = versions.find((each) => !taken.has(each) && isNewer(each, object, snapshot));
-    if (successor !== undefined) taken.add(successor);
+    const successor = versions.find(
+      (each) => !matchedManifests.has(each) && isNewer(each, object, snapshot),
+    );
+    if (successor !== undefined) matchedManifests.add(successor);
     return successor === undefined;
   });
 }

@@ -18,19 +18,19 @@ import type { Orphan } from "./dependents.ts";
 export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const members = [...context.select(selectOrphan)];
   if (members.length === 0) return withoutQueries([]);
-  const wanted = context.snapshot.memos.call(toSet, context.select(selectWantedUid));
+  const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectWantedUid));
   const found = members.flatMap(([key, object]) => {
     // Git has the same object under another API group.
-    if (wanted.has(uidOf(object))) return [];
+    if (uidsInGit.has(uidOf(object))) return [];
     const orphan = {
       key,
       ref: { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" },
       object,
     };
     const reason = findKeepReason(object, context.snapshot);
-    const { value: keep, queries } =
+    const { value: keepReason, queries } =
       reason === undefined ? explainKeptByMode(orphan, context) : withoutQueries(reason);
-    return [{ value: [{ ...orphan, keep }], queries }];
+    return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   return joinQueried(found);
 }
@@ -50,22 +50,24 @@ function toSet(uids: ReadonlyMap<ObjectKey, string>): ReadonlySet<string> {
  * mode of the kind or stack applies.
  */
 function explainKeptByMode(
-  orphan: Omit<Orphan, "keep">,
+  orphan: Omit<Orphan, "keepReason">,
   context: PlanContext,
 ): Queried<string | undefined> {
   const { history, rules } = context.snapshot;
   const { id } = orphan.ref;
-  const known = history.get(orphan.key)?.ownMode;
-  if (known !== undefined) {
-    return withoutQueries(keptBy(chooseMode(id, known === "none" ? undefined : known, rules)));
+  const recordedMode = history.get(orphan.key)?.ownMode;
+  if (recordedMode !== undefined) {
+    return withoutQueries(
+      explainMode(chooseMode(id, recordedMode === "none" ? undefined : recordedMode, rules)),
+    );
   }
-  const byRules = chooseMode(id, undefined, rules);
-  if (byRules.mode !== "enforce") return withoutQueries(keptBy(byRules));
-  return keptByCommit(orphan, context);
+  const configuredMode = chooseMode(id, undefined, rules);
+  if (configuredMode.mode !== "enforce") return withoutQueries(explainMode(configuredMode));
+  return explainModeAtAppliedCommit(orphan, context);
 }
 
-function keptByCommit(
-  { ref, object }: Omit<Orphan, "keep">,
+function explainModeAtAppliedCommit(
+  { ref, object }: Omit<Orphan, "keepReason">,
   context: PlanContext,
 ): Queried<string | undefined> {
   const commit = annotationOf(object, CONTROL_KEYS.revision);
@@ -76,10 +78,12 @@ function keptByCommit(
     return { value, queries };
   }
   if (manifest === "lost") return withoutQueries(undefined);
-  return withoutQueries(keptBy(chooseMode(ref.id, modeIn(manifest.body), context.snapshot.rules)));
+  return withoutQueries(
+    explainMode(chooseMode(ref.id, modeIn(manifest.body), context.snapshot.rules)),
+  );
 }
 
-function keptBy(chosen: ChosenMode): string | undefined {
+function explainMode(chosen: ChosenMode): string | undefined {
   if (chosen.mode === "enforce") return undefined;
   return `mode ${chosen.mode}${originText(chosen)} disables pruning`;
 }

@@ -40,10 +40,10 @@ export function findOtherStackUses(
     );
     if (live.length === 0) return [];
     const rollouts = live.map(([, rollout]) => rollout);
-    const named = findReferences(otherStack, rollouts, orphans);
-    const known = new Set(named.map(pairOf));
-    const running = findRolloutUses(otherStack, rollouts, orphans, snapshot.memos);
-    return [...named, ...running.filter((each) => !known.has(pairOf(each)))];
+    const referenceUses = findReferences(otherStack, rollouts, orphans);
+    const referencePairs = new Set(referenceUses.map(pairOf));
+    const rolloutUses = findRolloutUses(otherStack, rollouts, orphans, snapshot.memos);
+    return [...referenceUses, ...rolloutUses.filter((each) => !referencePairs.has(pairOf(each)))];
   });
 }
 
@@ -77,16 +77,16 @@ function findRolloutUses(
   orphans: ReadonlyMap<ObjectKey, Orphan>,
   memos: Memos,
 ): readonly OtherStackUse[] {
-  const used = [...orphans].filter(
+  const podUsableOrphans = [...orphans].filter(
     ([, { ref }]) => ref.id.group === "" && USED_BY_PODS.has(ref.id.kind),
   );
-  if (used.length === 0) return [];
+  if (podUsableOrphans.length === 0) return [];
   const rolling = rollouts.filter((each) => memos.call(isRolling, each));
   return rolling.flatMap(({ object }) => {
     const id = idOf(object);
     const by = objectKey(id);
     const reason = `waits for ${by} in stack ${name}, which may use it until its rollout completes`;
-    return used
+    return podUsableOrphans
       .filter(([, { ref }]) => ref.id.namespace === id.namespace)
       .map(([target]) => ({ target, by, stack: name, reason }));
   });

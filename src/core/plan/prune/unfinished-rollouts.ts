@@ -22,7 +22,7 @@ import {
   objectKey,
 } from "../../model/object/object-id.ts";
 import { isObserved } from "../../rollout/observed-generation.ts";
-import { isFinished, ownPods, ownReplicaSets } from "../../rollout/pods/owned.ts";
+import { isFinished, findLivePods, findOwnedReplicaSets } from "../../rollout/pods/owned.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { statusCount } from "../../rollout/status-fields.ts";
@@ -52,15 +52,15 @@ export function findUnfinishedRollout(
   context: PlanContext,
   waiting: ReadonlySet<ObjectPlan>,
 ): (orphan: JsonObject) => Queried<ObjectPlan | undefined> {
-  const running = context
+  const podOwners = context
     .findPlans(mayRunPods)
     .filter((plan) => hasOwnPods(plan, context) && !waiting.has(plan));
-  const rollingOut = running.filter((plan) => !isAtRest(plan, context));
-  const changed = running.filter(
-    (plan) => isOnlyUnready(plan, context) && mayBeBehind(plan, context),
+  const rollingOut = podOwners.filter((plan) => !isAtRest(plan, context));
+  const changed = podOwners.filter(
+    (plan) => isOnlyUnready(plan, context) && mayRunOutdatedSpec(plan, context),
   );
-  const unread = once(() => findUnread(running, context));
-  const observedIds = running.filter(isOnlyObserved).map(({ ref }) => ref.id);
+  const unread = once(() => findUnread(podOwners, context));
+  const observedIds = podOwners.filter(isOnlyObserved).map(({ ref }) => ref.id);
   const statusQueries = findStatusQueries(context, observedIds);
   return (orphan) => {
     const { value, queries } = findUser(orphan);
@@ -137,7 +137,7 @@ function isAtRest(plan: ObjectPlan, context: PlanContext): boolean {
   return ["Ready", "Done", "Skipped"].includes(plan.phase) || isOnlyUnready(plan, context);
 }
 
-function mayBeBehind({ ref }: ObjectPlan, { snapshot }: PlanContext): boolean {
+function mayRunOutdatedSpec({ ref }: ObjectPlan, { snapshot }: PlanContext): boolean {
   const rollout = snapshot.rollouts.get(objectKey(ref.id));
   return rollout !== undefined && mayRunOlderSpec(rollout);
 }
@@ -161,11 +161,11 @@ function isOnlyUnready(
 
 /** The first object that this commit changed and that still needs a fresh read. */
 function findUnread(
-  resting: readonly ObjectPlan[],
+  plans: readonly ObjectPlan[],
   context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
   const { revision } = context.snapshot.desired;
-  const changed = resting.filter(
+  const changed = plans.filter(
     (plan) =>
       (plan.appliedRevision === revision && plan.phase === "Ready") || isOnlyUnready(plan, context),
   );
@@ -205,7 +205,7 @@ interface PossibleUse {
   readonly queries: readonly Query[];
 }
 
-function useIf(isPossible: boolean): PossibleUse | undefined {
+function possibleUseIf(isPossible: boolean): PossibleUse | undefined {
   return isPossible ? { queries: [] } : undefined;
 }
 
@@ -218,12 +218,12 @@ function findPossibleUse(
   const id = idOf(orphan);
   const { rollouts, memos } = context.snapshot;
   const rollout = rollouts.get(objectKey(plan.ref.id));
-  if (rollout === undefined) return useIf(true);
+  if (rollout === undefined) return possibleUseIf(true);
   if (isBuiltInKind(rollout.object)) return findWorkloadUse(plan, rollout, orphan, context);
   // It is unknown which spec an operator runs, so this checks the known specs and the pods.
-  if (memos.call(namesIn, rollout.object).has(id.name)) return useIf(true);
+  if (memos.call(namesIn, rollout.object).has(id.name)) return possibleUseIf(true);
   if (UNUSED_BY_PODS.has(kindKey(id))) return findEarlierUse(plan, orphan, context);
-  if (!isObserved(rollout)) return useIf(true);
+  if (!isObserved(rollout)) return possibleUseIf(true);
   return findEarlierUse(plan, orphan, context) ?? findOperatorPodUse(plan, id, context);
 }
 
@@ -235,13 +235,14 @@ function findWorkloadUse(
 ): PossibleUse | undefined {
   const id = idOf(orphan);
   if (UNUSED_BY_PODS.has(kindKey(id))) return undefined;
-  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout)) return useIf(true);
+  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout))
+    return possibleUseIf(true);
   const templates = [
     rollout.object,
-    ...ownReplicaSets(rollout).filter((each) => statusCount(each, "replicas") !== 0),
+    ...findOwnedReplicaSets(rollout).filter((each) => statusCount(each, "replicas") !== 0),
   ];
   if (templates.some((each) => context.snapshot.memos.call(namesIn, each).has(id.name))) {
-    return useIf(true);
+    return possibleUseIf(true);
   }
   return mayRunOlderSpec(rollout) ? findEarlierUse(plan, orphan, context) : undefined;
 }
@@ -255,7 +256,7 @@ function mayCreateOlderPod(rollout: RolloutStatus): boolean {
   if (!isObserved(rollout)) return true;
   return (
     textAt(object, "status", "currentRevision") !== textAt(object, "status", "updateRevision") &&
-    ownPods(rollout).filter((pod) => !isTerminating(pod)).length <
+    findLivePods(rollout).filter((pod) => !isTerminating(pod)).length <
       (numberAt(object, "spec", "replicas") ?? 1)
   );
 }
@@ -268,10 +269,11 @@ function findEarlierUse(
 ): PossibleUse | undefined {
   const commit = annotationOf(orphan, CONTROL_KEYS.revision);
   if (commit === undefined) return undefined;
-  const { value: earlier, queries } = findEarlierManifest(ref, commit, context);
-  if (earlier === undefined || earlier === "unreachable") return { queries };
-  return useIf(
-    earlier !== "lost" && context.snapshot.memos.call(namesIn, earlier.body).has(idOf(orphan).name),
+  const { value: earlierManifest, queries } = findEarlierManifest(ref, commit, context);
+  if (earlierManifest === undefined || earlierManifest === "unreachable") return { queries };
+  return possibleUseIf(
+    earlierManifest !== "lost" &&
+      context.snapshot.memos.call(namesIn, earlierManifest.body).has(idOf(orphan).name),
   );
 }
 
@@ -281,9 +283,9 @@ function findEarlierUse(
  */
 function namesIn(body: JsonObject): ReadonlySet<string> {
   const spec = isBuiltInKind(body) ? commandsOf(body) : body["spec"];
-  const texts = [...textsIn(spec), annotationOf(body, CONTROL_KEYS.after) ?? ""];
+  const strings = [...stringsIn(spec), annotationOf(body, CONTROL_KEYS.after) ?? ""];
   return new Set(
-    texts.flatMap((each) => [each, each.split(/[^\w.-]/), each.split(/[^\w-]/)].flat()),
+    strings.flatMap((each) => [each, each.split(/[^\w.-]/), each.split(/[^\w-]/)].flat()),
   );
 }
 
@@ -297,9 +299,9 @@ function commandsOf(workload: JsonObject): Json {
     ]);
 }
 
-function textsIn(value: Json | undefined): readonly string[] {
+function stringsIn(value: Json | undefined): readonly string[] {
   if (typeof value === "string") return [value];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(stringsIn) : [];
 }
 
 function findOperatorPodUse(
@@ -315,15 +317,15 @@ function findOperatorPodUse(
   }
   const key = objectKey(orphan);
   if (lists.some((each) => context.snapshot.memos.call(indexUsers, each).has(key))) {
-    return useIf(true);
+    return possibleUseIf(true);
   }
   const pods = lists.flat().filter((each) => idOf(each).kind === "Pod" && !isFinished(each));
   // A pod's spec shows what it mounts, but not what it connects to.
   if (pods.some((pod) => mayBelongTo(pod, ref.id, context))) {
-    return useIf(!USED_BY_PODS.has(kindKey(orphan)));
+    return possibleUseIf(!USED_BY_PODS.has(kindKey(orphan)));
   }
   // It reports a running version but has no pods here, so they run where we cannot list them.
-  return useIf(version.running.length > 0);
+  return possibleUseIf(version.running.length > 0);
 }
 
 /**
@@ -336,9 +338,9 @@ function mayBelongTo(pod: JsonObject, resource: ObjectId, { states }: PlanContex
     objectKey(workloadOf(each, namespace)),
   );
   if (owners.includes(objectKey(resource))) return true;
-  const texts = [name, ...textsIn(objectAt(pod, "metadata", "labels"))];
+  const strings = [name, ...stringsIn(objectAt(pod, "metadata", "labels"))];
   return (
-    texts.some((each) => each.includes(resource.name)) && !owners.some((key) => states.has(key))
+    strings.some((each) => each.includes(resource.name)) && !owners.some((key) => states.has(key))
   );
 }
 

@@ -21,7 +21,7 @@ export interface OrphanGraph {
 /** What has to happen before an orphan is deleted. */
 export interface OrphanWait {
   readonly reason: string;
-  readonly behind: readonly string[];
+  readonly blockingStacks: readonly string[];
   /** The objects that must be deleted or stop using it. */
   readonly waits: readonly ObjectKey[];
 }
@@ -32,41 +32,46 @@ export interface OrphanWait {
  */
 export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait | undefined {
   const cycle = graph.cyclicComponents.get(key);
-  const together = cycle?.keys ?? [key];
-  const within = new Set(together);
-  const dependents = together
+  const cycleKeys = cycle?.keys ?? [key];
+  const cycleKeySet = new Set(cycleKeys);
+  const dependents = cycleKeys
     .flatMap((each) => graph.dependents.get(each) ?? [])
-    .filter(({ id }) => !within.has(objectKey(id)));
+    .filter(({ id }) => !cycleKeySet.has(objectKey(id)));
   const waits = dependents.flatMap((dependent): Wait[] => {
-    const reason = waitFor(dependent, graph);
+    const reason = explainWait(dependent, graph);
     return reason === undefined ? [] : [{ by: objectKey(dependent.id), reason }];
   });
-  const known = new Set(dependents.map(({ id }) => objectKey(id)));
-  const uses = together
+  const dependentKeys = new Set(dependents.map(({ id }) => objectKey(id)));
+  const uses = cycleKeys
     .flatMap((each) => graph.uses.get(each) ?? [])
-    .filter(({ by }) => !known.has(by));
+    .filter(({ by }) => !dependentKeys.has(by));
   const found = [...waits, ...uses];
-  const all = [...new Set(found.map(({ reason }) => reason))].toSorted(compareText);
-  if (all.length === 0) return undefined;
-  const more = all.length > WAITS_MAX ? [`and for ${all.length - WAITS_MAX} more`] : [];
+  const reasons = [...new Set(found.map(({ reason }) => reason))].toSorted(compareText);
+  if (reasons.length === 0) return undefined;
+  const more = reasons.length > WAITS_MAX ? [`and for ${reasons.length - WAITS_MAX} more`] : [];
   const cycleNote =
     cycle === undefined
       ? []
       : [`will be pruned with the rest of the dependency cycle ${cycle.text}`];
   return {
-    reason: [...cycleNote, ...all.slice(0, WAITS_MAX), ...more].join("; "),
-    behind: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(Boolean),
+    reason: [...cycleNote, ...reasons.slice(0, WAITS_MAX), ...more].join("; "),
+    blockingStacks: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(
+      Boolean,
+    ),
     waits: [...new Set(found.map(({ by }) => by))],
   };
 }
 
 type Wait = Pick<OtherStackUse, "by" | "reason">;
 
-function waitFor({ id, isInGit, origin }: LiveDependent, graph: OrphanGraph): string | undefined {
+function explainWait(
+  { id, isInGit, origin }: LiveDependent,
+  graph: OrphanGraph,
+): string | undefined {
   const key = objectKey(id);
   const other = graph.orphans.get(key);
   if (other !== undefined) {
-    return other.keep === undefined
+    return other.keepReason === undefined
       ? `waits for ${key}, which must be pruned first`
       : `waits for ${key}, which is kept and depends on it (${origin})`;
   }

@@ -9,13 +9,13 @@ import {
 } from "../../rollout/restart/decision.ts";
 import {
   ABSENT,
-  marksText,
+  formatMarks,
   type RestartMarks,
   readMarks,
   withoutBaselines,
 } from "../../rollout/restart/marks.ts";
 import { findDeferredUntil, rateLimitRules } from "../../rollout/restart/rate-limit.ts";
-import { restartChoice, templateOf } from "../../rollout/restart/rules.ts";
+import { restartAnnotationOf, podTemplatePathOf } from "../../rollout/restart/rules.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import {
   findConfigSources,
@@ -44,28 +44,34 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   const { manifest, live } = item;
   const { memos, rules } = context.snapshot;
   const { associations, manager, renamedFrom, restarts } = rules;
-  const podTemplate = templateOf(manifest.id, restarts);
+  const podTemplate = podTemplatePathOf(manifest.id, restarts);
   const catalogue = memos.call(indexAssociations, associations);
   const hasSources = podTemplate !== undefined || sourceFieldsOf(manifest.id, catalogue).length > 0;
   if (!hasSources || item.mode.mode === "off") return withoutQueries(item);
-  const template = podTemplate ?? [];
-  const present = live && readMarks(live, { names: [manager, ...renamedFrom], template });
-  const user = { item, mark: present };
-  const ofPods =
+  const templatePath = podTemplate ?? [];
+  const liveMarks = live && readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
+  const consumer = { item, marks: liveMarks };
+  const podSources =
     podTemplate === undefined
       ? []
       : memos.call(findConfigSources, manifest.body, podTemplate, restarts);
-  const seen = ofPods.map((used) => findSource(used, user, context));
+  const observedSources = podSources.map((used) => findSource(used, consumer, context));
   const operatorSources = memos
     .call(findOperatorSources, manifest, catalogue)
-    .map((used) => findSource(used, user, context));
-  const labelOnly = operatorSources.map(({ now }) => now);
-  if (seen.length + labelOnly.length === 0 && (present === undefined || isUnmarked(present))) {
+    .map((used) => findSource(used, consumer, context));
+  const labelOnly = operatorSources.map(({ current }) => current);
+  if (
+    observedSources.length + labelOnly.length === 0 &&
+    (liveMarks === undefined || isUnmarked(liveMarks))
+  ) {
     return withoutQueries(item);
   }
   return {
-    value: applyRestartDecision({ item, template, present, seen, labelOnly }, context),
-    queries: [...seen, ...operatorSources].flatMap(({ queries }) => queries),
+    value: applyRestartDecision(
+      { item, template: templatePath, liveMarks, observedSources, labelOnly },
+      context,
+    ),
+    queries: [...observedSources, ...operatorSources].flatMap(({ queries }) => queries),
   };
 }
 
@@ -77,32 +83,32 @@ interface RestartInputs {
   readonly item: ObjectState;
   readonly template: readonly string[];
   /** The marks on the live workload; `undefined` if it is absent. */
-  readonly present: RestartMarks | undefined;
-  readonly seen: readonly ObservedSource[];
+  readonly liveMarks: RestartMarks | undefined;
+  readonly observedSources: readonly ObservedSource[];
   readonly labelOnly: readonly ConfigSource[];
 }
 
 function applyRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {
-  const { item, template, present } = inputs;
+  const { item, template, liveMarks } = inputs;
   const timing = findTiming(inputs, context);
-  const { recorded, restarted } = timing.decided;
+  const { recorded, restarted } = timing.markDecision;
   const observed = observeSources(inputs, timing, context);
-  const how = { template, digest: context.snapshot.digest };
-  const wanted = withRestartMarks(item.wanted, timing.isDue ? restarted : recorded, how);
-  const lastApplied = markLastApplied(item.lastApplied, present ?? recorded, how);
-  const noted = markLastApplied(item.lastApplied, recorded, how);
+  const markOptions = { template, digest: context.snapshot.digest };
+  const wanted = withRestartMarks(item.wanted, timing.isDue ? restarted : recorded, markOptions);
+  const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? recorded, markOptions);
+  const noted = markLastApplied(item.lastApplied, recorded, markOptions);
   return {
     ...item,
     wanted,
     lastApplied,
     isPending:
-      item.ended === undefined &&
+      item.jobOutcome === undefined &&
       needsApply(wanted, { live: item.live, lastApplied: noted, mode: item.mode }),
     restart: {
       ...describeTiming(inputs, timing, context),
-      changed: keysOf(item, observed.changed),
-      record: findRecord(lastApplied, noted),
-      noted: recordSources(observed.recorded, present),
+      changedSources: keysOf(item, observed.changed),
+      lastAppliedWithMarks: findMarksToWrite(lastApplied, noted),
+      recordedSources: recordSources(observed.recorded, liveMarks),
     },
   };
 }
@@ -114,18 +120,18 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
  */
 function observeSources(
   inputs: RestartInputs,
-  { decided }: Timing,
+  { markDecision }: Timing,
   context: PlanContext,
 ): MarkDecision {
-  const { item, seen } = inputs;
-  if (item.lastApplied.kind === "known" || item.mode.mode === "enforce") return decided;
-  const known = recallSources(item.history.recordedSources, inputs.present);
-  const sources = seen.map(({ now }) => now);
-  return decide(inputs, sources, known, context);
+  const { item, observedSources } = inputs;
+  if (item.lastApplied.kind === "known" || item.mode.mode === "enforce") return markDecision;
+  const known = chooseKnownMarks(item.history.recordedSources, inputs.liveMarks);
+  const sources = observedSources.map(({ current }) => current);
+  return decideSourceMarks(inputs, sources, known, context);
 }
 
 interface Timing extends Pick<RestartState, "isAlone" | keyof typeof NOT_DUE> {
-  readonly decided: MarkDecision;
+  readonly markDecision: MarkDecision;
 }
 
 const NOT_DUE = {
@@ -140,18 +146,20 @@ const NOT_DUE = {
  * be after this pass. Otherwise the restart waits for further changes.
  */
 function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
-  const { item, seen } = inputs;
-  const isAlone = isGitUnchanged(item);
-  const sources = seen.map(({ now, predicted }) => (isAlone ? now : (predicted ?? now)));
-  const decided = decide(inputs, sources, findKnownMarks(inputs), context);
+  const { item, observedSources } = inputs;
+  const isRestartOnly = isGitUnchanged(item);
+  const sources = observedSources.map(({ current, predicted }) =>
+    isRestartOnly ? current : (predicted ?? current),
+  );
+  const markDecision = decideSourceMarks(inputs, sources, findKnownMarks(inputs), context);
   const { isSinglePass = false, nowMs, rules } = context.snapshot;
-  const known = { decided, isAlone, ...NOT_DUE };
-  if (decided.changed.length === 0) return known;
+  const known = { markDecision, isRestartOnly, ...NOT_DUE };
+  if (markDecision.changed.length === 0) return known;
   const dueAtMs = (item.history.sourcesChangedAtMs ?? nowMs) + rules.restarts.windowMs;
-  const isOver = isSinglePass || nowMs >= dueAtMs;
-  if (!isAlone) return { ...known, dueAtMs, isDue: true };
-  if (!isOver || isSourceBeingWritten(seen)) return { ...known, dueAtMs };
-  const deferredUntilMs = findRestartDeferral(item, keysOf(item, decided.changed), context);
+  const isWindowOver = isSinglePass || nowMs >= dueAtMs;
+  if (!isRestartOnly) return { ...known, dueAtMs, isDue: true };
+  if (!isWindowOver || isSourceBeingWritten(observedSources)) return { ...known, dueAtMs };
+  const deferredUntilMs = findRestartDeferral(item, keysOf(item, markDecision.changed), context);
   if (deferredUntilMs !== undefined) return { ...known, dueAtMs: deferredUntilMs, deferredUntilMs };
   const waitsForRollout = mustWaitForRollout(item, context);
   return { ...known, isDue: !waitsForRollout, waitsForRollout };
@@ -162,19 +170,19 @@ function findRestartDeferral(
   changed: readonly ObjectKey[],
   { snapshot: { nowMs, rules } }: PlanContext,
 ): number | undefined {
-  const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  return findDeferredUntil(history.restarts, changed, at);
+  const rateLimitContext = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  return findDeferredUntil(history.restarts, changed, rateLimitContext);
 }
 
 /**
  * The marks to compare the sources with. A workload that was never applied takes the current
  * content as its baseline.
  */
-function findKnownMarks({ item, present }: RestartInputs): RestartMarks | undefined {
+function findKnownMarks({ item, liveMarks }: RestartInputs): RestartMarks | undefined {
   if (item.lastApplied.kind === "known") {
-    return recallSources(item.history.recordedSources, present);
+    return chooseKnownMarks(item.history.recordedSources, liveMarks);
   }
-  return item.lastApplied.kind === "none" ? present && withoutBaselines(present) : present;
+  return item.lastApplied.kind === "none" ? liveMarks && withoutBaselines(liveMarks) : liveMarks;
 }
 
 /**
@@ -182,42 +190,45 @@ function findKnownMarks({ item, present }: RestartInputs): RestartMarks | undefi
  * and changed content joins the same restart.
  */
 function isSourceBeingWritten(seen: readonly ObservedSource[]): boolean {
-  return seen.some(({ predicted, isOpen }) => isOpen || predicted !== undefined);
+  return seen.some(
+    ({ predicted, isContentUnknown }) => isContentUnknown || predicted !== undefined,
+  );
 }
 
 function describeTiming(
   inputs: RestartInputs,
-  { decided, ...timing }: Timing,
+  { markDecision, ...timing }: Timing,
   context: PlanContext,
-): Omit<RestartState, "changed" | "record" | "noted"> {
-  const { item, seen } = inputs;
+): Omit<RestartState, "changedSources" | "lastAppliedWithMarks" | "recordedSources"> {
+  const { item, observedSources } = inputs;
   return {
-    live: decided.changed.flatMap((source) =>
+    observedSources: markDecision.changed.flatMap((source) =>
       source.state.kind === "present" && source.state.isLive ? [idOf(item, source)] : [],
     ),
-    missing:
+    missingSources:
       timing.isDue || isTemplateChanging(item, inputs.template)
         ? findMissing(inputs, context).map((source) => idOf(item, source))
         : [],
-    predicted: timing.isAlone ? findPredictedChanges(inputs, context) : [],
+    predictedSources: timing.isRestartOnly ? findPredictedChanges(inputs, context) : [],
     ...timing,
-    waitsForSource: !timing.isAlone && seen.some(({ isOpen }) => isOpen),
+    waitsForSource:
+      !timing.isRestartOnly && observedSources.some(({ isContentUnknown }) => isContentUnknown),
   };
 }
 
-function findRecord(last: LastApplied, noted: LastApplied): DesiredObject | undefined {
+function findMarksToWrite(last: LastApplied, noted: LastApplied): DesiredObject | undefined {
   if (last.kind !== "known" || noted.kind !== "known") return undefined;
   return last.desired.hash === noted.desired.hash ? undefined : noted.desired;
 }
 
-function decide(
+function decideSourceMarks(
   { item, template, labelOnly }: RestartInputs,
   sources: readonly ConfigSource[],
   known: RestartMarks | undefined,
   { snapshot }: PlanContext,
 ): MarkDecision {
   return decideMarks(sources, {
-    present: known,
+    liveMarks: known,
     labelOnly,
     keys: snapshot.sources?.keys,
     isTemplateChanging: isTemplateChanging(item, template),
@@ -229,23 +240,23 @@ function decide(
  * created without the label.
  */
 function findMissing(
-  { item, present, seen }: RestartInputs,
+  { item, liveMarks, observedSources }: RestartInputs,
   { snapshot }: PlanContext,
 ): readonly ConfigSource[] {
   const isByLabel = snapshot.rules.restarts.watch === "labelled";
-  if (!isByLabel || restartChoice(item.manifest.body) === "on") return [];
-  return seen.flatMap(({ now }) => {
-    const isAbsent = present?.bySlot.get(now.slot)?.baseline === ABSENT;
-    const isUnlisted = now.state.kind === "absent" || now.state.kind === "unknown";
-    return isAbsent && isUnlisted ? [now] : [];
+  if (!isByLabel || restartAnnotationOf(item.manifest.body) === "on") return [];
+  return observedSources.flatMap(({ current }) => {
+    const isAbsent = liveMarks?.bySlot.get(current.slot)?.baseline === ABSENT;
+    const isUnlisted = current.state.kind === "absent" || current.state.kind === "unknown";
+    return isAbsent && isUnlisted ? [current] : [];
   });
 }
 
 /** The sources that this pass changes, for a workload without a change of its own. */
 function findPredictedChanges(inputs: RestartInputs, context: PlanContext): readonly ObjectKey[] {
-  const predictions = inputs.seen.flatMap(({ predicted }) => predicted ?? []);
+  const predictions = inputs.observedSources.flatMap(({ predicted }) => predicted ?? []);
   if (predictions.length === 0) return [];
-  const { changed } = decide(inputs, predictions, findKnownMarks(inputs), context);
+  const { changed } = decideSourceMarks(inputs, predictions, findKnownMarks(inputs), context);
   return keysOf(inputs.item, changed);
 }
 
@@ -260,10 +271,10 @@ function idOf({ manifest }: ObjectState, source: ConfigSource): ObjectId {
 function markLastApplied(
   last: LastApplied,
   marks: RestartMarks,
-  how: Parameters<typeof withRestartMarks>[2],
+  markOptions: Parameters<typeof withRestartMarks>[2],
 ): LastApplied {
   return last.kind === "known"
-    ? { ...last, desired: withRestartMarks(last.desired, marks, how) }
+    ? { ...last, desired: withRestartMarks(last.desired, marks, markOptions) }
     : last;
 }
 
@@ -292,12 +303,12 @@ function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
 /**
  * The marks from the history if the workload's own have not changed since, and else the workload's.
  */
-function recallSources(
+function chooseKnownMarks(
   noted: RecordedSources | undefined,
   present: RestartMarks | undefined,
 ): RestartMarks | undefined {
   if (noted === undefined || present === undefined) return present;
-  return noted.carried === marksText(present) ? noted.marks : present;
+  return noted.liveMarksText === formatMarks(present) ? noted.marks : present;
 }
 
 /** The marks to keep in the history; `undefined` if the workload carries them all. */
@@ -306,6 +317,6 @@ function recordSources(
   present: RestartMarks | undefined,
 ): RecordedSources | undefined {
   if (present === undefined) return undefined;
-  const carried = marksText(present);
-  return carried === marksText(marks) ? undefined : { carried, marks };
+  const liveMarksText = formatMarks(present);
+  return liveMarksText === formatMarks(marks) ? undefined : { liveMarksText, marks };
 }

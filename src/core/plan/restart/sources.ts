@@ -2,7 +2,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
-import { isLabelled, restartChoice } from "../../rollout/restart/rules.ts";
+import { hasWatchLabel, restartAnnotationOf } from "../../rollout/restart/rules.ts";
 import {
   type ConfigSourceRead,
   configSourceId,
@@ -16,11 +16,11 @@ import { preflightKey } from "../model/snapshot.ts";
 
 /** A Secret or ConfigMap of one workload, before and after this pass. */
 export interface ObservedSource {
-  readonly now: ConfigSource;
+  readonly current: ConfigSource;
   /** Its content after this pass; `undefined` if this pass does not write it. */
   readonly predicted: ConfigSource | undefined;
   /** This pass writes it, and the resulting content is unknown. */
-  readonly isOpen: boolean;
+  readonly isContentUnknown: boolean;
   /** The read that is needed if the cache cannot tell whether the source exists. */
   readonly queries: readonly Query[];
 }
@@ -28,30 +28,31 @@ export interface ObservedSource {
 interface Consumer {
   readonly item: ObjectState;
   /** The workload's restart marks; `undefined` if it is absent. */
-  readonly mark: RestartMarks | undefined;
+  readonly marks: RestartMarks | undefined;
 }
 
 export function findSource(
-  used: UsedConfigSource,
+  usedSource: UsedConfigSource,
   consumer: Consumer,
   context: PlanContext,
 ): ObservedSource {
-  const { kind, name, isOptional } = used;
-  const id = configSourceId(used, consumer.item.manifest.id.namespace);
+  const { kind, name, isOptional } = usedSource;
+  const id = configSourceId(usedSource, consumer.item.manifest.id.namespace);
   const { memos, digest } = context.snapshot;
-  const source = { kind, name, isOptional, slot: memos.call(slotOf, used, digest) };
-  const { value: state, queries } = findState(used, id, consumer, context);
-  const now = { ...source, state };
+  const source = { kind, name, isOptional, slot: memos.call(slotOf, usedSource, digest) };
+  const { value: state, queries } = findState(usedSource, id, consumer, context);
+  const current = { ...source, state };
   const step = context.decided.get(objectKey(id))?.step;
   if (step === undefined || isBookkeeping(step)) {
-    return { now, predicted: undefined, isOpen: false, queries };
+    return { current, predicted: undefined, isContentUnknown: false, queries };
   }
   const prediction = predictContent(step, context);
-  if (prediction === undefined) return { now, predicted: undefined, isOpen: true, queries };
+  if (prediction === undefined)
+    return { current, predicted: undefined, isContentUnknown: true, queries };
   const next: ConfigSourceState = isWatched(prediction, consumer.item, context)
     ? { kind: "present", object: prediction, isLive: false }
     : { kind: "unwatched" };
-  return { now, predicted: { ...source, state: next }, isOpen: false, queries };
+  return { current, predicted: { ...source, state: next }, isContentUnknown: false, queries };
 }
 
 /** The object after a step: the result of its dry run, or the manifest for a create without one. */
@@ -63,13 +64,16 @@ function predictContent(step: WriteStep, { snapshot }: PlanContext): JsonObject 
 }
 
 function findState(
-  used: UsedConfigSource,
+  usedSource: UsedConfigSource,
   id: ObjectId,
   consumer: Consumer,
   context: PlanContext,
 ): Queried<ConfigSourceState> {
   const { rules, sources } = context.snapshot;
-  if (rules.restarts.watch === "off" || restartChoice(consumer.item.manifest.body) === "off") {
+  if (
+    rules.restarts.watch === "off" ||
+    restartAnnotationOf(consumer.item.manifest.body) === "off"
+  ) {
     return withoutQueries({ kind: "unwatched" });
   }
   if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
@@ -82,13 +86,13 @@ function findState(
     return withoutQueries(stateOfObject(cached, consumer.item, context));
   }
   return read === undefined
-    ? stateOfUnlisted(used, id, consumer, context)
+    ? stateOfUnlisted(usedSource, id, consumer, context)
     : withoutQueries(stateOfRead(read.observation, consumer.item, context));
 }
 
 /** The source as a watch shows it. A source that is in Git is watched whatever its labels are. */
 function findWatched(key: ObjectKey, { states, snapshot }: PlanContext): JsonObject | undefined {
-  return snapshot.sources?.followed.get(key) ?? states.get(key)?.live;
+  return snapshot.sources?.watched.get(key) ?? states.get(key)?.live;
 }
 
 /**
@@ -96,7 +100,7 @@ function findWatched(key: ObjectKey, { states, snapshot }: PlanContext): JsonObj
  * label does not.
  */
 function stateOfUnlisted(
-  used: UsedConfigSource,
+  usedSource: UsedConfigSource,
   id: ObjectId,
   consumer: Consumer,
   context: PlanContext,
@@ -105,7 +109,7 @@ function stateOfUnlisted(
   if (sources?.lists.get(listKey(id)) !== "") return withoutQueries({ kind: "unknown" });
   if (rules.restarts.watch === "all") return withoutQueries({ kind: "absent" });
   const query = { type: "source", ref: { id, apiVersion: "v1" } } as const;
-  const queries = needsDirectRead(used, consumer, context) ? [query] : [];
+  const queries = needsDirectRead(usedSource, consumer, context) ? [query] : [];
   return { value: { kind: "unknown" }, queries };
 }
 
@@ -143,8 +147,8 @@ function stateOfObject(
 function isWatched(object: JsonObject, item: ObjectState, { snapshot }: PlanContext): boolean {
   return (
     snapshot.rules.restarts.watch === "all" ||
-    restartChoice(item.manifest.body) === "on" ||
-    isLabelled(object, snapshot.rules.manager)
+    restartAnnotationOf(item.manifest.body) === "on" ||
+    hasWatchLabel(object, snapshot.rules.manager)
   );
 }
 
@@ -154,16 +158,16 @@ function isWatched(object: JsonObject, item: ObjectState, { snapshot }: PlanCont
  * optional one.
  */
 function needsDirectRead(
-  used: UsedConfigSource,
-  { item, mark: marks }: Consumer,
+  usedSource: UsedConfigSource,
+  { item, marks }: Consumer,
   context: PlanContext,
 ): boolean {
   if (item.mode.mode !== "enforce") return false;
-  if (used.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
+  if (usedSource.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
   const mark = marks?.bySlot.get(
-    context.snapshot.memos.call(slotOf, used, context.snapshot.digest),
+    context.snapshot.memos.call(slotOf, usedSource, context.snapshot.digest),
   );
-  if (mark === undefined) return used.isOptional;
+  if (mark === undefined) return usedSource.isOptional;
   return mark.baseline !== NOT_WATCHED && mark.baseline !== ABSENT;
 }
 
@@ -177,7 +181,7 @@ export function findSourceQueries(
 ): readonly Query[] {
   // A restart that is only reported may rely on the cache.
   if (mode.mode !== "enforce") return [];
-  return [...(restart.isDue ? restart.live : []), ...restart.missing]
+  return [...(restart.isDue ? restart.observedSources : []), ...restart.missingSources]
     .filter((id) => context.snapshot.sources?.read.get(objectKey(id))?.isFresh !== true)
     .map((id) => ({ type: "source", ref: { id, apiVersion: "v1" } }));
 }

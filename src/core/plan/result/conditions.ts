@@ -8,7 +8,7 @@ import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { isLastApplied } from "../../report/documents/drift-entries.ts";
-import { showPath } from "../../report/documents/redaction.ts";
+import { redactPath } from "../../report/documents/redaction.ts";
 import { explainCause } from "../../report/messages/blockers.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
 import { findStallCause } from "../../rollout/health/stall-cause.ts";
@@ -69,7 +69,7 @@ export function describeStuckPod(
 /** Reports who set a skip and when it expires, and any skip that has no effect. */
 function skipConditions(item: ObjectState, rules: StackRules): readonly Condition[] {
   if (item.mode.mode === "off") return [];
-  const { skip, notes } = item.skipping;
+  const { skip, notes } = item.skipStatus;
   const inGit = rules.skipLabels
     .filter((key) => labelOf(item.manifest.body, key) !== undefined)
     .map((key) => `label ${key} is ignored in Git; set it on the live object`);
@@ -87,8 +87,8 @@ function otherAgentConditions({ live, manifest, mode, owner }: ObjectState): rea
   const agent = findOtherAgent(live, manifest.body);
   if (agent === undefined) return [];
   const verb = owner.kind === "ours" ? "still manages" : "manages";
-  const how = agent.command === "" ? "" : `: ${agent.command}`;
-  const message = `${agent.name} ${verb} it; suspend that tool first, or the two will overwrite each other${how}`;
+  const commandSuffix = agent.command === "" ? "" : `: ${agent.command}`;
+  const message = `${agent.name} ${verb} it; suspend that tool first, or the two will overwrite each other${commandSuffix}`;
   return [{ type: "OtherAgent", message }];
 }
 
@@ -97,9 +97,9 @@ function otherAgentConditions({ live, manifest, mode, owner }: ObjectState): rea
  * pruned.
  */
 function unmarkedConditions(item: ObjectState, decision: Decision): readonly Condition[] {
-  const { lastApplied, live, mode, owner, skipping } = item;
+  const { lastApplied, live, mode, owner, skipStatus } = item;
   const isUnenforced =
-    mode.mode !== "enforce" || skipping.skip !== undefined || owner.kind === "other";
+    mode.mode !== "enforce" || skipStatus.skip !== undefined || owner.kind === "other";
   if (live === undefined || isUnenforced || lastApplied.kind !== "known") return [];
   // A label that was removed later is restored, and reported as drift.
   const isRestored = decision.step !== undefined || decision.drift.found.length > 0;
@@ -125,11 +125,12 @@ function unprotectedConditions(
 
 /** The status of a revert request on the live object. */
 function requestConditions(item: ObjectState, decision: Decision): readonly Condition[] {
-  const { mode, request } = item;
-  if (mode.mode === "off" || request?.scope === undefined) return [];
-  const who = request.by === "" ? "an unknown field manager" : request.by;
-  const what = request.scope === "all" ? "everything" : `the changes by ${request.scope.manager}`;
-  const message = `${who} requested a revert of ${what}: ${outcomeOf(item, decision)}`;
+  const { mode, revertRequest } = item;
+  if (mode.mode === "off" || revertRequest?.scope === undefined) return [];
+  const requester = revertRequest.by === "" ? "an unknown field manager" : revertRequest.by;
+  const scopeText =
+    revertRequest.scope === "all" ? "everything" : `the changes by ${revertRequest.scope.manager}`;
+  const message = `${requester} requested a revert of ${scopeText}: ${outcomeOf(item, decision)}`;
   return [{ type: "RevertRequested", message }];
 }
 
@@ -156,12 +157,12 @@ function overrideConditions(decision: Decision): readonly Condition[] {
 
 /** Reports a pending change of an object that Lockstep does not update. */
 function outdatedConditions(item: ObjectState): readonly Condition[] {
-  const { live, mode, restart, skipping } = item;
-  const isSkipped = skipping.skip !== undefined;
+  const { live, mode, restart, skipStatus } = item;
+  const isSkipped = skipStatus.skip !== undefined;
   const isUnenforced = live !== undefined && (isSkipped || mode.mode === "create-only");
-  if (!isUnenforced || isDesiredApplied(item) || restart.isAlone) return [];
-  const why = isSkipped ? "it is skipped" : "mode create-only never updates it";
-  return [{ type: "Drifted", message: `it differs from Git; ${why}` }];
+  if (!isUnenforced || isDesiredApplied(item) || restart.isRestartOnly) return [];
+  const reason = isSkipped ? "it is skipped" : "mode create-only never updates it";
+  return [{ type: "Drifted", message: `it differs from Git; ${reason}` }];
 }
 
 /**
@@ -182,7 +183,7 @@ function driftConditions(decision: Decision): readonly Condition[] {
   const [first] = values;
   if (first === undefined) return [];
   const more = values.length > 1 ? ` and ${values.length - 1} more` : "";
-  const message = `${readablePath(showPath(first.drift.path))} is ${first.drift.class}${more}`;
+  const message = `${readablePath(redactPath(first.drift.path))} is ${first.drift.class}${more}`;
   return [{ type: "Drifted", message }];
 }
 
@@ -191,8 +192,8 @@ function driftConditions(decision: Decision): readonly Condition[] {
  * there is nothing to revert. Otherwise it stays, so that a request is never lost.
  */
 export function acknowledgeRevertRequest(item: ObjectState, decision: Decision): Decision {
-  const { live, ref, request } = item;
-  if (live === undefined || request?.scope === undefined) return decision;
+  const { live, ref, revertRequest } = item;
+  if (live === undefined || revertRequest?.scope === undefined) return decision;
   if (decision.hasQueries || decision.waitsForNextPass || !isRequestFulfilled(item, decision)) {
     return decision;
   }
@@ -230,9 +231,9 @@ const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
  * object. They are not drift, so nothing else reports them. `findSkip` covers skips.
  */
 function findInvalidKeys(item: ObjectState): readonly string[] {
-  const { live, request, isOwnedByOther } = item;
+  const { live, revertRequest, isOwnedByOther } = item;
   if (live === undefined || isOwnedByOther) return [];
-  const error = request?.error ?? "";
+  const error = revertRequest?.error ?? "";
   const pruneError = findPruneAnnotationError(live);
   return [
     ...(error === "" ? [] : [error]),
@@ -245,10 +246,13 @@ function findInvalidKeys(item: ObjectState): readonly string[] {
 function findGitOnly({ manifest, lastApplied }: ObjectState, live: JsonObject): readonly string[] {
   // The annotation may come from our last apply, whose manifest is unknown.
   if (lastApplied.kind === "lost" || lastApplied.kind === "unreachable") return [];
-  const ours = [manifest.body, ...(lastApplied.kind === "known" ? [lastApplied.desired.body] : [])];
+  const gitBodies = [
+    manifest.body,
+    ...(lastApplied.kind === "known" ? [lastApplied.desired.body] : []),
+  ];
   return GIT_ONLY.flatMap((key) => {
     const value = annotationOf(live, key);
-    const isOurs = ours.some((each) => annotationOf(each, key) !== undefined);
+    const isOurs = gitBodies.some((each) => annotationOf(each, key) !== undefined);
     if (value === undefined || isOurs) return [];
     return [
       `annotation ${key} is "${maskedExcerpt(value)}" on the live object, where it has no effect; set it in Git`,

@@ -7,7 +7,7 @@ import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../model/object/json.ts";
 import { isLastApplied } from "../../report/documents/drift-entries.ts";
-import { showPath } from "../../report/documents/redaction.ts";
+import { redactPath } from "../../report/documents/redaction.ts";
 import { explainFight } from "../../report/messages/drift.ts";
 import { isObservedOrSkipped } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -41,14 +41,17 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
         plannedDrift(attributeDrift(each, item), actionOf(each, decision, item), item),
       ),
   );
-  const stays = [...(decision.step?.stays ?? []), ...decision.drift.ignored].map((drift) => ({
-    drift,
-    action: "ignored" as const,
-  }));
+  const ignoredDrifts = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored].map(
+    (drift) => ({
+      drift,
+      action: "ignored" as const,
+    }),
+  );
   // An unreadable object does not count as deleted.
   const isGone = item.observation?.kind === "absent";
-  const isOver = item.ended !== undefined;
-  if (!isGone || isOver || item.lastApplied.kind === "none") return [...found, ...stays];
+  const hasJobEnded = item.jobOutcome !== undefined;
+  if (!isGone || hasJobEnded || item.lastApplied.kind === "none")
+    return [...found, ...ignoredDrifts];
   const missing = missingDrift(item.manifest.id);
   return [plannedDrift(missing, actionOfMissing(decision, item), item), ...found];
 }
@@ -122,7 +125,7 @@ function markPodRollouts(
   if (live === undefined) return drifts;
   const reverted = drifts.filter(({ action }) => action === "reverted");
   const revertedPaths = reverted.map(({ drift }) => drift.path);
-  const write = { live, desired: step?.desired, takenBack: revertedPaths };
+  const write = { live, desired: step?.desired, revertedPaths };
   return drifts.map((each) =>
     each.action === "reverted" && rollsPods(each.drift, write)
       ? { ...each, rollsPods: true }
@@ -205,7 +208,7 @@ function fightMessage(contested: readonly ListedFight[]): readonly string[] {
   if (first === undefined) return [];
   const { path, managers, count, isStopped, state } = first;
   const text = explainFight({
-    path: showPath(path),
+    path: redactPath(path),
     managers: managers.map(maskedName),
     count,
     contested: first.isContested,
@@ -216,7 +219,7 @@ function fightMessage(contested: readonly ListedFight[]): readonly string[] {
 }
 
 /** Reports that another client always writes between our read and our write. */
-function conflictMessage({ conflictCount: lostRaces }: ObjectHistory): readonly string[] {
-  if (lostRaces < CONFLICTS_MAX) return [];
+function conflictMessage({ conflictCount }: ObjectHistory): readonly string[] {
+  if (conflictCount < CONFLICTS_MAX) return [];
   return ["another client updates it faster than Lockstep can revert; retrying"];
 }

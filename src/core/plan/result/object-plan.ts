@@ -1,4 +1,4 @@
-import { findUnadoptable } from "../../drift/adopt/eligibility.ts";
+import { findUnadoptableReason } from "../../drift/adopt/eligibility.ts";
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { managerRoleOf } from "../../drift/ownership/rules/allow-rules.ts";
 import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
@@ -57,7 +57,7 @@ export function describePlan(
   const versions = versionsOf(item, context);
   const drifts = planDrifts(item, effective);
   // Computed even if the mode prevents the write, because a plan shows what it would do.
-  const rolls = restartsPods(item, decision.step, {
+  const replacesPods = restartsPods(item, decision.step, {
     snapshot: context.snapshot,
     drifts: effective === decision ? drifts : planDrifts(item, decision),
   });
@@ -80,7 +80,7 @@ export function describePlan(
         includesRights: rules.proposesPermissions,
       }),
     ),
-    restartsPods: rolls,
+    restartsPods: replacesPods,
     pending: findPendingChange(item, decision, context.snapshot),
     version: {
       declared: declaredVersion(item.manifest.body, rules.versionPaths),
@@ -91,7 +91,7 @@ export function describePlan(
     error: decision.error,
     cause: phase.cause,
     mode: item.mode,
-    skip: item.mode.mode === "off" ? undefined : item.skipping.skip,
+    skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
     step: effective.step,
     acknowledge: decision.acknowledge,
     revertedChanges: effective.step === undefined ? [] : (decision.fight?.foreignChanges ?? []),
@@ -110,12 +110,12 @@ function markSensitive(planned: PlannedDrift, item: ObjectState): PlannedDrift {
 }
 
 function findRequeueTime(
-  { restart, skipping }: ObjectState,
+  { restart, skipStatus }: ObjectState,
   parts: readonly Pick<ObjectPlan, "requeueAtMs">[],
 ): number | undefined {
   return earliest([
     ...parts.map(({ requeueAtMs }) => requeueAtMs),
-    skipping.skip?.endsAtMs,
+    skipStatus.skip?.endsAtMs,
     restart.isDue ? undefined : restart.dueAtMs,
   ]);
 }
@@ -134,13 +134,13 @@ function versionsOf(item: ObjectState, { snapshot }: PlanContext): VersionStatus
 function updateHistory(
   item: ObjectState,
   decision: Decision,
-  timed: Pick<ObjectHistory, "progress" | "fights" | "restarts">,
+  updates: Pick<ObjectHistory, "progress" | "fights" | "restarts">,
   { rules, nowMs }: Snapshot,
 ): ObjectHistory {
   const ownLive = findOwnLiveObject(item);
   return {
     ...item.history,
-    ...timed,
+    ...updates,
     verified: decision.drift.verified,
     receipt: chooseReceiptKind(item, decision.drift),
     uid: ownLive === undefined ? item.history.uid : uidOf(ownLive),
@@ -151,16 +151,16 @@ function updateHistory(
     ownMode: modeIn(item.manifest.body) ?? "none",
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),
     acceptedRevertManager:
-      typeof item.request?.scope === "object" ? item.request.scope.manager : "",
+      typeof item.revertRequest?.scope === "object" ? item.revertRequest.scope.manager : "",
     refused: decision.error === undefined ? undefined : item.history.refused,
     sourcesChangedAtMs: findChangeTime(item, nowMs),
-    recordedSources: item.restart.noted,
+    recordedSources: item.restart.recordedSources,
   };
 }
 
 /** When a changed Secret or ConfigMap was first observed. */
 function findChangeTime({ history, restart }: ObjectState, nowMs: number): number | undefined {
-  return restart.changed.length === 0 ? undefined : (history.sourcesChangedAtMs ?? nowMs);
+  return restart.changedSources.length === 0 ? undefined : (history.sourcesChangedAtMs ?? nowMs);
 }
 
 function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
@@ -176,12 +176,12 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
  * restarts it.
  */
 function restartAfter({ mode, restart }: ObjectState): ObjectAction | undefined {
-  return mode.mode === "enforce" && restart.predicted.length > 0 ? "restart" : undefined;
+  return mode.mode === "enforce" && restart.predictedSources.length > 0 ? "restart" : undefined;
 }
 
 function actionWithoutWrite(item: ObjectState, decision: Decision): ObjectAction {
   const isHeld = decision.blockers.length > 0 || decision.error !== undefined;
-  const isMissing = item.live === undefined && item.ended === undefined;
+  const isMissing = item.live === undefined && item.jobOutcome === undefined;
   return isHeld || isMissing ? "hold" : "keep";
 }
 
@@ -197,12 +197,12 @@ const ACTIONS: Readonly<Record<WriteStep["why"], ObjectAction>> = {
 
 function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);
-  const written =
+  const annotatedRevision =
     live === undefined ? undefined : readWrittenRevision(live, item.history.appliedRevision, rules);
   // The revision of another stack's object is kept only while Git has a take-over annotation, which
   // must not be used twice.
   const isForgotten = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
-  return written ?? (isForgotten ? "" : item.history.appliedRevision);
+  return annotatedRevision ?? (isForgotten ? "" : item.history.appliedRevision);
 }
 
 /**
@@ -237,7 +237,7 @@ export function markUnadoptable(
   { manifest, includesRights }: { readonly manifest: Manifest; readonly includesRights: boolean },
 ): PlannedDrift {
   if (planned.action === "ignored") return planned;
-  const reason = findUnadoptable(planned.drift, { manifest, includesRights });
+  const reason = findUnadoptableReason(planned.drift, { manifest, includesRights });
   if (reason === undefined || reason === "ownership") return planned;
   return { ...planned, unadoptable: { reason, where: fileAndLine(manifest.location) } };
 }

@@ -44,7 +44,7 @@ export function choosePhase(
   context: PlanContext,
 ): PhaseDecision {
   if (decision.isSkipped) return plainPhase("Skipped");
-  if (item.ended !== undefined) return endedPhase(item.ended);
+  if (item.jobOutcome !== undefined) return endedPhase(item.jobOutcome);
   if (decision.error !== undefined) return refusedPhase(decision.error);
   if (decision.blockers.length > 0) return plainPhase("DelayingChanges");
   if (item.live === undefined || isTerminating(item.live)) return plainPhase("Pending");
@@ -71,10 +71,10 @@ function withManualSteps(decision: PhaseDecision, steps: readonly ManualStep[]):
   const conditions = steps
     .filter((each) => cause === undefined || each.cause !== cause)
     .map(({ message }): Condition => ({ type: "ActionRequired", message }));
-  const noted = { ...decision, conditions: [...decision.conditions, ...conditions] };
+  const withConditions = { ...decision, conditions: [...decision.conditions, ...conditions] };
   return cause === undefined
-    ? noted
-    : { ...noted, phase: "Stalled", cause, requeueAtMs: undefined };
+    ? withConditions
+    : { ...withConditions, phase: "Stalled", cause, requeueAtMs: undefined };
 }
 
 function plainPhase(phase: Phase): PhaseDecision {
@@ -84,7 +84,7 @@ function plainPhase(phase: Phase): PhaseDecision {
 /**
  * The phase of a finished and deleted Job. A failed one opens no gate until its manifest changes.
  */
-function endedPhase(ended: NonNullable<ObjectState["ended"]>): PhaseDecision {
+function endedPhase(ended: NonNullable<ObjectState["jobOutcome"]>): PhaseDecision {
   if (ended === "complete") return plainPhase("Done");
   const message = "it failed and was deleted; it runs again when its manifest changes in Git";
   return { ...plainPhase("Stalled"), cause: { pod: "", reason: "Failed", message } };
@@ -138,14 +138,14 @@ export function phaseOfRollout(
 }
 
 function trackProgress(
-  known: ObjectHistory["progress"],
+  previous: ObjectHistory["progress"],
   { verdict, rollout }: { readonly verdict: Unready; readonly rollout: RolloutStatus },
   { nowMs, rules }: Snapshot,
 ): NonNullable<ObjectHistory["progress"]> {
   const fingerprint = fingerprintProgress(rollout, { paths: rules.versionPaths, trust: "status" });
-  const sinceMs = known?.fingerprint === fingerprint ? known.sinceMs : nowMs;
-  const failsAtMs = findFailureTime(verdict, rollout, { knownMs: known?.failsAtMs, nowMs });
-  const reaction = findAwaitedReaction(known?.reaction, rollout, nowMs);
+  const sinceMs = previous?.fingerprint === fingerprint ? previous.sinceMs : nowMs;
+  const failsAtMs = findFailureTime(verdict, rollout, { knownMs: previous?.failsAtMs, nowMs });
+  const reaction = findAwaitedReaction(previous?.reaction, rollout, nowMs);
   return {
     fingerprint,
     sinceMs,

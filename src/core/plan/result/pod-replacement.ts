@@ -14,24 +14,27 @@ import { preflightKey, type Snapshot } from "../model/snapshot.ts";
 export function restartsPods(
   { key, live, ref }: Pick<ObjectState, "key" | "live" | "ref">,
   step: WriteStep | undefined,
-  seen: { readonly snapshot: Pick<Snapshot, "dryRuns">; readonly drifts: readonly PlannedDrift[] },
+  inputs: {
+    readonly snapshot: Pick<Snapshot, "dryRuns">;
+    readonly drifts: readonly PlannedDrift[];
+  },
 ): boolean | undefined {
   if (step === undefined || live === undefined) return undefined;
-  const revertedPaths = seen.drifts.flatMap(({ drift, action }) =>
+  const revertedPaths = inputs.drifts.flatMap(({ drift, action }) =>
     action === "reverted" ? [drift.path] : [],
   );
   const isReplacing = replacesPods(ref.id, {
     live,
     desired: step.desired,
-    takenBack: revertedPaths,
+    revertedPaths,
   });
   if (isReplacing === undefined) return undefined;
-  const acknowledge = seen.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
-  if (acknowledge?.kind !== "accepted") return undefined;
+  const dryRun = inputs.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
+  if (dryRun?.kind !== "accepted") return undefined;
   const isReverted = revertedPaths.some((path) => path.startsWith("/spec/template"));
   const [templateBefore, templateAfter] = [
     podTemplateOf(live) ?? null,
-    podTemplateOf(acknowledge.object) ?? null,
+    podTemplateOf(dryRun.object) ?? null,
   ];
   return isReplacing && (isReverted || !isJsonEqual(templateBefore, templateAfter));
 }
@@ -41,7 +44,7 @@ interface SettingWrite {
   readonly live: JsonObject;
   readonly desired: JsonObject | undefined;
   /** JSON Pointers of the reverted fields. */
-  readonly takenBack: readonly string[];
+  readonly revertedPaths: readonly string[];
 }
 
 /**
@@ -61,7 +64,7 @@ export function replacesPods(id: ObjectId, write: SettingWrite): boolean | undef
 }
 
 function settingAfter(
-  { live, desired, takenBack: revertedPaths }: SettingWrite,
+  { live, desired, revertedPaths }: SettingWrite,
   ...path: readonly string[]
 ): Json | undefined {
   const wanted = valueAt(desired, "spec", ...path);

@@ -1,11 +1,11 @@
 import { countText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import {
-  listSlowed,
+  listRateLimitedSources,
   type RestartRateLimit,
   rateLimitRules,
   recordChangedSources,
-  type SlowedSource,
+  type RateLimitedSource,
 } from "../../rollout/restart/rate-limit.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { type Condition, earliest } from "../model/plan.ts";
@@ -19,12 +19,13 @@ export function describeRestart(
   snapshot: Snapshot,
 ): readonly Condition[] {
   const { mode, restart } = item;
-  const names = restart.changed.length > 0 ? restart.changed : restart.predicted;
+  const names =
+    restart.changedSources.length > 0 ? restart.changedSources : restart.predictedSources;
   if (names.length === 0) return [];
-  const why = `${listNames(names)} changed`;
+  const cause = `${listNames(names)} changed`;
   const isSuspended = snapshot.isSuspended === true && mode.mode === "enforce";
-  const when = isSuspended ? SUSPENDED_TEXT : explainTime(item, decision);
-  const message = `${when}: ${why}`;
+  const timeText = isSuspended ? SUSPENDED_TEXT : explainTime(item, decision);
+  const message = `${timeText}: ${cause}`;
   return [{ type: "RestartDue", message }];
 }
 
@@ -42,7 +43,7 @@ function listNames(names: readonly string[]): string {
 function explainTime({ mode, restart }: ObjectState, decision: Decision): string {
   if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
   if (decision.isSkipped) return "its pods are not restarted while it is skipped";
-  if (restart.changed.length === 0) return "its pods restart after this change is applied";
+  if (restart.changedSources.length === 0) return "its pods restart after this change is applied";
   if (restart.deferredUntilMs !== undefined) {
     return `its pods restart again at ${formatTime(restart.deferredUntilMs)} (rate-limited)`;
   }
@@ -69,9 +70,13 @@ export function describeRestartRateLimit(
   { history, restart }: ObjectState,
   { rules, nowMs }: Snapshot,
 ): RateLimitDescription {
-  const at = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  const nextHistory = recordChangedSources(history.restarts, restart.changed, at);
-  const slowed = listSlowed(nextHistory, at);
+  const rateLimitContext = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
+  const nextHistory = recordChangedSources(
+    history.restarts,
+    restart.changedSources,
+    rateLimitContext,
+  );
+  const slowed = listRateLimitedSources(nextHistory, rateLimitContext);
   const requeueAtMs = earliest(slowed.map(({ endsMs }) => endsMs));
   return { conditions: conditionOf(slowed), requeueAtMs, nextHistory };
 }
@@ -79,11 +84,11 @@ export function describeRestartRateLimit(
 function conditionOf([
   first,
   ...others
-]: readonly SlowedSource[]): RateLimitDescription["conditions"] {
+]: readonly RateLimitedSource[]): RateLimitDescription["conditions"] {
   if (first === undefined) return [];
   const { source, count, firstMs } = first;
-  const who = source === "" ? "its Secrets and ConfigMaps" : source;
+  const sourceText = source === "" ? "its Secrets and ConfigMaps" : source;
   const more = others.length === 0 ? "" : `; and ${countText(others.length, "other")}`;
-  const message = `${who} restarted its pods ${countText(count, "time")} since ${formatTime(firstMs)}: further restarts are rate-limited${more}`;
+  const message = `${sourceText} restarted its pods ${countText(count, "time")} since ${formatTime(firstMs)}: further restarts are rate-limited${more}`;
   return [{ type: "RestartsSlowed", message }];
 }

@@ -51,11 +51,18 @@ export function explainStall(
 
 function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   const { message } = verdict;
-  const known = verdict.kind === "failed" ? verdict.cause : undefined;
-  const found = findStallCause(rollout);
+  const verdictCause = verdict.kind === "failed" ? verdict.cause : undefined;
+  const podCause = findStallCause(rollout);
   const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
-  if (isBuiltInKind(rollout.object)) return found ?? known ?? { pod: "", reason, message };
+  if (isBuiltInKind(rollout.object))
+    return podCause ?? verdictCause ?? { pod: "", reason, message };
   // Prefer a failure that the operator reports over a pod that is only waiting.
-  const isReported = verdict.kind === "failed" && known === undefined;
-  return (isReported ? undefined : (found ?? known)) ?? { pod: found?.pod ?? "", reason, message };
+  const isReported = verdict.kind === "failed" && verdictCause === undefined;
+  return (
+    (isReported ? undefined : (podCause ?? verdictCause)) ?? {
+      pod: podCause?.pod ?? "",
+      reason,
+      message,
+    }
+  );
 }

@@ -1,7 +1,7 @@
 import { escapePathComponent } from "fast-json-patch";
 import { matchesSegment } from "../../drift/ownership/fields/pattern.ts";
-import { nameAllowRule } from "../../drift/ownership/rules/allow-rules.ts";
-import { nameIgnoreRule } from "../../drift/unmanaged/unmanaged-path.ts";
+import { describeAllowRule } from "../../drift/ownership/rules/allow-rules.ts";
+import { describeIgnoreRule } from "../../drift/unmanaged/unmanaged-path.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, type ObjectKey } from "../../model/object/object-id.ts";
@@ -10,7 +10,7 @@ import type { PlanContext } from "../context/plan-context.ts";
 import type { StackRules } from "../model/snapshot.ts";
 
 /** Maps with arbitrary keys. A rule for a key that is not set yet is not a mistake. */
-const FREE_MAPS: readonly string[] = [
+const FREE_FORM_MAPS: readonly string[] = [
   "annotations",
   "binaryData",
   "data",
@@ -39,9 +39,9 @@ type Matches = readonly (boolean | undefined)[];
  * unreadable.
  */
 export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
-  const { rules, desired, nowMs, listForbidden: unlistable, unparsed, memos } = context.snapshot;
+  const { rules, desired, nowMs, listForbidden, unparsed, memos } = context.snapshot;
   const configured = memos.call(listRules, rules);
-  if (configured.length === 0 || unlistable.size > 0 || unparsed.length > 0) return [];
+  if (configured.length === 0 || listForbidden.size > 0 || unparsed.length > 0) return [];
   if (desired.manifests.length === 0 || context.select(selectUncertain).size > 0) return [];
   return memos
     .call(warnAboutRules, context.select(selectMatches), configured)
@@ -51,16 +51,16 @@ export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
 
 function listRules(rules: StackRules): readonly PathRule[] {
   return [
-    ...rules.ignore.map((rule) => ({ ...rule, where: nameIgnoreRule(rule) })),
+    ...rules.ignore.map((rule) => ({ ...rule, where: describeIgnoreRule(rule) })),
     ...rules.allow.flatMap((rule) =>
       rule.paths.map((path) => ({
         kinds: rule.kinds,
         names: [],
         path,
-        where: nameAllowRule(rule),
+        where: describeAllowRule(rule),
       })),
     ),
-  ].filter(({ path }) => !path.split("/").some((segment) => FREE_MAPS.includes(segment)));
+  ].filter(({ path }) => !path.split("/").some((segment) => FREE_FORM_MAPS.includes(segment)));
 }
 
 function selectUncertain(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
@@ -86,14 +86,14 @@ function warnAboutRules(
   rules: readonly PathRule[],
 ): readonly (readonly Warning[])[] {
   return rules.map(({ where, path }, index): readonly Warning[] => {
-    const concerned = [...objects].filter(([, matches]) => matches[index] !== undefined);
-    const first = concerned[0]?.[0];
+    const selectedObjects = [...objects].filter(([, matches]) => matches[index] !== undefined);
+    const first = selectedObjects[0]?.[0];
     if (first === undefined) {
       return [{ where, what: "has no effect: no object in the stack matches its kinds and names" }];
     }
-    if (concerned.some(([, matches]) => matches[index] === true)) return [];
+    if (selectedObjects.some(([, matches]) => matches[index] === true)) return [];
     const objectsText =
-      concerned.length === 1 ? first : `${first} and ${concerned.length - 1} more`;
+      selectedObjects.length === 1 ? first : `${first} and ${selectedObjects.length - 1} more`;
     return [
       {
         where,
@@ -111,15 +111,17 @@ function appliesTo({ kinds, names }: PathRule, id: ObjectId): boolean {
 }
 
 /** Whether the body has a path that matches the pattern. Any item of a list matches. */
-function hasMatchingPath(value: Json, [segment, ...rest]: readonly string[]): boolean {
+function hasMatchingPath(value: Json, [segment, ...remainingSegments]: readonly string[]): boolean {
   if (segment === undefined) return true;
   if (isJsonList(value)) {
-    return rest.length === 0 ? value.length > 0 : value.some((item) => hasMatchingPath(item, rest));
+    return remainingSegments.length === 0
+      ? value.length > 0
+      : value.some((item) => hasMatchingPath(item, remainingSegments));
   }
   if (!isJsonObject(value)) return false;
   return Object.keys(value).some(
     (key) =>
       matchesSegment(segment, escapePathComponent(key)) &&
-      hasMatchingPath(value[key] ?? null, rest),
+      hasMatchingPath(value[key] ?? null, remainingSegments),
   );
 }

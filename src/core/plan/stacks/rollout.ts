@@ -53,11 +53,11 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   const { status, tip } = dependency;
   const rollout = status.revision === tip ? rolloutOf(status) : undefined;
   if (rollout === "complete" || rollout === "pruning") return undefined;
-  if (rollout === undefined) return waitForStack(status.name, ...explainUnstarted(dependency));
+  if (rollout === undefined) return waitForStack(status.name, ...explainNotStarted(dependency));
 
-  const own: ReadonlyMap<string, number> = graph.tiers;
+  const ownKeys: ReadonlyMap<string, number> = graph.tiers;
   const reverseWaits = status.objects.flatMap(({ blockers }) =>
-    blockers.filter(({ to }) => own.has(to)),
+    blockers.filter(({ to }) => ownKeys.has(to)),
   );
   const cycle = reverseWaits.find(({ reason }) => reasonInfo(reason).needsTargetChange === true);
   if (cycle !== undefined) {
@@ -77,7 +77,7 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
 
 type Explanation = readonly [ReasonCode, string];
 
-function explainUnstarted({ status, tip, hasAgent: isAttended }: Dependency): Explanation {
+function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
   const commit = shortCommit(tip);
   if (status.tip === tip && status.problems.length > 0) {
     return ["Refused", `its commit ${commit} is invalid`];
@@ -89,28 +89,23 @@ function explainUnstarted({ status, tip, hasAgent: isAttended }: Dependency): Ex
   if (error !== undefined && error.code !== "throttled") {
     return ["Unreadable", `its last pass failed (${error.code})`];
   }
-  if (!isAttended) return ["Stalled", `it is not at ${commit}, and no agent is syncing it`];
+  if (!hasAgent) return ["Stalled", `it is not at ${commit}, and no agent is syncing it`];
   return ["NotObserved", `it has not reported on ${commit} yet`];
 }
 
-function explainUnfinished({
-  status,
-  tip,
-  hasAgent: isAttended,
-  isVisible,
-}: Dependency): Explanation {
+function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Explanation {
   const commit = shortCommit(tip);
   if (status.suspended !== undefined) {
     return ["Stalled", `it is suspended, and has not rolled out ${commit}`];
   }
-  const open = status.objects.filter((each) => !isSettled(each));
-  const first = open.find(({ phase }) => phase === "Stalled") ?? open[0];
+  const unsettledObjects = status.objects.filter((each) => !isSettled(each));
+  const first = unsettledObjects.find(({ phase }) => phase === "Stalled") ?? unsettledObjects[0];
   const detail = first === undefined || !isVisible ? "" : `; see ${nameObjects(status)(first.id)}`;
   // A stored status that is too large lists no objects.
   if (status.objects.length > 0 && isAtRest(status)) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
   }
-  if (!isAttended) {
+  if (!hasAgent) {
     return ["Stalled", `it has not rolled out ${commit}, and no agent is syncing it`];
   }
   return ["RollingOut", `it has not rolled out ${commit} yet${detail}`];

@@ -167,16 +167,17 @@ const INFERRED_CLAIMS_MAX = 1_000;
  * so a larger claim differs only if Git has just lowered the request.
  */
 function compare(claim: Json, template: Json, before: Json | undefined): Difference | undefined {
-  const fixed = compareImmutableFields(claim, template);
-  if (fixed !== undefined) return { text: `${fixed}, which cannot be changed` };
-  const [have, want, earlier] = [claim, template, before].map((each) =>
+  const immutableDifference = compareImmutableFields(claim, template);
+  if (immutableDifference !== undefined)
+    return { text: `${immutableDifference}, which cannot be changed` };
+  const [have, want, previousSize] = [claim, template, before].map((each) =>
     parseQuantity(valueAt(each, ...SIZE)),
   );
   if (have === undefined || want === undefined) return undefined;
   const size = sizeOf(template);
   const text = `size ${sizeOf(claim)}, but Git says ${size}`;
   if (have < want) return { text, size };
-  return have > want && want < (earlier ?? 0)
+  return have > want && want < (previousSize ?? 0)
     ? { text: `${text}, and a claim cannot shrink` }
     : undefined;
 }
@@ -238,11 +239,11 @@ function withRemedy(
 }
 
 function describe(mismatches: readonly Mismatch[], set: JsonObject): string {
-  const named = mismatches
+  const shownMismatches = mismatches
     .toSorted((a, b) => a.claim.length - b.claim.length || (a.claim < b.claim ? -1 : 1))
     .slice(0, NAMES_MAX);
-  const groups = groupBy(named, ({ remedy, text }) => `${remedy} ${text}`);
-  const more = mismatches.length - named.length;
+  const groups = groupBy(shownMismatches, ({ remedy, text }) => `${remedy} ${text}`);
+  const more = mismatches.length - shownMismatches.length;
   return [
     ...[...groups.values()].map((group) => describeGroup(group, idOf(set).namespace)),
     ...(more > 0 ? [`${more} more differ too`] : []),

@@ -43,9 +43,9 @@ export function findOutageDeadlocks(
     const backend = findBlockedBackend(rejection, configuration, context);
     if (backend === undefined) return [];
     const advice = findRemedy(rejection, configuration, { context, orphans });
-    const what = rejection.isOfPods ? `the pods of ${rejection.key}` : rejection.key;
-    const who = backend === rejection.key ? "which is" : `which holds ${backend},`;
-    const message = `admission webhook "${rejection.webhook}" does not answer and so rejects ${what}, ${who} its own backend; ${advice}`;
+    const rejectedText = rejection.isOfPods ? `the pods of ${rejection.key}` : rejection.key;
+    const backendText = backend === rejection.key ? "which is" : `which holds ${backend},`;
+    const message = `admission webhook "${rejection.webhook}" does not answer and so rejects ${rejectedText}, ${backendText} its own backend; ${advice}`;
     return advice === undefined ? [] : [[rejection.key, message]];
   });
   return [...listFailed, ...rejected];
@@ -122,9 +122,9 @@ function findRemedy(
   if (plan.mode.mode !== "enforce" || plan.skip !== undefined) {
     return `set failurePolicy: Ignore on it until the backend is repaired: kubectl edit ${target}`;
   }
-  const first =
+  const commitHint =
     plan.blockers.length > 0 ? ", in a commit that adds and widens no webhook of it" : "";
-  return `in Git, exempt the backend in ${key} or set failurePolicy: Ignore there${first}; an edit with kubectl would be reverted`;
+  return `in Git, exempt the backend in ${key} or set failurePolicy: Ignore there${commitHint}; an edit with kubectl would be reverted`;
 }
 
 /**

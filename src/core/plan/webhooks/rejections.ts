@@ -62,12 +62,12 @@ export function findRejectionsBehind(key: ObjectKey, context: PlanContext): read
 function findRejection(key: ObjectKey, context: PlanContext): Rejection | undefined {
   const item = context.states.get(key);
   if (item === undefined) return undefined;
-  const ofWrite = findWriteError(item, context);
-  const message = ofWrite ?? findPodError(key, context) ?? "";
+  const writeError = findWriteError(item, context);
+  const message = writeError ?? findPodError(key, context) ?? "";
   const webhook = /webhook "([^"]+)"/.exec(message)?.[1];
   if (webhook === undefined) return undefined;
   const [, name, namespace] = /https:\/\/([a-z\d-]+)\.([a-z\d-]+)\.svc[:/]/.exec(message) ?? [];
-  const isOfPods = ofWrite === undefined;
+  const isOfPods = writeError === undefined;
   const request = requestOf(item, isOfPods, context);
   return { key, webhook, service: serviceKey(name, namespace), request, isOfPods };
 }

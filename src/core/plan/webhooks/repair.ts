@@ -35,17 +35,18 @@ export function withoutRepairBlockingEdges(
 ): readonly Edge[] {
   const { live, lastApplied, manifest, wanted } = item;
   if (live === undefined || !isWebhookConfiguration(manifest.id)) return edges;
-  const behind = edges.map(({ target }) =>
+  const rejectionsByEdge = edges.map(({ target }) =>
     findRejectionsBehind(objectKey(target), context).filter((each) => isCausedBy(each, live)),
   );
   // Prefer the last applied state, because a platform may have added to the live selectors.
   const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
   const isHarmless = listAt(wanted.expected, "webhooks").every((next) =>
-    isHarmlessChange(next, before, behind.flat()),
+    isHarmlessChange(next, before, rejectionsByEdge.flat()),
   );
   if (!isHarmless) return edges;
   return edges.filter(
-    ({ origin }, index) => !origin.startsWith("structure:") && behind[index]?.length === 0,
+    ({ origin }, index) =>
+      !origin.startsWith("structure:") && rejectionsByEdge[index]?.length === 0,
   );
 }
 
@@ -74,16 +75,17 @@ function isHarmlessChange(
 ): boolean {
   const before = findWebhook(configuration, textAt(next, "name") ?? "");
   if (before === undefined) return false;
-  const blocked = rejections
+  const rejectedRequests = rejections
     .filter(({ webhook }) => serviceOf(findWebhook(configuration, webhook)) === serviceOf(before))
     .map(({ request }) => request);
   // While the backend works, a new path, port or CA must wait, because it may need the backend's
   // next version. While it is down, that change may be the repair.
-  const mayCall = blocked.length > 0 || !failsClosed(next) || isCalledAlike(next, before);
-  return mayCall && rejectsNoMore(next, before, blocked);
+  const mayCall =
+    rejectedRequests.length > 0 || !failsClosed(next) || hasSameEndpoint(next, before);
+  return mayCall && rejectsNoMore(next, before, rejectedRequests);
 }
 
-function isCalledAlike(next: Json, before: Json): boolean {
+function hasSameEndpoint(next: Json, before: Json): boolean {
   return ["clientConfig", "admissionReviewVersions"].every((field) =>
     isJsonEqual(valueAt(next, field) ?? null, valueAt(before, field) ?? null),
   );

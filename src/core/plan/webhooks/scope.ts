@@ -141,14 +141,14 @@ function requirementsOf(selector: JsonObject | undefined): readonly Json[] {
 
 function implies(a: Json, b: Json): boolean {
   if (textAt(a, "key") !== textAt(b, "key")) return false;
-  const [ofA, ofB] = [listAt(a, "values"), listAt(b, "values")];
+  const [valuesA, valuesB] = [listAt(a, "values"), listAt(b, "values")];
   switch (`${textAt(a, "operator")} ${textAt(b, "operator")}`) {
     case "In In":
-      return isSubset(ofA, ofB);
+      return isSubset(valuesA, valuesB);
     case "In NotIn":
-      return !ofA.some((each) => ofB.includes(each));
+      return !valuesA.some((each) => valuesB.includes(each));
     case "NotIn NotIn":
-      return isSubset(ofB, ofA);
+      return isSubset(valuesB, valuesA);
     case "In Exists":
     case "Exists Exists":
     case "DoesNotExist NotIn":

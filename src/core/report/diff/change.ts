@@ -59,7 +59,7 @@ export function diffChange(
     };
   }
   const after = afterTransfer(dryRun, step, manager);
-  const replaces = replacesPods(id, { live: after, desired: undefined, takenBack: [] });
+  const replaces = replacesPods(id, { live: after, desired: undefined, revertedPaths: [] });
   // Only old values that are not in Git are masked. Masking new ones would let an author test
   // guesses of a secret.
   const inGit = JSON.stringify(change.applied ?? null);
@@ -77,15 +77,15 @@ export function diffChange(
 function diffOptions(
   id: ObjectId,
   change: PendingChange,
-  served: DiffOptions["served"],
+  serverObjects: DiffOptions["serverObjects"],
 ): DiffOptions {
   const { generated, isSensitive, live, wanted } = change;
-  if (generated.length === 0) return { id, served, isSensitive };
+  if (generated.length === 0) return { id, serverObjects, isSensitive };
   // What a chart generates is usually a password or a key.
   const secrets = new SecretValues(
     generated.flatMap(({ path }) => [live, wanted].flatMap((each) => textAt(each, ...path) ?? [])),
   );
-  return { id, served, isSensitive, mask: (text) => secrets.mask(text) };
+  return { id, serverObjects, isSensitive, mask: (text) => secrets.mask(text) };
 }
 
 /**
@@ -104,10 +104,13 @@ function afterTransfer(
       isOwnEntry(each, manager) ? [] : [each.fields],
     ),
   );
-  const kept = unionAll(after ?? []);
-  const removed = findRemovedPaths(differenceSets(unionAll(before ?? []), kept), expected);
+  const remainingForeignFields = unionAll(after ?? []);
+  const removed = findRemovedPaths(
+    differenceSets(unionAll(before ?? []), remainingForeignFields),
+    expected,
+  );
   return withoutPaths(
     dryRun,
-    pathsOf(removed).filter((path) => nodeAt(kept, path) === undefined),
+    pathsOf(removed).filter((path) => nodeAt(remainingForeignFields, path) === undefined),
   );
 }

@@ -15,13 +15,13 @@ import {
 } from "../../model/object/json.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
-import { showPath } from "../documents/redaction.ts";
+import { redactPath } from "../documents/redaction.ts";
 import { type FieldDiff } from "../documents/status-document.ts";
 
 const SECRET = "(secret)";
 
 /** Lockstep writes these keys itself, so diffs leave them out. */
-const BOOKKEEPING: ReadonlySet<string> = new Set([
+const BOOKKEEPING_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.stack,
   CONTROL_KEYS.partOf,
   CONTROL_KEYS.revision,
@@ -38,7 +38,7 @@ export interface DiffOptions {
    * Versions of the object from the server. Their `managedFields` show how list items are
    * identified.
    */
-  readonly served: readonly (JsonObject | undefined)[];
+  readonly serverObjects: readonly (JsonObject | undefined)[];
   /** True if any value may be secret. */
   readonly isSensitive: boolean;
   /** Hides known secrets in a text. */
@@ -53,7 +53,7 @@ export function diffFields(
   after: JsonObject,
   options: DiffOptions,
 ): readonly FieldDiff[] {
-  const entries = options.served.flatMap((each) =>
+  const entries = options.serverObjects.flatMap((each) =>
     each === undefined ? [] : readManagerEntries(each).entries,
   );
   const shape = shapeOf(entries.map(({ fields }) => fields));
@@ -64,16 +64,17 @@ export function diffFields(
         )
       : diffJson(contentOf(before), contentOf(after), shape);
   return differences.map((difference) => {
-    const old = difference.before && mapTexts(difference.before, options.maskOld ?? String);
+    const maskedBefore =
+      difference.before && mapStrings(difference.before, options.maskOld ?? String);
     const path = formatPath(difference.path);
     // A list item's path contains one of its values, which may be secret. Container names are
     // visible in every pod anyway.
-    const shown = options.isSensitive
+    const displayPath = options.isSensitive
       ? path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET}]`)
       : path;
     return {
-      path: showPath(options.mask?.(shown) ?? shown),
-      ...(old === undefined ? {} : { before: maskField(old, path, options) }),
+      path: redactPath(options.mask?.(displayPath) ?? displayPath),
+      ...(maskedBefore === undefined ? {} : { before: maskField(maskedBefore, path, options) }),
       ...(difference.after === undefined
         ? {}
         : { after: maskField(difference.after, path, options) }),
@@ -114,15 +115,15 @@ function withoutBookkeeping(object: JsonObject): JsonObject {
   return Object.fromEntries(
     Object.entries(object).flatMap(([key, value]): [string, Json][] => {
       if (
-        BOOKKEEPING.has(key) ||
+        BOOKKEEPING_KEYS.has(key) ||
         key === LAST_APPLIED ||
         PREFIXES.some((each) => key.startsWith(each))
       ) {
         return [];
       }
       if (!isJsonObject(value)) return [[key, value]];
-      const rest = withoutBookkeeping(value);
-      return key === "annotations" && Object.keys(rest).length === 0 ? [] : [[key, rest]];
+      const filtered = withoutBookkeeping(value);
+      return key === "annotations" && Object.keys(filtered).length === 0 ? [] : [[key, filtered]];
     }),
   );
 }
@@ -135,18 +136,18 @@ function maskField(value: Json, path: string, { id, isSensitive, mask }: DiffOpt
   const isHidden = isSensitive
     ? path !== "/spec/replicas"
     : isSecret && !NON_SECRET_FIELDS.test(path);
-  if (!isHidden) return maskValue(path, mask === undefined ? value : mapTexts(value, mask));
+  if (!isHidden) return maskValue(path, mask === undefined ? value : mapStrings(value, mask));
   const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
   return showsKeys
     ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET]))
     : SECRET;
 }
 
-function mapTexts(value: Json, map: (text: string) => string): Json {
-  if (isJsonList(value)) return value.map((each) => mapTexts(each, map));
+function mapStrings(value: Json, map: (text: string) => string): Json {
+  if (isJsonList(value)) return value.map((each) => mapStrings(each, map));
   if (isJsonObject(value)) {
     return Object.fromEntries(
-      Object.entries(value).map(([key, each]) => [map(key), mapTexts(each, map)]),
+      Object.entries(value).map(([key, each]) => [map(key), mapStrings(each, map)]),
     );
   }
   const text = map(String(value));

@@ -19,15 +19,17 @@ const EDITS_MAX = 500;
  */
 export function diffLines(fields: readonly FieldDiff[], linesMax: number): readonly string[] {
   const lines = fields.flatMap((field) => [`  ${readablePath(field.path)}:`, ...valueLines(field)]);
-  const shown = lines
+  const visibleLines = lines
     .slice(0, linesMax)
     .map((line) =>
       visibleText(
         line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}… (cut)` : line,
       ),
     );
-  const rest = lines.length - shown.length;
-  return rest === 0 ? shown : [...shown, `  … (cut, ${countText(rest, "more line")})`];
+  const omittedCount = lines.length - visibleLines.length;
+  return omittedCount === 0
+    ? visibleLines
+    : [...visibleLines, `  … (cut, ${countText(omittedCount, "more line")})`];
 }
 
 function valueLines(field: FieldDiff): readonly string[] {

@@ -1,7 +1,7 @@
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ObjectStatus } from "../documents/status-document.ts";
 import {
-  breakCommands,
+  escapeForgeCommands,
   type MarkdownTable,
   markdownCode,
   markdownRow,
@@ -28,7 +28,7 @@ const LINES_MAX = 200;
 const OPEN_LINES_MAX = 30;
 const TARGETS_MAX = 3;
 
-const CUT_NOTICE =
+const TRUNCATION_NOTICE =
   "**This plan is truncated.** Run `lockstep plan --ref <branch> --output json` for all of it.";
 
 /**
@@ -48,15 +48,15 @@ export function renderReview(
     rowsMax = Math.floor(rowsMax / 2);
   }
   let text = [...head, renderTables(tables, rowsMax)].join("\n\n").trimEnd();
-  let isCut = tables.some(({ rows }) => rows.length > rowsMax);
+  let isTruncated = tables.some(({ rows }) => rows.length > rowsMax);
   for (const object of review.changes.slice(0, rowsMax)) {
     const lines = diffLines(object.diff?.fields ?? [], LINES_MAX);
     const block = lines.length === 0 ? "" : `\n\n${renderDiff(review.name(object.id), lines)}`;
-    const fits = text.length + block.length + `\n\n${CUT_NOTICE}\n`.length <= lengthMax;
+    const fits = text.length + block.length + `\n\n${TRUNCATION_NOTICE}\n`.length <= lengthMax;
     if (fits) text += block;
-    isCut ||= !fits || lines.length > LINES_MAX;
+    isTruncated ||= !fits || lines.length > LINES_MAX;
   }
-  return isCut ? `${text}\n\n${CUT_NOTICE}\n` : `${text}\n`;
+  return isTruncated ? `${text}\n\n${TRUNCATION_NOTICE}\n` : `${text}\n`;
 }
 
 type Table = MarkdownTable & { readonly title: string };
@@ -114,9 +114,11 @@ const FAILURE_TITLES: ReadonlyMap<string, string> = new Map([
 
 function failureText({ where, code, message }: Failure, { name }: Review): string {
   const title = FAILURE_TITLES.get(code) ?? reasonInfo(code).failureTitle ?? "Cannot be applied";
-  const isNamed = code !== "validation" && message.includes(where);
-  const place = isNamed ? "" : `${markdownCode(code === "validation" ? where : name(where))} `;
-  return `- **${title}:** ${place}${markdownSentence(message)}`;
+  const mentionsLocation = code !== "validation" && message.includes(where);
+  const locationText = mentionsLocation
+    ? ""
+    : `${markdownCode(code === "validation" ? where : name(where))} `;
+  return `- **${title}:** ${locationText}${markdownSentence(message)}`;
 }
 
 function actionText(object: ObjectStatus): string {
@@ -148,7 +150,7 @@ function waitsText({ id, blockers }: ObjectStatus, { name }: Review): string {
  */
 function renderDiff(name: string, lines: readonly string[]): string {
   const code = lines.map((line) =>
-    breakCommands(line)
+    escapeForgeCommands(line)
       .replaceAll(/(?<=``)`/g, "\\u0060")
       // GitLab treats a line that starts with a slash as a quick action.
       .replace(/^ (?= *\/)/, "·"),

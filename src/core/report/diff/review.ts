@@ -49,8 +49,10 @@ export function reviewPlan(status: StackStatus): Review {
 function findFailures(status: StackStatus): readonly Failure[] {
   const name = nameObjects(status);
   // Every member of a cycle has an error that lists the whole cycle, so only the first is kept.
-  const repeated = new Set(status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])));
-  const limited = status.orphans.find(({ confirm }) => confirm !== undefined);
+  const duplicateCycleIds = new Set(
+    status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])),
+  );
+  const unconfirmedOrphan = status.orphans.find(({ confirm }) => confirm !== undefined);
   return [
     ...status.problems.map(({ where, what, expected }) => ({
       where,
@@ -58,7 +60,7 @@ function findFailures(status: StackStatus): readonly Failure[] {
       message: expected === "" ? what : `${what}; expected ${expected}`,
     })),
     ...status.refusals
-      .filter(({ id }) => !repeated.has(id))
+      .filter(({ id }) => !duplicateCycleIds.has(id))
       .map(({ id, code, message }) => ({ where: id, code, message })),
     ...status.objects.flatMap(({ id, blockers, conditions }) => [
       ...blockers
@@ -68,7 +70,9 @@ function findFailures(status: StackStatus): readonly Failure[] {
         .filter(({ type }) => type === "Deadlock")
         .map(({ type, message }) => ({ where: id, code: type, message })),
     ]),
-    ...(limited === undefined ? [] : [{ where: "", code: "prune-limit", message: limited.reason }]),
+    ...(unconfirmedOrphan === undefined
+      ? []
+      : [{ where: "", code: "prune-limit", message: unconfirmedOrphan.reason }]),
   ];
 }
 
@@ -101,11 +105,13 @@ export function summarizeReview(review: Review): string {
     ...review.changes.map(changeVerb),
     ...review.orphans.map(({ action }) => (action === "keep" ? "leave behind" : "prune")),
   ];
-  const errors = distinctFailures(review).length;
+  const errorCount = distinctFailures(review).length;
   const counts = [...new Set(verbs)].map(
     (verb) => `${verbs.filter((each) => each === verb).length} to ${verb}`,
   );
-  const text = [...(errors === 0 ? [] : [countText(errors, "error")]), ...counts].join(", ");
+  const text = [...(errorCount === 0 ? [] : [countText(errorCount, "error")]), ...counts].join(
+    ", ",
+  );
   const losesData = review.orphans.some(({ dataLoss }) => dataLoss !== undefined);
   return losesData ? `${text}; this deletes data` : text || "no changes";
 }

@@ -1,12 +1,12 @@
 import { z } from "zod";
-import { type Published, redacted, unadoptedReason } from "./published-schemas.ts";
+import { type Published, redactedValueSchema, unadoptedReason } from "./published-schemas.ts";
 import { stackSchema } from "./status-document.ts";
 
 const adopted = z.object({
   id: z.string(),
   path: z.string(),
   /** The value that the file now has; null if the field is removed. */
-  live: redacted,
+  live: redactedValueSchema,
   /** The location of the edit: `shop/web.yaml:12`. */
   where: z.string(),
 });

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { MODES } from "../../model/base/mode.ts";
-import { type Published, redacted } from "./published-schemas.ts";
+import { type Published, redactedValueSchema } from "./published-schemas.ts";
 
 /**
  * How Lockstep regards an owner of a field.
@@ -11,7 +11,7 @@ import { type Published, redacted } from "./published-schemas.ts";
  * - `released`: Lockstep does not manage the path.
  * - `foreign`: nothing allows the manager.
  */
-const standing = z.enum(["own", "allowed", "left", "legacy", "released", "foreign"]);
+const ownerCategory = z.enum(["own", "allowed", "left", "legacy", "released", "foreign"]);
 
 const owner = z.object({
   manager: z.string(),
@@ -23,7 +23,7 @@ const owner = z.object({
   at: z.string(),
   /** False if the server merged several old managers into this entry. */
   named: z.boolean(),
-  standing,
+  standing: ownerCategory,
   /** Why the manager may own the field, or what Lockstep will do about it. */
   why: z.string(),
 });
@@ -40,10 +40,10 @@ const field = z.object({
   /** The path in readable form. */
   where: z.string(),
   /** `null` if there is no value, as for an empty map. */
-  value: redacted,
+  value: redactedValueSchema,
   setByGit: z.boolean(),
   /** The value in Git, if it is written differently. The server may treat the two as equal. */
-  desired: redacted.exactOptional(),
+  desired: redactedValueSchema.exactOptional(),
   /** Lockstep's entry first, then newest first. Never empty. */
   owners: z.array(owner),
 });
@@ -52,7 +52,7 @@ export type FieldBlame = Published<typeof field>;
 const fieldValue = field.pick({ path: true, where: true, value: true });
 
 const unowned = fieldValue.extend({
-  desired: redacted,
+  desired: redactedValueSchema,
   /** The rule or controller that makes the path unmanaged. */
   why: z.string(),
 });

@@ -49,14 +49,14 @@ export function compareNewest(a: DriftStatus, b: DriftStatus): number {
 export function withoutRevertTime<Entry extends { readonly nextRevertAt?: string }>(
   entry: Entry,
 ): Omit<Entry, "nextRevertAt"> {
-  const { nextRevertAt: _, ...rest } = entry;
-  return rest;
+  const { nextRevertAt: _, ...otherFields } = entry;
+  return otherFields;
 }
 
 /**
  * Labels and annotations that the agent adds to the objects it applies. Manifests may not set them.
  */
-const OWN_KEYS: readonly (readonly [field: string, key: string])[] = [
+const AGENT_KEYS: readonly (readonly [field: string, key: string])[] = [
   ["labels", CONTROL_KEYS.stack],
   ["labels", CONTROL_KEYS.partOf],
   ["annotations", CONTROL_KEYS.revision],
@@ -66,9 +66,9 @@ const OWN_KEYS: readonly (readonly [field: string, key: string])[] = [
 
 /** Whether the desired value at a path comes from the agent rather than from Git. */
 export function isSetByAgent(pointer: string): boolean {
-  const [top, field, key, ...below] = pointerSegments(pointer);
-  const isOwn = OWN_KEYS.some((each) => each[0] === field && each[1] === key);
-  return top === "metadata" && below.length === 0 && isOwn;
+  const [top, field, key, ...deeperSegments] = pointerSegments(pointer);
+  const isAgentKey = AGENT_KEYS.some((each) => each[0] === field && each[1] === key);
+  return top === "metadata" && deeperSegments.length === 0 && isAgentKey;
 }
 
 /** Whether a path is kubectl's copy of the manifest. An apply removes it, but it is never reported or adopted. */

@@ -4,7 +4,7 @@ import type { Json } from "../../model/object/json.ts";
 import { type RedactedValue, redactStored } from "./redaction.ts";
 
 /** A redacted value. It is redacted again when parsed. */
-export const redacted = z.json().transform(redactStored);
+export const redactedValueSchema = z.json().transform(redactStored);
 
 /** Why a live value cannot be adopted. */
 export const unadoptedReason = z.enum(UNADOPTED_REASONS);

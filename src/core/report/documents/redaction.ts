@@ -47,8 +47,8 @@ export function redactValue(
   if (location.isSensitive === true && location.path !== "/spec/replicas") {
     return redactStored(WITHHELD);
   }
-  const shown = isSecret ? redactSecret(escapedSegments(location.path), value) : value;
-  return redactStored(maskValue(location.path, shown));
+  const result = isSecret ? redactSecret(escapedSegments(location.path), value) : value;
+  return redactStored(maskValue(location.path, result));
 }
 
 /**
@@ -59,9 +59,9 @@ export function redactStored(value: Json): RedactedValue {
   const masked = maskLeaves(value, 0);
   const text = typeof masked === "string" ? masked : canonicalText(masked);
   const sizeBytes = utf8Size(text);
-  const shown = sizeBytes <= BYTES_MAX ? masked : cutText(text, sizeBytes);
+  const result = sizeBytes <= BYTES_MAX ? masked : truncateToLimit(text, sizeBytes);
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the only place that makes a RedactedValue
-  return shown as RedactedValue;
+  return result as RedactedValue;
 }
 
 /**
@@ -94,7 +94,7 @@ function maskLeaves(value: Json, depth: number): Json {
   return Object.fromEntries(members.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function cutText(text: string, sizeBytes: number): string {
+function truncateToLimit(text: string, sizeBytes: number): string {
   const note = `… (cut, ${sizeBytes} bytes)`;
   let bytesLeft = BYTES_MAX - utf8Size(note);
   let end = 0;
@@ -110,7 +110,7 @@ function cutText(text: string, sizeBytes: number): string {
  * Redacts a pointer, which can contain the value of a set item. Segments are unescaped first, so
  * that URLs are recognized.
  */
-export function showPath(pointer: string): string {
+export function redactPath(pointer: string): string {
   const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
   const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(maskStep);
   return maskedName(pointerOf(steps));
@@ -144,7 +144,7 @@ export function redactEntry<Entry extends DriftValues>(entry: Entry): Entry {
   const { path, desired, live } = entry;
   return {
     ...entry,
-    path: showPath(path),
+    path: redactPath(path),
     desired: redactStored(maskValue(path, desired)),
     live: redactStored(maskValue(path, live)),
   };

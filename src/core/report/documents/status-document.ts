@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { MODES } from "../../model/base/mode.ts";
 import type { Json } from "../../model/object/json.ts";
-import { type Published, redacted, unadoptedReason } from "./published-schemas.ts";
+import { type Published, redactedValueSchema, unadoptedReason } from "./published-schemas.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
 export const DRIFTS_KEPT_MAX = 100;
@@ -43,7 +43,7 @@ export type PlannedWrite = z.output<typeof writes>[number];
 const mode = z.enum(MODES);
 
 /** A value in a diff. It is typed as plain JSON, because diffs do their own masking. */
-const diffValue: z.ZodType<Json> = redacted;
+const diffValue: z.ZodType<Json> = redactedValueSchema;
 
 /** A field that changes. Secret values are masked. */
 const fieldDiff = z.object({
@@ -175,9 +175,9 @@ export const driftSchema = z.object({
   /** A pointer; empty for the whole object. `readablePath` formats it for display. */
   path: z.string(),
   /** `null`: Git does not set the path, or the whole object is `missing`. */
-  desired: redacted,
+  desired: redactedValueSchema,
   /** `null`: the cluster has nothing there. */
-  live: redacted,
+  live: redactedValueSchema,
   manager: z.string(),
   operation: z.string(),
   /** RFC 3339: when the cluster recorded the change. Empty if it did not, as for a removal. */
@@ -337,7 +337,7 @@ const declined = z.object({
   id: z.string(),
   path: z.string(),
   /** `null` if the field was removed. A different value is proposed again. */
-  live: redacted,
+  live: redactedValueSchema,
   manager: z.string(),
   /** The number of the pull request. Reopening it proposes the change again. */
   pullRequest: z.int(),

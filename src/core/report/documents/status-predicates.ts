@@ -2,7 +2,7 @@ import { findReplaced, memoizeScan } from "../../model/base/memoize.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
 
 /** Whether every object has mode `off`, in which case the stack was not checked at all. */
-export function isOff({ objects }: StackStatus): boolean {
+export function isStackOff({ objects }: StackStatus): boolean {
   return objects.length > 0 && objects.every(({ mode }) => mode === "off");
 }
 
@@ -10,7 +10,7 @@ export function isOff({ objects }: StackStatus): boolean {
  * Whether a drift is unresolved. Ownership without a changed value, and changes that `create-only`
  * allows, do not count.
  */
-export function isOpen(drift: DriftStatus): boolean {
+export function isOpenDrift(drift: DriftStatus): boolean {
   const isHarmless = drift.class === "coowned" || drift.class === "legacy";
   const isAllowed = drift.action === "observed" && drift.mode === "create-only";
   return !isHarmless && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action);
@@ -19,8 +19,8 @@ export function isOpen(drift: DriftStatus): boolean {
 /** Whether the object has reached a final phase and waits for nothing. */
 export function isSettled(object: ObjectStatus): boolean {
   const { phase, blockers } = object;
-  const isEnd = phase === "Ready" || phase === "Done" || phase === "Skipped";
-  return isEnd && blockers.length === 0 && !awaitsRestart(object);
+  const isFinalPhase = phase === "Ready" || phase === "Done" || phase === "Skipped";
+  return isFinalPhase && blockers.length === 0 && !awaitsRestart(object);
 }
 
 /**

@@ -5,7 +5,7 @@ import { maskCredentials } from "../../model/base/masking.ts";
 import { maskLines } from "../../model/object/credentials.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { StackAdoption } from "../documents/adoption-document.ts";
-import { redactValue, showPath } from "../documents/redaction.ts";
+import { redactValue, redactPath } from "../documents/redaction.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
 
@@ -14,28 +14,30 @@ import { explainUnadopted } from "../messages/adoption.ts";
  */
 export function describeAdoption(
   adoption: Adoption<Drift>,
-  of: { readonly status: StackStatus; readonly files: ReadonlyMap<string, string> },
+  context: { readonly status: StackStatus; readonly files: ReadonlyMap<string, string> },
 ): StackAdoption {
-  const { name, revision, problems, refusals } = of.status;
+  const { name, revision, problems, refusals } = context.status;
   return {
     name,
     revision,
-    edited: adoption.edited.map(({ drift, ...place }) => ({
+    edited: adoption.edited.map(({ drift, ...location }) => ({
       id: objectKey(drift.id),
-      path: showPath(drift.path),
+      path: redactPath(drift.path),
       live: redactValue(drift, drift.live),
-      where: whereOf(place),
+      where: whereOf(location),
     })),
-    refused: adoption.refused.map(({ drift, reason, ...place }) => ({
+    refused: adoption.refused.map(({ drift, reason, ...location }) => ({
       id: objectKey(drift.id),
-      path: showPath(drift.path),
+      path: redactPath(drift.path),
       reason,
       message: explainUnadopted(reason),
-      where: whereOf(place),
+      where: whereOf(location),
     })),
     files: [...adoption.files].map(([path, text]) => ({
       path,
-      diff: maskCredentials(renderDiff(path, maskLines(of.files.get(path) ?? ""), maskLines(text))),
+      diff: maskCredentials(
+        renderDiff(path, maskLines(context.files.get(path) ?? ""), maskLines(text)),
+      ),
     })),
     problems,
     refusals,

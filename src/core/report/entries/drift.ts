@@ -5,7 +5,7 @@ import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/
 import { maskedName } from "../../model/base/masking.ts";
 import { compareText } from "../../model/base/text.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { redactValue, showPath } from "../documents/redaction.ts";
+import { redactValue, redactPath } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
 
 interface DriftOutcome {
@@ -22,7 +22,7 @@ export function describeDrift(
   return {
     id: objectKey(drift.id),
     class: drift.class,
-    path: showPath(drift.path),
+    path: redactPath(drift.path),
     desired: redactValue(drift, drift.desired),
     live: redactValue(drift, drift.live),
     manager: maskedName(drift.manager),
@@ -46,7 +46,7 @@ const FIGHTS_MAX = 100;
  */
 export function describeFights(
   fights: ReadonlyMap<string, ObjectFights>,
-  at: FightClock & {
+  context: FightClock & {
     /** The paths that are no longer reverted, by object key. */
     readonly unenforced: ReadonlyMap<string, UnenforcedPaths>;
     /** Formats epoch milliseconds as RFC 3339. */
@@ -55,12 +55,13 @@ export function describeFights(
 ): readonly FightStatus[] {
   return [...fights]
     .flatMap(([id, each]) =>
-      listFights(each, { ...at, unenforced: at.unenforced.get(id) ?? NONE_UNENFORCED }).map(
-        (row) => ({
-          id,
-          row,
-        }),
-      ),
+      listFights(each, {
+        ...context,
+        unenforced: context.unenforced.get(id) ?? NONE_UNENFORCED,
+      }).map((listedFight) => ({
+        id,
+        row: listedFight,
+      })),
     )
     .toSorted(
       (a, b) =>
@@ -70,7 +71,7 @@ export function describeFights(
         compareText(a.row.path, b.row.path),
     )
     .slice(0, FIGHTS_MAX)
-    .map(({ id, row }) => describeFight(id, row, at.timeText));
+    .map(({ id, row: listedFight }) => describeFight(id, listedFight, context.timeText));
 }
 
 const NONE_UNENFORCED: UnenforcedPaths = new Map();
@@ -80,18 +81,19 @@ function describeFight(
   fight: ListedFight,
   timeText: (ms: number) => string,
 ): FightStatus {
-  const { path, managers, count, firstMs, lastMs, left, isStopped, nextRevertMs } = fight;
+  const { path, managers, count, firstMs, lastMs, unenforcedReason, isStopped, nextRevertMs } =
+    fight;
   const allow = suggestAllowEntries(id, fight);
   return {
     id,
-    path: showPath(path),
+    path: redactPath(path),
     managers: managers.map(maskedName),
     count,
     first: timeText(firstMs),
     last: timeText(lastMs),
     contested: fight.isContested,
     state: fight.state,
-    ...(left === undefined ? {} : { left: maskedName(left) }),
+    ...(unenforcedReason === undefined ? {} : { left: maskedName(unenforcedReason) }),
     ...(nextRevertMs === undefined ? {} : { nextRevertAt: timeText(nextRevertMs) }),
     ...(isStopped ? { stopped: true } : {}),
     ...(allow.length === 0 ? {} : { allow }),
@@ -106,7 +108,7 @@ function suggestAllowEntries(
   id: string,
   { path, managers, isContested }: ListedFight,
 ): readonly string[] {
-  if (!isContested || path === "" || showPath(path) !== path) return [];
+  if (!isContested || path === "" || redactPath(path) !== path) return [];
   const [kind = ""] = id.split("/");
   return managers
     .filter((name) => maskedName(name) === name)

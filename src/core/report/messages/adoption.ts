@@ -72,6 +72,6 @@ export function explainDeclined(
 ): string {
   const value = live === null ? "removed" : valueText(live);
   const who = manager === "" ? "" : ` by ${manager}`;
-  const later = until === undefined ? "" : `, or the same change is made after ${until}`;
-  return `${name(id)}: ${readablePath(path)} (${value}${who}) was declined in pull request ${pullRequest}: it is proposed again if the pull request is reopened, or the value changes${later}`;
+  const untilText = until === undefined ? "" : `, or the same change is made after ${until}`;
+  return `${name(id)}: ${readablePath(path)} (${value}${who}) was declined in pull request ${pullRequest}: it is proposed again if the pull request is reopened, or the value changes${untilText}`;
 }

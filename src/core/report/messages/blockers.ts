@@ -52,7 +52,7 @@ export interface PermanentWait {
    */
   readonly isReverse: boolean;
   /** The number of other gates that hold the waiting object. */
-  readonly others: number;
+  readonly otherGateCount: number;
 }
 
 /** Lists the cycle, with the gate and origin of each wait, and suggests a fix in Git. */
@@ -71,11 +71,11 @@ function describeWait({ gate, origin }: PermanentWait): string {
  * postponing a downgrade.
  */
 function suggestFix(cycle: readonly PermanentWait[]): string {
-  const [easiest] = cycle
-    .filter(({ isReverse: isOfTarget }) => !isOfTarget)
-    .toSorted((a, b) => rankOf(a) - rankOf(b) || a.others - b.others);
-  if (easiest !== undefined) {
-    return `in Git, ${describeEdgeRemoval(easiest)}, at least until all of them are applied`;
+  const [bestEdge] = cycle
+    .filter(({ isReverse }) => !isReverse)
+    .toSorted((a, b) => rankOf(a) - rankOf(b) || a.otherGateCount - b.otherGateCount);
+  if (bestEdge !== undefined) {
+    return `in Git, ${describeEdgeRemoval(bestEdge)}, at least until all of them are applied`;
   }
   const downgraded = cycle
     .filter(({ reason }) => reason === "VersionAhead")
@@ -83,19 +83,20 @@ function suggestFix(cycle: readonly PermanentWait[]): string {
   return `in Git, keep ${downgraded[0] ?? "one of them"} at its running version, and downgrade it in a later commit`;
 }
 
-const PREFIX = "annotation:";
-const AFTER = `${PREFIX}${CONTROL_KEYS.after}`;
+const ANNOTATION_ORIGIN_PREFIX = "annotation:";
+const AFTER_ORIGIN = `${ANNOTATION_ORIGIN_PREFIX}${CONTROL_KEYS.after}`;
 
 function rankOf({ origin }: PermanentWait): number {
-  if (origin === AFTER) return 0;
-  return origin.startsWith(PREFIX) ? 1 : 2;
+  if (origin === AFTER_ORIGIN) return 0;
+  return origin.startsWith(ANNOTATION_ORIGIN_PREFIX) ? 1 : 2;
 }
 
 function describeEdgeRemoval(wait: PermanentWait): string {
   const [dependent, target] = [objectKey(wait.dependent), objectKey(wait.target)];
   const { origin } = wait;
-  if (origin === AFTER) return `remove or relax ${target} in ${CONTROL_KEYS.after} of ${dependent}`;
-  return origin.startsWith(PREFIX)
-    ? `change ${origin.slice(PREFIX.length)} of ${dependent}, so that it no longer comes after ${target}`
+  if (origin === AFTER_ORIGIN)
+    return `remove or relax ${target} in ${CONTROL_KEYS.after} of ${dependent}`;
+  return origin.startsWith(ANNOTATION_ORIGIN_PREFIX)
+    ? `change ${origin.slice(ANNOTATION_ORIGIN_PREFIX.length)} of ${dependent}, so that it no longer comes after ${target}`
     : `add ${target}@none to ${CONTROL_KEYS.after} of ${dependent}`;
 }

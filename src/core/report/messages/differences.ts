@@ -2,41 +2,42 @@ import { readablePath } from "../../model/object/pointer.ts";
 import type { Difference, StackDifferences } from "../documents/difference.ts";
 import { driftIdentity } from "../documents/drift-entries.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
-import { isOpen } from "../documents/status-predicates.ts";
+import { isOpenDrift } from "../documents/status-predicates.ts";
 import { explainCertainty, explainChange } from "./drift.ts";
 import { explainOutcome } from "./outcomes.ts";
 
-const UNAPPLIED: ReadonlySet<string> = new Set(["apply", "recreate", "hold"]);
+const UNAPPLIED_ACTIONS: ReadonlySet<string> = new Set(["apply", "recreate", "hold"]);
 
 /**
  * Explains each difference.
  *
  * @param preview The plan of a sync. Drift that it marks as reverted is still in the cluster.
- * @param earlier The stored status, which lists the drift that was reverted before.
+ * @param storedStatus The stored status, which lists the drift that was reverted before.
  */
 export function describeDifferences(
   preview: StackStatus,
-  earlier: StackStatus | undefined,
+  storedStatus: StackStatus | undefined,
 ): StackDifferences {
   const { name, revision, tip, problems, refusals, suspended } = preview;
-  const present = preview.drift.map((drift) =>
+  const currentDifferences = preview.drift.map((drift) =>
     describe(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
   );
   const presentIds = new Set(preview.drift.map(driftIdentity));
-  const past = (earlier?.drift ?? [])
+  const pastDifferences = (storedStatus?.drift ?? [])
     .filter((drift) => drift.action === "reverted" && !presentIds.has(driftIdentity(drift)))
     .map((drift) => describe(drift, { state: "past", outcome: "it was reverted" }));
   const unapplied =
-    preview.objects.filter(({ action, phase }) => UNAPPLIED.has(action) || phase === "Pending")
-      .length +
+    preview.objects.filter(
+      ({ action, phase }) => UNAPPLIED_ACTIONS.has(action) || phase === "Pending",
+    ).length +
     preview.orphans.filter(({ action, hook }) => action !== "keep" && hook !== true).length;
   return {
     name,
     revision,
     tip,
-    open: present.filter(({ open }) => open).length,
+    open: currentDifferences.filter(({ open }) => open).length,
     ...(unapplied > 0 && { unapplied }),
-    differences: [...present, ...past],
+    differences: [...currentDifferences, ...pastDifferences],
     problems,
     refusals,
     ...(suspended === undefined ? {} : { suspended }),
@@ -65,5 +66,5 @@ function describe(
  * it.
  */
 function isUnresolved(drift: DriftStatus): boolean {
-  return isOpen(drift.action === "reverted" ? { ...drift, action: "open" } : drift);
+  return isOpenDrift(drift.action === "reverted" ? { ...drift, action: "open" } : drift);
 }

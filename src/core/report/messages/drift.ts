@@ -22,23 +22,23 @@ export function explainAction({
   rollsPods,
   rule,
 }: Pick<DriftStatus, "action" | "mode" | "rollsPods" | "rule">): string {
-  const done = ACTION_TEXTS.get(action) ?? action;
-  if (rollsPods === true) return `${done}, which restarted its pods`;
-  if (rule !== undefined) return `${done} (${rule})`;
-  return mode === undefined ? done : `${done} (mode ${mode})`;
+  const actionText = ACTION_TEXTS.get(action) ?? action;
+  if (rollsPods === true) return `${actionText}, which restarted its pods`;
+  if (rule !== undefined) return `${actionText} (${rule})`;
+  return mode === undefined ? actionText : `${actionText} (mode ${mode})`;
 }
 
 /** Describes a drift with its values: `kubectl-edit changed spec.replicas from 3 to 5`. */
 export function explainChange(drift: DriftStatus): string {
   const path = readablePath(drift.path);
-  const who = nameWriter(drift);
+  const who = describeWriter(drift);
   switch (drift.class) {
     case "changed":
       return `${who} changed ${path} from ${valueText(drift.desired)} to ${valueText(drift.live)}`;
     case "added":
       return `${who} added ${path}: ${valueText(drift.live)}`;
     case "removed":
-      return `${who} removed ${path} (${setterOf(drift)} ${valueText(drift.desired)})`;
+      return `${who} removed ${path} (${desiredValuePrefix(drift)} ${valueText(drift.desired)})`;
     case "missing":
       return `${who} deleted it`;
     case "coowned":
@@ -56,7 +56,7 @@ export function explainChange(drift: DriftStatus): string {
  * Introduces the desired value by its origin. The agent's own labels and annotations are not in
  * Git.
  */
-function setterOf({ path }: DriftStatus): string {
+function desiredValuePrefix({ path }: DriftStatus): string {
   return isSetByAgent(path) ? "Lockstep sets it to" : "Git says";
 }
 
@@ -66,7 +66,7 @@ function fieldNameOf({ path }: DriftStatus): string {
 
 /** Names the owner of the `managedFields` entry, who may not be the one that set the value. */
 function ownerOf(drift: DriftStatus): string {
-  return nameWriter({ ...drift, attribution: "recorded" });
+  return describeWriter({ ...drift, attribution: "recorded" });
 }
 
 /**
@@ -175,16 +175,17 @@ const PATHS_MAX = 5;
 /** Lists the paths that the sync stops managing; empty if there are none. */
 export function explainUnmanagedPaths({ releases = [] }: Pick<ObjectStatus, "releases">): string {
   if (releases.length === 0) return "";
-  const named = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
-  const more = releases.length > PATHS_MAX ? ` and ${releases.length - PATHS_MAX} more` : "";
-  return `${named}${more} released to other field managers`;
+  const listedPaths = releases.slice(0, PATHS_MAX).map(readablePath).join(", ");
+  const overflowText =
+    releases.length > PATHS_MAX ? ` and ${releases.length - PATHS_MAX} more` : "";
+  return `${listedPaths}${overflowText} released to other field managers`;
 }
 
 /**
  * Names the writer of a drifted value for use in a sentence: `kubectl-edit`, `kubectl-edit (or
  * k9s)`.
  */
-export function nameWriter(
+export function describeWriter(
   drift: Pick<DriftStatus, "manager" | "attribution" | "sharedWith">,
 ): string {
   const { manager, attribution, sharedWith = [] } = drift;

@@ -55,9 +55,9 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
 /** Formats an API or Git error with its code and the next step. */
 export function describeApiError({ id, code, message }: ErrorStatus): string {
   const what = message.replace(/[.\s]+$/, "");
-  const whole = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
-  const advice = isKnown(code) ? ADVICE[code] : "";
-  return `${whole} (${code})${advice === "" ? "" : `; ${advice}`}`;
+  const textWithId = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
+  const advice = hasAdvice(code) ? ADVICE[code] : "";
+  return `${textWithId} (${code})${advice === "" ? "" : `; ${advice}`}`;
 }
 
 const SERVICE_NAMES: Readonly<Record<NonNullable<ErrorStatus["service"]>, string>> = {
@@ -85,14 +85,14 @@ function mentions(text: string, id: string): boolean {
   return parts.some((after) => !/^[\w/-]|^\.\w/.test(after));
 }
 
-function isKnown(code: string): code is keyof typeof ADVICE {
+function hasAdvice(code: string): code is keyof typeof ADVICE {
   return Object.hasOwn(ADVICE, code);
 }
 
 /** Explains the effect of a last-applied commit that cannot be fetched, and what to do. */
-export function explainLostCommit(commit: string, answer: "unreachable" | "lost"): string {
+export function explainLostCommit(commit: string, cause: "unreachable" | "lost"): string {
   const what = `commit ${shortCommit(commit)}, which objects in the cluster were last applied from,`;
-  switch (answer) {
+  switch (cause) {
     case "unreachable":
       return `${what} cannot be read: these objects are held until the repository is reachable`;
     case "lost":
@@ -104,19 +104,22 @@ export function explainLostCommit(commit: string, answer: "unreachable" | "lost"
  * The most kinds that the warning names. A restricted service account may be forbidden to list
  * dozens.
  */
-const NAMED_MAX = 5;
+const LISTED_KINDS_MAX = 5;
 
 /**
  * A warning about kinds that the agent may not list, although the stack may have objects of them.
  * Empty if there are none.
  */
 export function explainListForbidden(kinds: Iterable<string>): readonly Warning[] {
-  const all = [...kinds].toSorted();
-  if (all.length === 0) return [];
-  const more = all.length - NAMED_MAX;
-  const named = [...all.slice(0, NAMED_MAX), ...(more > 0 ? [countText(more, "more kind")] : [])];
-  const what = `cannot be listed (permission denied): objects of ${all.length === 1 ? "this kind" : "these kinds"} are not pruned when removed from Git, and do not block the pruning of their dependencies; grant the agent list and watch`;
-  return [{ where: "cluster", what: `${named.join(", ")} ${what}` }];
+  const sortedKinds = [...kinds].toSorted();
+  if (sortedKinds.length === 0) return [];
+  const omittedCount = sortedKinds.length - LISTED_KINDS_MAX;
+  const listed = [
+    ...sortedKinds.slice(0, LISTED_KINDS_MAX),
+    ...(omittedCount > 0 ? [countText(omittedCount, "more kind")] : []),
+  ];
+  const what = `cannot be listed (permission denied): objects of ${sortedKinds.length === 1 ? "this kind" : "these kinds"} are not pruned when removed from Git, and do not block the pruning of their dependencies; grant the agent list and watch`;
+  return [{ where: "cluster", what: `${listed.join(", ")} ${what}` }];
 }
 
 type PathKind = "file" | "folder";
@@ -142,19 +145,19 @@ export function explainMissing(pathKind: PathKind): string {
   return `there is no such ${pathKind}`;
 }
 
-const LEFT_OUT_NAMED_MAX = 5;
+const LISTED_FILES_MAX = 5;
 
 /**
  * Lists skipped files and their effect on pruning: `2 files skipped: a.cue (not read: …), b.yaml
  * (no Kubernetes objects)`.
  */
-export function explainLeftOut({ count, files }: LeftOutStatus): string {
-  const named = files.slice(0, LEFT_OUT_NAMED_MAX);
-  const names = named.map(({ where, fault }) =>
+export function explainSkippedFiles({ count, files }: LeftOutStatus): string {
+  const listed = files.slice(0, LISTED_FILES_MAX);
+  const names = listed.map(({ where, fault }) =>
     fault === null ? `${where} (no Kubernetes objects)` : `${where} (not read: ${fault})`,
   );
-  const rest = count - named.length;
-  const list = [...names, ...(rest > 0 ? [`and ${rest} more`] : [])].join(", ");
+  const omittedCount = count - listed.length;
+  const list = [...names, ...(omittedCount > 0 ? [`and ${omittedCount} more`] : [])].join(", ");
   const advice = files.some(({ fault }) => fault !== null)
     ? "; pruning is held until unread files are fixed or listed in .lockstepignore"
     : "";

@@ -2,15 +2,15 @@ import { truncate, visibleText } from "../../model/base/text.ts";
 import { canonicalText, type Json } from "../../model/object/json.ts";
 
 /** The length limit for untrusted text, in characters. The JSON report has more of it. */
-const TEXT_MAX = 160;
+const TEXT_LENGTH_MAX = 160;
 /** The length limit for a sentence, and how much of its end is kept. The end holds the advice. */
-const SENTENCE_MAX = 2_000;
-const SENTENCE_END = 600;
+const SENTENCE_LENGTH_MAX = 2_000;
+const SENTENCE_TAIL_LENGTH = 600;
 /**
  * The length limit for a value. Forges do not wrap code spans, and a wide table hides its last
  * columns.
  */
-const VALUE_MAX = 60;
+const VALUE_LENGTH_MAX = 60;
 
 /** Rows from `markdownRow`, or lines of a list where there are no columns. */
 export interface MarkdownTable {
@@ -30,9 +30,9 @@ export function markdownTable(
 ): readonly string[] {
   const shown = rows.slice(0, rowsMax);
   const notes = notesOf(rows.length - shown.length);
-  const heads =
+  const headerRows =
     columns.length === 0 || shown.length === 0 ? [] : [columns, columns.map(() => "---")];
-  const lines = [...heads.map(markdownRow), ...shown];
+  const lines = [...headerRows.map(markdownRow), ...shown];
   // A line right below a table would be one of its rows.
   return [...lines, ...(lines.length > 0 && notes.length > 0 ? [""] : []), ...notes];
 }
@@ -47,7 +47,7 @@ export function markdownSection(title: string, lines: readonly string[]): readon
 }
 
 export function codeOfValue(value: Json): string {
-  return value === null ? "not set" : codeSpan(canonicalText(value), VALUE_MAX);
+  return value === null ? "not set" : codeSpan(canonicalText(value), VALUE_LENGTH_MAX);
 }
 
 /**
@@ -56,7 +56,7 @@ export function codeOfValue(value: Json): string {
  * @see https://github.github.com/gfm/#code-spans
  */
 export function markdownCode(text: string): string {
-  return codeSpan(text, TEXT_MAX);
+  return codeSpan(text, TEXT_LENGTH_MAX);
 }
 
 /** Like `markdownCode`, for a name or time that is empty if it was not recorded. */
@@ -66,7 +66,7 @@ export function codeOrUnknown(text: string): string {
 
 /** Like `markdownCode`, for a long sentence outside a table. */
 export function markdownSentence(text: string): string {
-  return codeSpan(text, SENTENCE_MAX, SENTENCE_END);
+  return codeSpan(text, SENTENCE_LENGTH_MAX, SENTENCE_TAIL_LENGTH);
 }
 
 /**
@@ -74,7 +74,7 @@ export function markdownSentence(text: string): string {
  * characters are kept.
  */
 function codeSpan(text: string, max: number, end = 0): string {
-  const characters = Array.from(breakCommands(visibleText(text)));
+  const characters = Array.from(escapeForgeCommands(visibleText(text)));
   const { length } = characters;
   const shown =
     length > max
@@ -89,19 +89,21 @@ function codeSpan(text: string, max: number, end = 0): string {
  * and a squash merge copies the pull request's text into one.
  * @see https://docs.gitlab.com/ci/pipelines/#skip-a-pipeline
  */
-const CI_MARK = /\[(?=(?:skip|no)[ _-][a-z]{1,20}\]|[a-z]{1,20}[ _-]skip\])/gi;
+const SKIP_CI_MARKER = /\[(?=(?:skip|no)[ _-][a-z]{1,20}\]|[a-z]{1,20}[ _-]skip\])/gi;
 
 /**
  * Matches `Closes #12`. GitLab acts on it even in a code span, and all forges do in a commit
  * message.
  * @see https://docs.gitlab.com/user/project/issues/managing_issues/#closing-issues-automatically
  */
-const CLOSING =
+const ISSUE_CLOSING_KEYWORD =
   /\b(clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|implement(?:s|ed|ing)?)(:?) (?= *(?:issues? +)?(?:[\w./-]{0,99}#\d|https?:|[a-z][a-z0-9_]{0,30}-\d))/gi;
 
 /** Escapes one character of each forge command in untrusted text, which disables the command. */
-export function breakCommands(text: string): string {
-  return text.replaceAll(CI_MARK, "\\u005b").replaceAll(CLOSING, "$1$2\\u0020");
+export function escapeForgeCommands(text: string): string {
+  return text
+    .replaceAll(SKIP_CI_MARKER, "\\u005b")
+    .replaceAll(ISSUE_CLOSING_KEYWORD, "$1$2\\u0020");
 }
 
 /** The most characters of one name in a commit message. */
@@ -112,6 +114,6 @@ const COMMIT_TEXT_MAX = 80;
  * reference, a CI command, a trailer or a new line become `?`.
  */
 export function commitText(text: string): string {
-  const plain = breakCommands(text.replaceAll(/[^\w.:/=[\]-]/gu, "?"));
+  const plain = escapeForgeCommands(text.replaceAll(/[^\w.:/=[\]-]/gu, "?"));
   return truncate(plain, COMMIT_TEXT_MAX);
 }

@@ -47,12 +47,12 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly rest: st
  * version.
  */
 export function describeVersion({ declared, running }: ObjectStatus["version"]): string {
-  const runs = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
-  if (declared === null) return runs;
-  if (runs === "") return `Git says ${declared}`;
+  const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
+  if (declared === null) return runningText;
+  if (runningText === "") return `Git says ${declared}`;
   return running.every((version) => version === declared)
     ? declared
-    : `${runs}, Git says ${declared}`;
+    : `${runningText}, Git says ${declared}`;
 }
 
 /** The display name of each phase. JSON output and metric labels use the keys. */

@@ -50,14 +50,14 @@ function explainObserved({ class: kind, manager, mode }: DriftStatus): string {
 
 function explainPendingRevert(
   { id }: DriftStatus,
-  at: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
+  context: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
 ): string {
-  const refusal = at.stack.refusals.find((each) => each.id === id);
-  if (refusal !== undefined) return describeApiError(refusal);
-  const [blocker] = at.object?.blockers ?? [];
+  const error = context.stack.refusals.find((each) => each.id === id);
+  if (error !== undefined) return describeApiError(error);
+  const [blocker] = context.object?.blockers ?? [];
   return blocker === undefined
     ? "it waits for another write of the same sync"
-    : explainHeld(blocker, nameObjects(at.stack));
+    : explainHeld(blocker, nameObjects(context.stack));
 }
 
 /** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */
@@ -82,15 +82,15 @@ function explainOrphanAction(
   }: Pick<OrphanStatus, "hook" | "action" | "reason" | "terminating">,
   tense: "done" | "planned",
 ): string {
-  const why = hook === true ? "finished hook" : "no longer in Git";
+  const origin = hook === true ? "finished hook" : "no longer in Git";
   switch (action) {
     case "prune":
-      if (terminating) return `${why}, ${reason}`;
-      return tense === "done" ? `${why}, deleted` : `${why}, would be deleted`;
+      if (terminating) return `${origin}, ${reason}`;
+      return tense === "done" ? `${origin}, deleted` : `${origin}, would be deleted`;
     case "hold":
-      return `${why}, not deleted yet: ${reason}`;
+      return `${origin}, not deleted yet: ${reason}`;
     default:
-      return `${why}, kept: ${reason}`;
+      return `${origin}, kept: ${reason}`;
   }
 }
 

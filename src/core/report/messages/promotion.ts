@@ -10,14 +10,14 @@ export function explainPromotion({
   reason,
   url,
 }: PromotionStatus): string {
-  const rest = {
+  const stateText = {
     held: `is not promoted to ${branch}: ${reason}`,
     waiting: `will be promoted to ${branch} at ${dueAt} if it stays healthy`,
     proposed: `was proposed for ${branch} in ${url}`,
     promoted: `was promoted to ${branch}`,
     failed: `could not be promoted to ${branch}: ${reason}`,
   }[state];
-  return `${shortCommit(commit)} ${rest}`;
+  return `${shortCommit(commit)} ${stateText}`;
 }
 
 /**

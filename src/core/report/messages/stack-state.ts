@@ -1,8 +1,8 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
-  isOff,
-  isOpen,
+  isStackOff,
+  isOpenDrift,
   isSettled,
   isTipRejected,
   withoutReady,
@@ -33,13 +33,13 @@ export function describeState(stack: StackStatus): StateSummary {
  */
 function findOutage(stack: StackStatus): StateSummary | undefined {
   const { notEnforcing, refusals, revision } = stack;
-  const failed = explainFailedRequests(refusals);
-  if (notEnforcing === undefined && failed === "") return undefined;
+  const failureText = explainFailedRequests(refusals);
+  if (notEnforcing === undefined && failureText === "") return undefined;
   const isActive = notEnforcing === undefined && revision !== "";
   const active = isActive ? `the active revision is ${shortCommit(revision)}` : "";
   const parts = [
     notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
-    failed || (findRejectedTip(stack)?.text ?? ""),
+    failureText || (findRejectedTip(stack)?.text ?? ""),
     findSuspension(stack)?.text ?? active,
   ];
   return { text: parts.filter((part) => part !== "").join("; "), tone: "bad" };
@@ -68,20 +68,23 @@ function findRejectedTip(stack: StackStatus): StateSummary | undefined {
   const count = countText(problems.length, "validation error");
   // Without a tip, the errors are in the arguments or the configuration.
   if (tip === "") return { text: `not synced: ${count}`, tone: "bad" };
-  const rest =
+  const revisionText =
     revision === ""
       ? "no active revision yet"
       : `the active revision is still ${shortCommit(revision)}`;
-  return { text: `${shortCommit(tip)} is not applied, it has ${count}; ${rest}`, tone: "bad" };
+  return {
+    text: `${shortCommit(tip)} is not applied, it has ${count}; ${revisionText}`,
+    tone: "bad",
+  };
 }
 
 function findStall(stack: StackStatus): StateSummary | undefined {
   const [first, ...more] = withoutReady(stack.objects).filter(({ phase }) => phase === "Stalled");
   if (first === undefined) return undefined;
   const name = nameObjects(stack)(first.id);
-  const who =
+  const subject =
     more.length === 0 ? `${name} is making` : `${name} and ${more.length} more are making`;
-  return { text: `stalled at ${shortCommit(stack.revision)}, ${who} no progress`, tone: "bad" };
+  return { text: `stalled at ${shortCommit(stack.revision)}, ${subject} no progress`, tone: "bad" };
 }
 
 function findErrors({ refusals, problems, revision }: StackStatus): StateSummary | undefined {
@@ -113,7 +116,7 @@ function summarizeProgress(stack: StackStatus): StateSummary {
   if (revision === "") return { text: "no active revision yet", tone: "wait" };
   const commit = shortCommit(revision);
   const skippedNote = skippedText(objects);
-  if (isOff(stack)) {
+  if (isStackOff(stack)) {
     return {
       text: "off (mode: off in the configuration), not checked or synced",
       tone: "wait",
@@ -125,28 +128,28 @@ function summarizeProgress(stack: StackStatus): StateSummary {
       tone: "good",
     };
   }
-  const waiting = objects.filter((each) => !isSettled(each));
-  if (waiting.length > 0 && waiting.every(isOnlyObserved)) {
-    const count = countText(waiting.length, "object");
+  const unsettledObjects = objects.filter((each) => !isSettled(each));
+  if (unsettledObjects.length > 0 && unsettledObjects.every(isOnlyObserved)) {
+    const count = countText(unsettledObjects.length, "object");
     return { text: `out of sync at ${commit}, ${count} only observed${skippedNote}`, tone: "bad" };
   }
-  if (waiting.length > 0) {
+  if (unsettledObjects.length > 0) {
     const held = objects.filter(({ blockers }) => blockers.length > 0).length;
-    const waits = held === 0 ? "" : `, ${held} held`;
+    const heldText = held === 0 ? "" : `, ${held} held`;
     const ready = objects.filter((each) => isSettled(each) && each.phase !== "Skipped").length;
-    const counts = `${ready} of ${countText(objects.length, "object")} ready${waits}${skippedNote}`;
+    const counts = `${ready} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
     return { text: `${commit} is rolling out, ${counts}`, tone: "wait" };
   }
-  const open = drift.filter(isOpen).length;
+  const open = drift.filter(isOpenDrift).length;
   const why = open === 0 ? "" : ` with ${countText(open, "unresolved difference")}`;
   return { text: `out of sync at ${commit}${why}${skippedNote}`, tone: "bad" };
 }
 
 /** Counts the objects that have a skip label or mode `off`. */
 function skippedText(objects: readonly ObjectStatus[]): string {
-  const all = withoutReady(objects).filter(({ phase }) => phase === "Skipped");
-  const off = all.filter(({ mode }) => mode === "off").length;
-  const skipped = all.length - off;
+  const skippedObjects = withoutReady(objects).filter(({ phase }) => phase === "Skipped");
+  const off = skippedObjects.filter(({ mode }) => mode === "off").length;
+  const skipped = skippedObjects.length - off;
   return `${skipped === 0 ? "" : `, ${skipped} skipped`}${off === 0 ? "" : `, ${off} off`}`;
 }
 

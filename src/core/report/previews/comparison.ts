@@ -78,7 +78,8 @@ export class Comparison {
 export function stableBody({ body, rendering }: Manifest): JsonObject {
   const generated = rendering?.generated ?? [];
   return generated.reduce(
-    (rest, { path }) => setField(rest, path, `${textAt(rest, ...path) ?? ""}(generated)`),
+    (partialBody, { path }) =>
+      setField(partialBody, path, `${textAt(partialBody, ...path) ?? ""}(generated)`),
     withoutGeneratedValues(body, generated),
   );
 }

@@ -20,7 +20,7 @@ import { indexStatuses } from "../status/object-statuses.ts";
 import type { Comparison } from "./comparison.ts";
 import { stableBody } from "./comparison.ts";
 
-const WITHHELD =
+const WITHHELD_NOTICE =
   "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
 
 /**
@@ -51,9 +51,9 @@ export function reviewPullRequest(input: PreviewInput): Review {
   const { changed } = comparison;
   const live = new Map<string, JsonObject>();
   const nonMembers = new Set<string>();
-  for (const [key, seen] of snapshot.observations) {
-    if (seen.kind !== "present") continue;
-    live.set(key, seen.object);
+  for (const [key, observation] of snapshot.observations) {
+    if (observation.kind !== "present") continue;
+    live.set(key, observation.object);
     if (!snapshot.members.has(key)) nonMembers.add(key);
   }
   function isPrivate(id: string): boolean {
@@ -77,11 +77,11 @@ export function reviewPullRequest(input: PreviewInput): Review {
   const trailerRequests = new Map<string, string | undefined>(
     input.orphanPlans.map(({ ref, trailerRequest }) => [objectKey(ref.id), trailerRequest]),
   );
-  const pruned = planned.orphans.map((each) => {
+  const previewOrphans = planned.orphans.map((each) => {
     const request = trailerRequests.get(each.id);
     return request === undefined ? each : { ...each, reason: `${request} to the merge commit` };
   });
-  const review = reviewPlan({ ...planned, objects, orphans: pruned });
+  const review = reviewPlan({ ...planned, objects, orphans: previewOrphans });
   const { failures, notes } = filterFailures(review, input, isPrivate);
   const before = indexStatuses(current.objects);
   const orphans = new Map(planned.orphans.map((each) => [each.id, each]));
@@ -127,12 +127,14 @@ function filterFailures(
   { current, comparison, placeholders }: PreviewInput,
   isPrivate: (id: string) => boolean,
 ): Pick<Review, "failures" | "notes"> {
-  const known = new Set(reviewPlan(current).failures.map(({ where, code }) => `${where} ${code}`));
+  const existingFailures = new Set(
+    reviewPlan(current).failures.map(({ where, code }) => `${where} ${code}`),
+  );
   const failures: Failure[] = [];
   const unverified: string[] = [];
   for (const { where, code, message } of review.failures) {
     const isChanged = comparison.changed.has(where);
-    if (!isChanged && known.has(`${where} ${code}`)) continue;
+    if (!isChanged && existingFailures.has(`${where} ${code}`)) continue;
     if (["invalid", "immutable"].includes(code) && comparison.hasPlaceholders(where)) {
       if (isChanged) unverified.push(`${markdownCode(review.name(where))} (${code})`);
       continue;
@@ -142,7 +144,7 @@ function filterFailures(
     failures.push({
       where,
       code,
-      message: isPublic ? placeholders.mask(message) : `${code}: ${WITHHELD}`,
+      message: isPublic ? placeholders.mask(message) : `${code}: ${WITHHELD_NOTICE}`,
     });
   }
   const note = `**Not verified:** the server rejected ${countText(unverified.length, "object")} with placeholders for secrets, which may be the cause: ${unverified.slice(0, NAMES_MAX).join(", ")}.`;
@@ -162,7 +164,7 @@ function withGitDiff(
   const { id } = manifest;
   const fields = diffFields(before, after, {
     id,
-    served: [live],
+    serverObjects: [live],
     isSensitive: false,
     mask: (text) => placeholders.mask(text),
   });
@@ -172,7 +174,7 @@ function withGitDiff(
     live !== undefined &&
     before !== undefined &&
     !isJsonEqual(podTemplateOf(before), podTemplateOf(after)) &&
-    replacesPods(id, { live, desired: after, takenBack: [] }) === true;
+    replacesPods(id, { live, desired: after, revertedPaths: [] }) === true;
   return {
     ...object,
     diff: { source: "git", fields, ...(isNew ? { isNew } : {}) },

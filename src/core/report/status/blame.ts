@@ -1,4 +1,4 @@
-import { allowChange } from "../../drift/allowed-changes.ts";
+import { findChangeAllowance } from "../../drift/allowed-changes.ts";
 import type { Mismatch } from "../../drift/ownership/fields/atomic-values.ts";
 import {
   EMPTY_SET,
@@ -20,7 +20,7 @@ import {
   inferAllowance,
   type ManagerRole,
   managerRoleOf,
-  nameAllowRule,
+  describeAllowRule,
 } from "../../drift/ownership/rules/allow-rules.ts";
 import type { ManagedObject } from "../../drift/ownership/rules/controller-fields.ts";
 import { isAttributable } from "../../drift/ownership/rules/field-managers.ts";
@@ -52,7 +52,7 @@ import type {
   UnownedBlame,
 } from "../documents/blame.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
-import { redactValue, showPath } from "../documents/redaction.ts";
+import { redactValue, redactPath } from "../documents/redaction.ts";
 
 /** The object as Git defines it. */
 interface GitState {
@@ -83,19 +83,21 @@ export interface BlameInput {
 export function describeBlame(input: BlameInput): Blame {
   const { id, live, manifest, git, rules } = input;
   const { entries, isStripped } = readManagerEntries(live);
-  const kept = entries.filter((entry) => managerRoleOf(entry, rules) !== "subresource");
-  const subresourceEntries = entries.filter((entry) => !kept.includes(entry));
-  const all = kept.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
+  const mainEntries = entries.filter((entry) => managerRoleOf(entry, rules) !== "subresource");
+  const subresourceEntries = entries.filter((entry) => !mainEntries.includes(entry));
+  const ownedFields = mainEntries.map(({ fields }) => fields).reduce(unionSets, EMPTY_SET);
   const applied = git === undefined ? {} : withLiveValues(git.desired, live, git.unmanaged);
-  const unowned = git === undefined ? [] : findUnownedUnmanagedPaths(git, input, all);
+  const unowned = git === undefined ? [] : findUnownedUnmanagedPaths(git, input, ownedFields);
   return {
     id: objectKey(id),
     stack: rules.name,
     inGit: manifest !== undefined,
     mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
-    appliedRevision: masked(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
-    ...(git === undefined ? {} : { judgedBy: masked(git.revision) }),
-    fields: leavesOf(all).map((path) => describeField(path, { input, entries: kept, applied })),
+    appliedRevision: maskName(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
+    ...(git === undefined ? {} : { judgedBy: maskName(git.revision) }),
+    fields: leavesOf(ownedFields).map((path) =>
+      describeField(path, { input, entries: mainEntries, applied }),
+    ),
     ...(unowned.length === 0 ? {} : { unowned }),
     subresources: subresourceEntries.map(describeSubresource),
     isStripped,
@@ -118,24 +120,33 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
   const desired = git?.desired;
   const text = formatPath(path);
   const location = { id, path: text, isSensitive: holdsSecrets(input) };
-  const wanted = desired === undefined ? undefined : valueIn(desired, path);
+  const desiredValue = desired === undefined ? undefined : valueIn(desired, path);
   const value = valueIn(live, path);
   const owners = entries.filter(({ fields }) => hasPath(fields, path));
-  const hasOwn = owners.some((entry) => managerRoleOf(entry, rules) === "own");
+  const isOwnedByLockstep = owners.some((entry) => managerRoleOf(entry, rules) === "own");
   const isSetByGit = desired !== undefined && setsPath(desired, path);
-  const isOther = isSetByGit && wanted !== undefined && !isJsonEqual(wanted, value);
+  const differsFromGit =
+    isSetByGit && desiredValue !== undefined && !isJsonEqual(desiredValue, value);
   const unmanaged = git?.unmanaged ?? [];
-  const release = findUnmanaged(unmanaged, text);
+  const unmanagedPath = findUnmanaged(unmanaged, text);
   const object = { live, git: applied };
   const change = { path, live: value, desired: valueIn(applied, path) };
-  const where = { ...location, isSetByGit, hasOwn, release, unmanaged, object, change };
-  const shownPath = showPath(input.secrets?.maskPath(text) ?? text);
+  const where = {
+    ...location,
+    isSetByGit,
+    isOwnedByLockstep,
+    unmanagedPath,
+    unmanaged,
+    object,
+    change,
+  };
+  const redactedPath = redactPath(input.secrets?.maskPath(text) ?? text);
   return {
-    path: shownPath,
-    where: readablePath(shownPath),
-    value: redactValue(location, input.secrets?.maskPasted(value, wanted) ?? value),
+    path: redactedPath,
+    where: readablePath(redactedPath),
+    value: redactValue(location, input.secrets?.maskPasted(value, desiredValue) ?? value),
     setByGit: isSetByGit,
-    ...(isOther ? { desired: redactValue(location, wanted) } : {}),
+    ...(differsFromGit ? { desired: redactValue(location, desiredValue) } : {}),
     owners: owners
       .toSorted((a, b) => compareOwners(a, b, rules))
       .map((entry) => describeOwner(entry, where, rules)),
@@ -152,7 +163,7 @@ function describeOwner(entry: ManagerEntry, where: OwnedField, rules: StackRules
 
 function describeEntry(entry: ManagerEntry): Omit<SubresourceBlame, "fields"> {
   const { manager, operation, subresource, apiVersion, time = "" } = entry;
-  return { manager: masked(manager), operation, subresource, apiVersion, at: time };
+  return { manager: maskName(manager), operation, subresource, apiVersion, at: time };
 }
 
 function describeSubresource(entry: ManagerEntry): SubresourceBlame {
@@ -160,13 +171,14 @@ function describeSubresource(entry: ManagerEntry): SubresourceBlame {
 }
 
 function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): number {
-  const own = Number(managerRoleOf(b, rules) === "own") - Number(managerRoleOf(a, rules) === "own");
-  if (own !== 0) return own;
+  const lockstepFirst =
+    Number(managerRoleOf(b, rules) === "own") - Number(managerRoleOf(a, rules) === "own");
+  if (lockstepFirst !== 0) return lockstepFirst;
   return (b.time ?? "") < (a.time ?? "") ? -1 : 1;
 }
 
 /** Masks credentials in a manager name or annotation, which are untrusted. */
-function masked(text: string): string {
+function maskName(text: string): string {
   return maskCredentials(text);
 }
 
@@ -176,9 +188,9 @@ interface OwnedField {
   readonly path: string;
   readonly isSetByGit: boolean;
   /** True if Lockstep owns the field too, so that the live value is the one from Git. */
-  readonly hasOwn: boolean;
+  readonly isOwnedByLockstep: boolean;
   /** The rule or controller that makes the path unmanaged. */
-  readonly release?: UnmanagedPath | undefined;
+  readonly unmanagedPath?: UnmanagedPath | undefined;
   readonly unmanaged: readonly UnmanagedPath[];
   readonly object: ManagedObject;
   readonly change: Mismatch;
@@ -193,24 +205,25 @@ function explainOwner(
   location: OwnedField,
   rules: StackRules,
 ): Pick<OwnerBlame, "standing" | "why"> {
-  const standing = managerRoleOf(entry, rules);
-  if (location.release !== undefined) return explainUnmanagedOwner(location.release, standing);
-  if (standing === "own") return { standing, why: explainOwn(location) };
+  const role = managerRoleOf(entry, rules);
+  if (location.unmanagedPath !== undefined)
+    return explainUnmanagedOwner(location.unmanagedPath, role);
+  if (role === "own") return { standing: role, why: explainOwn(location) };
   const allowed = explainAllowance(entry, location, rules);
-  const inside = findUnmanagedInside(location.unmanaged, location.path);
+  const nestedUnmanagedPath = findUnmanagedInside(location.unmanaged, location.path);
   if (
-    inside !== undefined &&
+    nestedUnmanagedPath !== undefined &&
     (allowed !== undefined || isJsonEqual(location.change.live, location.change.desired))
   ) {
-    return { standing: "released", why: `partly ${explainUnmanaged(inside)}` };
+    return { standing: "released", why: `partly ${explainUnmanaged(nestedUnmanagedPath)}` };
   }
   if (allowed !== undefined) return { standing: "allowed", why: `allowed: ${allowed}` };
   if (!location.isSetByGit && isUnenforced(location, rules)) {
     return { standing: "left", why: "ignored unless Git sets it" };
   }
-  if (standing === "legacy") {
+  if (role === "legacy") {
     return {
-      standing,
+      standing: role,
       why: "predates Lockstep: the next apply takes over the fields that Git sets",
     };
   }
@@ -223,11 +236,11 @@ function explainAllowance(
   rules: StackRules,
 ): string | undefined {
   const { id, path, object, change } = location;
-  if (location.isSetByGit && !location.hasOwn) {
-    return allowChange(entry, change, { id, object, rules })?.why;
+  if (location.isSetByGit && !location.isOwnedByLockstep) {
+    return findChangeAllowance(entry, change, { id, object, rules })?.why;
   }
   const rule = findAllowRule(entry, { id, path, git: object.git }, rules);
-  if (rule !== undefined) return nameAllowRule(rule);
+  if (rule !== undefined) return describeAllowRule(rule);
   return isUnenforced(location, rules)
     ? undefined
     : inferAllowance(entry, change.path, { object, rules });
@@ -238,12 +251,12 @@ function explainAllowance(
  * ownership before the next apply.
  */
 function explainUnmanagedOwner(
-  release: UnmanagedPath,
-  standing: ManagerRole,
+  unmanagedPath: UnmanagedPath,
+  role: ManagerRole,
 ): Pick<OwnerBlame, "standing" | "why"> {
-  const end =
-    standing === "own" && release.kind !== "copied" ? "; the next sync gives up ownership" : "";
-  return { standing: "released", why: `${explainUnmanaged(release)}${end}` };
+  const suffix =
+    role === "own" && unmanagedPath.kind !== "copied" ? "; the next sync gives up ownership" : "";
+  return { standing: "released", why: `${explainUnmanaged(unmanagedPath)}${suffix}` };
 }
 
 function explainOwn({ path, isSetByGit }: OwnedField): string {
@@ -255,9 +268,9 @@ function isUnenforced({ id, path }: OwnedField, rules: StackRules): boolean {
   return isNeverTouched(id, path, { revert: rules.revertPaths, labels: rules.skipLabels });
 }
 
-function explainForeign({ isSetByGit, hasOwn }: OwnedField): string {
+function explainForeign({ isSetByGit, isOwnedByLockstep }: OwnedField): string {
   if (!isSetByGit) return "foreign: Git does not set it";
-  return hasOwn ? "foreign, with the same value as Git" : "foreign: Git sets it";
+  return isOwnedByLockstep ? "foreign, with the same value as Git" : "foreign: Git sets it";
 }
 
 /**
@@ -272,19 +285,19 @@ function findUnownedUnmanagedPaths(
   owned: FieldSet,
 ): readonly UnownedBlame[] {
   const { id, live, secrets } = input;
-  const how = { unmanaged: git.unmanaged, shape: shapeOf([owned]), choose: () => undefined };
-  return replaceUnmanaged(git.desired, how)
-    .places.filter(({ path }) => !ownsPath(owned, path, owned))
-    .map(({ path, value: wanted, by }) => {
+  const options = { unmanaged: git.unmanaged, shape: shapeOf([owned]), choose: () => undefined };
+  return replaceUnmanaged(git.desired, options)
+    .unmanagedValues.filter(({ path }) => !ownsPath(owned, path, owned))
+    .map(({ path, value: desiredValue, unmanagedPath }) => {
       const text = formatPath(path);
       const location = { id, path: text, isSensitive: holdsSecrets(input) };
       const value = valueIn(live, path);
       return {
-        path: showPath(text),
-        where: readablePath(showPath(text)),
-        value: redactValue(location, secrets?.maskPasted(value, wanted) ?? value),
-        desired: redactValue(location, wanted),
-        why: explainUnmanaged(by),
+        path: redactPath(text),
+        where: readablePath(redactPath(text)),
+        value: redactValue(location, secrets?.maskPasted(value, desiredValue) ?? value),
+        desired: redactValue(location, desiredValue),
+        why: explainUnmanaged(unmanagedPath),
       };
     });
 }

@@ -20,10 +20,10 @@ export function toBlockerStatus(
   now: string,
 ): BlockerStatus {
   const to = objectKey(blocker.to);
-  const known = before?.blockers.find(
+  const previousEntry = before?.blockers.find(
     (each) => each.to === to && each.gate === blocker.gate && each.reason === blocker.reason,
   );
-  return { ...maskBlocker(blocker), to, since: known?.since ?? now };
+  return { ...maskBlocker(blocker), to, since: previousEntry?.since ?? now };
 }
 
 /** Redacts a condition, and keeps its `since` from the previous status. */
@@ -32,8 +32,8 @@ export function toConditionStatus(
   before: ObjectStatus | undefined,
   now: string,
 ): ConditionStatus {
-  const known = before?.conditions.find((each) => each.type === condition.type);
-  return { ...maskMessage(condition), since: known?.since ?? now };
+  const previousEntry = before?.conditions.find((each) => each.type === condition.type);
+  return { ...maskMessage(condition), since: previousEntry?.since ?? now };
 }
 
 /** Returns the unresolved drift, followed by a bounded history of resolved drift, newest first. */
@@ -42,8 +42,10 @@ export function withDriftHistory(
   current: readonly DriftStatus[],
 ): readonly DriftStatus[] {
   const present = new Set(current.map(driftIdentity));
-  const kept = previous.filter((each) => isResolved(each) && !present.has(driftIdentity(each)));
-  const reverted = [...current.filter(isResolved), ...kept].slice(0, DRIFTS_KEPT_MAX);
+  const olderResolved = previous.filter(
+    (each) => isResolved(each) && !present.has(driftIdentity(each)),
+  );
+  const reverted = [...current.filter(isResolved), ...olderResolved].slice(0, DRIFTS_KEPT_MAX);
   return [...current.filter((each) => !isResolved(each)), ...reverted];
 }
 
@@ -69,10 +71,10 @@ export function findStillContested(
   const contested = fights.filter((each) => each.contested);
   if (contested.length === 0) return [];
   const contestedFields = new Set(contested.map(fieldKey));
-  const found = new Set(current.map(fieldKey));
+  const currentFields = new Set(current.map(fieldKey));
   const foundIds = new Set(current.map(({ id }) => id));
   return previous
-    .filter((each) => each.action === "contested" && !found.has(fieldKey(each)))
+    .filter((each) => each.action === "contested" && !currentFields.has(fieldKey(each)))
     .filter(
       (each) =>
         contestedFields.has(fieldKey(each)) ||
@@ -86,9 +88,9 @@ export function findStillContested(
 /** Adds the time of the next revert to contested drift. */
 export function addRevertTime(drift: DriftStatus, fights: readonly FightStatus[]): DriftStatus {
   if (drift.action !== "contested") return drift;
-  const own = fights.find((each) => fieldKey(each) === fieldKey(drift));
-  const whole = fights.find((each) => each.id === drift.id && each.path === "");
-  const nextRevertAt = (own?.contested === true ? own : whole)?.nextRevertAt;
+  const fieldFight = fights.find((each) => fieldKey(each) === fieldKey(drift));
+  const objectFight = fights.find((each) => each.id === drift.id && each.path === "");
+  const nextRevertAt = (fieldFight?.contested === true ? fieldFight : objectFight)?.nextRevertAt;
   return nextRevertAt === undefined ? drift : { ...drift, nextRevertAt };
 }
 

@@ -24,7 +24,7 @@ export class ObjectStatuses {
    * The indexes of objects with a planned write. Their status also depends on the pass's results,
    * and on whether it is a preview.
    */
-  #writing: readonly number[] = [];
+  #indexesWithWrites: readonly number[] = [];
   #unsettledCount = 0;
 
   update(
@@ -33,21 +33,22 @@ export class ObjectStatuses {
     summarize: (plan: ObjectPlan, before: ObjectStatus | undefined) => ObjectStatus,
   ): ObjectSummary {
     const changed = new Map<number, ObjectStatus>();
-    const writing: number[] = [];
+    const indexesWithWrites: number[] = [];
     const previousById = once(() => indexStatuses(previous));
     for (const index of this.#findOutdated(plans, previous)) {
       const plan = plans[index];
       if (plan === undefined) continue;
       const id = objectKey(plan.ref.id);
       const before = previous[index]?.id === id ? previous[index] : previousById().get(id);
-      const made = summarize(plan, before);
-      const known = this.#objects[this.#positions.get(id) ?? -1];
-      const status = known !== undefined && dequal(known, made) ? known : made;
+      const computed = summarize(plan, before);
+      const cached = this.#objects[this.#positions.get(id) ?? -1];
+      const status = cached !== undefined && dequal(cached, computed) ? cached : computed;
       if (status !== this.#objects[index]) changed.set(index, status);
-      if ((plan.step ?? plan.acknowledge ?? plan.restartsPods) !== undefined) writing.push(index);
+      if ((plan.step ?? plan.acknowledge ?? plan.restartsPods) !== undefined)
+        indexesWithWrites.push(index);
     }
     this.#plans = plans;
-    this.#writing = writing;
+    this.#indexesWithWrites = indexesWithWrites;
     if (changed.size > 0 || plans.length !== this.#objects.length) {
       this.#replace(changed, plans.length);
     }
@@ -63,7 +64,7 @@ export class ObjectStatuses {
     previous: readonly ObjectStatus[],
   ): ReadonlySet<number> {
     return new Set([
-      ...this.#writing,
+      ...this.#indexesWithWrites,
       ...findReplaced(plans, this.#plans),
       ...findReplaced(previous, this.#objects),
     ]);

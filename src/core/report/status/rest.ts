@@ -16,18 +16,21 @@ export function isAtRest(status: StackStatus): boolean {
   if (status.orphans.some((each) => each.action === "prune" || each.endsByItself)) return false;
   // A busy server has only postponed the write.
   if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;
-  const refused = new Set(status.refusals.map((each) => each.id));
+  const rejectedIds = new Set(status.refusals.map((each) => each.id));
   const byId = once(() => indexStatuses(status.objects));
-  const open = status.drift.filter((each) => each.action === "open");
+  const openDrift = status.drift.filter((each) => each.action === "open");
   // While the first write of an object is refused, there is no applied state to revert to.
-  const isReverting = open.some(
-    ({ id }) => !refused.has(id) || byId().get(id)?.appliedRevision !== "",
+  const isReverting = openDrift.some(
+    ({ id }) => !rejectedIds.has(id) || byId().get(id)?.appliedRevision !== "",
   );
   if (isReverting) return false;
-  const moving = withoutReady(status.objects).filter(
-    (each) => !hasEnded(each) && !refused.has(each.id),
+  const unfinishedObjects = withoutReady(status.objects).filter(
+    (each) => !hasEnded(each) && !rejectedIds.has(each.id),
   );
-  return moving.every(({ blockers }) => blockers.length > 0) && areAllStuck(moving, status);
+  return (
+    unfinishedObjects.every(({ blockers }) => blockers.length > 0) &&
+    areAllStuck(unfinishedObjects, status)
+  );
 }
 
 /**
@@ -39,20 +42,21 @@ function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): b
   const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
   const undecided = new Map(held.map((each) => [each.id, each]));
   const targetStates: TargetStates = {
-    isResting: (id) => !undecided.has(id) && byId().has(id),
+    isAtRest: (id) => !undecided.has(id) && byId().has(id),
     isReady: (id) => byId().get(id)?.phase === "Ready",
   };
   for (let size = -1; size !== undecided.size; ) {
     size = undecided.size;
-    for (const [id, each] of undecided) if (isHeldBehind(each, targetStates)) undecided.delete(id);
+    for (const [id, each] of undecided)
+      if (isPermanentlyHeld(each, targetStates)) undecided.delete(id);
   }
   return undecided.size === 0;
 }
 
 function hasEnded(object: ObjectStatus): boolean {
   const isFinalPhase = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
-  const isEnd = isFinalPhase && !willRestart(object);
-  return isEnd || isOnlyObserved(object) || isDeadlocked(object);
+  const isFinished = isFinalPhase && !willRestart(object);
+  return isFinished || isOnlyObserved(object) || isDeadlocked(object);
 }
 
 function isDeadlocked({ conditions }: ObjectStatus): boolean {
@@ -73,12 +77,12 @@ function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
 }
 
 interface TargetStates {
-  isResting(id: string): boolean;
+  isAtRest(id: string): boolean;
   isReady(id: string): boolean;
 }
 
 /** Whether any of the object's gates is permanently closed. */
-function isHeldBehind(object: ObjectStatus, targetStates: TargetStates): boolean {
+function isPermanentlyHeld(object: ObjectStatus, targetStates: TargetStates): boolean {
   return object.blockers.some((blocker) => isStuck(object, blocker, targetStates));
 }
 
@@ -93,8 +97,9 @@ function isStuck(
   if (isAboutToBeServed) return false;
   if (blocker.denied) return true;
   if (blocker.reason === "Unreadable" && blocker.origin === STACK_ORIGIN) return true;
-  const isOwn = blocker.reason !== "NotServed" || blocker.to === object.id;
+  const isFinalCause = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (
-    (isOwn && reasonInfo(blocker.reason).endsBy === "user") || targetStates.isResting(blocker.to)
+    (isFinalCause && reasonInfo(blocker.reason).endsBy === "user") ||
+    targetStates.isAtRest(blocker.to)
   );
 }

@@ -2,7 +2,7 @@ import { maskCredentials } from "../../model/base/masking.ts";
 import { countText, shortCommit, truncate, visibleText } from "../../model/base/text.ts";
 import type { Notification } from "../documents/notification.ts";
 import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
-import { findChangedObjects, isOff } from "../documents/status-predicates.ts";
+import { findChangedObjects, isStackOff } from "../documents/status-predicates.ts";
 import { explainCause } from "../messages/blockers.ts";
 import { explainEdit, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
@@ -27,12 +27,12 @@ type Change = Pick<Notification, "event" | "summary" | "details">;
 /** Turns the passes of one stack into one notification per change of state. */
 export class StateChanges {
   #previous = emptyStatus("");
-  #rolledOut = "";
+  #rolledOutRevision = "";
   /**
    * Objects that were already reported as stalled. A crash-looping object leaves `Stalled`
    * repeatedly, so it stays here until it is ready or the commit changes.
    */
-  readonly #stalled = new Set<string>();
+  readonly #reportedStalls = new Set<string>();
 
   /** Continues from the status that an earlier run or another leader stored. */
   restore(stored: StackStatus): void {
@@ -61,22 +61,23 @@ export class StateChanges {
   }
 
   #findRollout({ previous, status }: Pass): readonly Change[] {
-    if (previous.inSync) this.#rolledOut = previous.revision;
-    if (!status.inSync || status.revision === this.#rolledOut || isOff(status)) return [];
+    if (previous.inSync) this.#rolledOutRevision = previous.revision;
+    if (!status.inSync || status.revision === this.#rolledOutRevision || isStackOff(status))
+      return [];
     const summary = `rolled out commit ${shortCommit(status.revision)}`;
     return [{ event: "rolled-out", summary, details: [] }];
   }
 
   #findStalls({ previous, status }: Pass): readonly Change[] {
-    if (status.inSync || status.revision !== previous.revision) this.#stalled.clear();
+    if (status.inSync || status.revision !== previous.revision) this.#reportedStalls.clear();
     if (status.inSync) return [];
     const { changed, replaced } = findChangedObjects(previous, status);
     for (const { id, phase } of replaced) {
-      if (phase === "Stalled") this.#stalled.add(id);
-      if (phase === "Ready") this.#stalled.delete(id);
+      if (phase === "Stalled") this.#reportedStalls.add(id);
+      if (phase === "Ready") this.#reportedStalls.delete(id);
     }
     const details = changed
-      .filter(({ id, phase }) => phase === "Stalled" && !this.#stalled.has(id))
+      .filter(({ id, phase }) => phase === "Stalled" && !this.#reportedStalls.has(id))
       .map(({ id, cause }) => (cause === undefined ? id : `${id}: ${explainCause(cause)}`));
     const summary = `${countText(details.length, "object")} stalled at commit ${shortCommit(status.revision)}`;
     return details.length === 0 ? [] : [{ event: "stalled", summary, details }];
@@ -84,8 +85,8 @@ export class StateChanges {
 }
 
 function findRejection({ previous, status }: Pass): readonly Change[] {
-  const isKnown = previous.problems.length > 0 && previous.tip === status.tip;
-  if (status.problems.length === 0 || isKnown) return [];
+  const isAlreadyReported = previous.problems.length > 0 && previous.tip === status.tip;
+  if (status.problems.length === 0 || isAlreadyReported) return [];
   const summary = `rejected commit ${shortCommit(status.tip)}`;
   return [
     { event: "commit-rejected", summary, details: status.problems.map(describeValidationError) },
@@ -107,9 +108,9 @@ function findDrift({ drift, status }: Pass): readonly Change[] {
 }
 
 function findFights({ previous, status }: Pass): readonly Change[] {
-  const known = contestedFields(previous);
+  const previouslyContested = contestedFields(previous);
   const details = status.fights
-    .filter(({ id, path, contested }) => contested && !known.has(`${id} ${path}`))
+    .filter(({ id, path, contested }) => contested && !previouslyContested.has(`${id} ${path}`))
     .map((fight) => `${fight.id}: ${explainFight(fight)}`);
   const summary = `another field manager keeps changing ${countText(details.length, "field")}`;
   return details.length === 0 ? [] : [{ event: "fight", summary, details }];

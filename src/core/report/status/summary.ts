@@ -38,9 +38,9 @@ import type {
   StackStatus,
   SuspensionStatus,
 } from "../documents/status-document.ts";
-import { isOpen } from "../documents/status-predicates.ts";
+import { isOpenDrift } from "../documents/status-predicates.ts";
 import { describeDrift } from "../entries/drift.ts";
-import { describeLeftOut } from "../entries/left-out.ts";
+import { describeSkippedFiles } from "../entries/left-out.ts";
 import {
   addRevertTime,
   findFirstSeenTimes,
@@ -104,107 +104,105 @@ export interface PassSummary extends Pick<ObjectSummary, "positions"> {
    * Contested drift of earlier passes that is absent now. The report lists it as present while the
    * fight continues.
    */
-  readonly standing: readonly DriftStatus[];
+  readonly stillContested: readonly DriftStatus[];
   /**
    * The entries of `drift` that may appear in a pull request. Their values are unredacted or
    * withheld.
    */
-  readonly found: readonly ProposalCandidate[];
+  readonly proposalCandidates: readonly ProposalCandidate[];
   /**
    * The objects that were checked. The proposal candidates include all of their reportable drift.
    */
-  readonly judged: Pick<ReadonlySet<string>, "has">;
+  readonly checkedKeys: Pick<ReadonlySet<string>, "has">;
 }
 
 /** Turns the passes of one stack into its status, with values redacted. The status of an unchanged object is reused. */
 export class StatusSummarizer {
   readonly #objects = new ObjectStatuses();
 
-  summarize(record: PassResult): PassSummary {
-    const objects = this.#objects.update(
-      record.plan.objects,
-      record.previous.objects,
-      (plan, before) => summarizeObject(plan, before, record),
+  summarize(pass: PassResult): PassSummary {
+    const objects = this.#objects.update(pass.plan.objects, pass.previous.objects, (plan, before) =>
+      summarizeObject(plan, before, pass),
     );
-    return summarizeStack(record, objects);
+    return summarizeStack(pass, objects);
   }
 }
 
 function summarizeStack(
-  record: PassResult,
+  pass: PassResult,
   { objects, positions, areSettled }: ObjectSummary,
 ): PassSummary {
-  const { declined = [] } = record;
-  const seen = findFirstSeenTimes(record.previous);
-  const drift = record.plan.active.flatMap((each) => driftsOf(each, record, seen));
-  const present = [...drift, ...findUncheckedDrift(record)];
-  const standing = findStillContested(record.previous.drift, present, record.fights);
-  const refused = record.plan.active.flatMap((each) => errorsOf(each, record));
-  const refusals = withPermissionErrors([...record.refusals, ...refused], record.plan.active).map(
+  const { declined = [] } = pass;
+  const firstSeenTimes = findFirstSeenTimes(pass.previous);
+  const drift = pass.plan.active.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
+  const unresolvedDrift = [...drift, ...findUncheckedDrift(pass)];
+  const stillContested = findStillContested(pass.previous.drift, unresolvedDrift, pass.fights);
+  const objectErrors = pass.plan.active.flatMap((each) => errorsOf(each, pass));
+  const errors = withPermissionErrors([...pass.refusals, ...objectErrors], pass.plan.active).map(
     maskMessage,
   );
   const status: StackStatus = {
-    name: record.previous.name,
-    revision: record.plan.revision,
-    tip: record.tip,
+    name: pass.previous.name,
+    revision: pass.plan.revision,
+    tip: pass.tip,
     inSync:
-      record.problems.length === 0 &&
-      refusals.length === 0 &&
+      pass.problems.length === 0 &&
+      errors.length === 0 &&
       areSettled &&
-      record.plan.active.every((each) => !each.isDriftUnknown && hasNothingToDo(each, record)) &&
-      !drift.some(isOpen) &&
-      record.plan.orphans.every(({ action }) => action === "keep"),
-    writes: record.writes,
+      pass.plan.active.every((each) => !each.isDriftUnknown && hasNothingToDo(each, pass)) &&
+      !drift.some(isOpenDrift) &&
+      pass.plan.orphans.every(({ action }) => action === "keep"),
+    writes: pass.writes,
     objects,
-    drift: withDriftHistory(record.previous.drift, [...present, ...standing]),
-    fights: record.fights.map((each) => maskFight(each, record)),
-    orphans: record.plan.orphans.map((each) => summarizeOrphan(each, record)),
-    cycles: record.cycles,
-    problems: record.problems,
-    lints: [...record.warnings, ...record.plan.warnings],
-    ...describeLeftOut(record.leftOut),
-    refusals,
-    ...summarizeRestarts(record),
-    ...(record.pullRequest === undefined ? {} : { pullRequest: record.pullRequest }),
+    drift: withDriftHistory(pass.previous.drift, [...unresolvedDrift, ...stillContested]),
+    fights: pass.fights.map((each) => maskFight(each, pass)),
+    orphans: pass.plan.orphans.map((each) => summarizeOrphan(each, pass)),
+    cycles: pass.cycles,
+    problems: pass.problems,
+    lints: [...pass.warnings, ...pass.plan.warnings],
+    ...describeSkippedFiles(pass.leftOut),
+    refusals: errors,
+    ...summarizeRestarts(pass),
+    ...(pass.pullRequest === undefined ? {} : { pullRequest: pass.pullRequest }),
     ...(declined.length === 0 ? {} : { declined }),
-    ...(record.suspension === undefined ? {} : { suspended: record.suspension }),
+    ...(pass.suspension === undefined ? {} : { suspended: pass.suspension }),
   };
-  const judged = record.plan.active.filter((each) => !isDeferred(each, record));
+  const checkedPlans = pass.plan.active.filter((each) => !isDeferred(each, pass));
   const unchecked = new Set<string>(
-    record.plan.active
-      .filter((each) => each.isDriftUnknown || isDeferred(each, record))
+    pass.plan.active
+      .filter((each) => each.isDriftUnknown || isDeferred(each, pass))
       .map(({ ref }) => objectKey(ref.id)),
   );
-  const described = judged.flatMap((each) => driftsOf(each, record, seen));
+  const describedDrift = checkedPlans.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
   return {
     status,
-    drift: described.map(withoutRevertTime),
-    standing,
-    found: judged.flatMap((each) => proposalCandidatesOf(each, record)),
+    drift: describedDrift.map(withoutRevertTime),
+    stillContested,
+    proposalCandidates: checkedPlans.flatMap((each) => proposalCandidatesOf(each, pass)),
     positions,
-    judged: { has: (id) => positions.has(id) && !unchecked.has(id) },
+    checkedKeys: { has: (id) => positions.has(id) && !unchecked.has(id) },
   };
 }
 
 function maskFight(fight: FightStatus, { secrets }: PassResult): FightStatus {
-  const { allow: _, ...rest } = fight;
+  const { allow: _, ...otherFields } = fight;
   const path = secrets?.maskPath(fight.path) ?? fight.path;
-  return path === fight.path ? fight : { ...rest, path };
+  return path === fight.path ? fight : { ...otherFields, path };
 }
 
-function isDeferred(plan: ObjectPlan, record: PassResult): boolean {
-  return plan.waitsForNextPass || isRetriedSoon(plan, record);
+function isDeferred(plan: ObjectPlan, pass: PassResult): boolean {
+  return plan.waitsForNextPass || isRetriedSoon(plan, pass);
 }
 
-function summarizeOrphan(orphan: OrphanPlan, record: PassResult): OrphanStatus {
+function summarizeOrphan(orphan: OrphanPlan, pass: PassResult): OrphanStatus {
   const { ref, action, reason, confirm, ownMode } = orphan;
   const id = objectKey(ref.id);
   const mode = ownMode === undefined || ownMode === "none" ? {} : { mode: ownMode };
   const hook = orphan.hook === true ? { hook: orphan.hook } : {};
-  const loss = orphan.dataLoss === undefined ? {} : { dataLoss: orphan.dataLoss };
-  const result = record.results.get(id);
+  const dataLossField = orphan.dataLoss === undefined ? {} : { dataLoss: orphan.dataLoss };
+  const result = pass.results.get(id);
   if (result?.kind !== "refused") {
-    const writes = describeWrites(orphan, record);
+    const writes = describeWrites(orphan, pass);
     const confirmation = confirm === undefined ? {} : { confirm };
     return {
       id,
@@ -215,8 +213,8 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassResult): OrphanStatus {
       ...confirmation,
       ...mode,
       ...hook,
-      ...loss,
-      ...markOf(orphan),
+      ...dataLossField,
+      ...unappliedMarkOf(orphan),
       ...(orphan.endsByItself === true && { endsByItself: true }),
     };
   }
@@ -226,11 +224,11 @@ function summarizeOrphan(orphan: OrphanPlan, record: PassResult): OrphanStatus {
     reason: maskMessage(result.error).message,
     ...mode,
     ...hook,
-    ...loss,
+    ...dataLossField,
   };
 }
 
-function markOf({
+function unappliedMarkOf({
   unappliedMark,
 }: Pick<ObjectPlan["nextHistory"], "unappliedMark">): Pick<ObjectStatus, "unappliedMark"> {
   return unappliedMark === undefined ? {} : { unappliedMark };
@@ -244,11 +242,14 @@ function describeWrites(
   plan: ObjectPlan | OrphanPlan,
   { results, suspension }: PassResult,
 ): Pick<ObjectStatus, "writes"> {
-  const isSent = suspension === undefined && !results.has(objectKey(plan.ref.id));
-  const answers: readonly PlannedWrite[] =
+  const isPending = suspension === undefined && !results.has(objectKey(plan.ref.id));
+  const acknowledgementWrites: readonly PlannedWrite[] =
     "acknowledge" in plan && plan.acknowledge !== undefined ? ["answer"] : [];
-  const writes = [...(plan.step === undefined ? [] : listWrites(plan.step)), ...answers];
-  return writes.length > 0 && isSent ? { writes } : {};
+  const writes = [
+    ...(plan.step === undefined ? [] : listWrites(plan.step)),
+    ...acknowledgementWrites,
+  ];
+  return writes.length > 0 && isPending ? { writes } : {};
 }
 
 /** Whether the change restarts pods. Only a preview runs the dry run that shows this. */
@@ -273,35 +274,35 @@ function describeHeldDiff({
 function summarizeObject(
   plan: ObjectPlan,
   before: ObjectStatus | undefined,
-  record: PassResult,
+  pass: PassResult,
 ): ObjectStatus {
   const id = objectKey(plan.ref.id);
   const status: ObjectStatus = {
     id,
     tier: plan.tier,
-    phase: phaseOf(plan, record),
+    phase: phaseOf(plan, pass),
     action: plan.action,
-    ...describeWrites(plan, record),
-    ...describeRestart(plan, record),
+    ...describeWrites(plan, pass),
+    ...describeRestart(plan, pass),
     ...describeHeldDiff(plan),
-    conditions: plan.conditions.map((each) => toConditionStatus(each, before, record.now)),
+    conditions: plan.conditions.map((each) => toConditionStatus(each, before, pass.now)),
     version: { declared: plan.version.declared ?? null, running: plan.version.running },
-    blockers: plan.blockers.map((each) => toBlockerStatus(each, before, record.now)),
+    blockers: plan.blockers.map((each) => toBlockerStatus(each, before, pass.now)),
     ...describeHandling(plan),
-    ...markOf(plan.nextHistory),
-    appliedRevision: appliedRevisionOf(plan, record),
+    ...unappliedMarkOf(plan.nextHistory),
+    appliedRevision: appliedRevisionOf(plan, pass),
     ...(plan.takesOver.length > 0 ? { takesOver: plan.takesOver } : {}),
     ...(plan.cause === undefined ? {} : { cause: maskMessage(plan.cause) }),
   };
   const hasMessages = plan.cause !== undefined || plan.conditions.length + plan.blockers.length > 0;
-  return hasMessages ? (record.secrets?.maskMessages(status) ?? status) : status;
+  return hasMessages ? (pass.secrets?.maskMessages(status) ?? status) : status;
 }
 
 /**
  * The applied revision after this pass. It is empty for an object that was deleted for a recreate.
  */
-function appliedRevisionOf(plan: ObjectPlan, record: PassResult): string {
-  const result = resultOf(plan, record)?.kind;
+function appliedRevisionOf(plan: ObjectPlan, pass: PassResult): string {
+  const result = resultOf(plan, pass)?.kind;
   if (result === "deleted") return "";
   return result === "written" && plan.step !== undefined
     ? plan.step.revision
@@ -312,20 +313,20 @@ function appliedRevisionOf(plan: ObjectPlan, record: PassResult): string {
  * The phase after this pass. A written change is rolling out. In a suspended stack it stays
  * pending, because it is not sent.
  */
-function phaseOf(plan: ObjectPlan, record: PassResult): ObjectStatus["phase"] {
+function phaseOf(plan: ObjectPlan, pass: PassResult): ObjectStatus["phase"] {
   const { step } = plan;
   if (step === undefined) return plan.phase;
-  if (keepsDesiredState(step)) return startsRollout(plan, record) ? "ApplyingChanges" : plan.phase;
-  if (record.suspension !== undefined) return "Pending";
-  return resultOf(plan, record)?.kind === "written" ? "ApplyingChanges" : plan.phase;
+  if (keepsDesiredState(step)) return startsRollout(plan, pass) ? "ApplyingChanges" : plan.phase;
+  if (pass.suspension !== undefined) return "Pending";
+  return resultOf(plan, pass)?.kind === "written" ? "ApplyingChanges" : plan.phase;
 }
 
 /**
  * Whether a revert changed the spec of a ready object that has a controller. Its health was
  * assessed before that write, and is now outdated.
  */
-function startsRollout(plan: ObjectPlan, record: PassResult): boolean {
-  const result = resultOf(plan, record);
+function startsRollout(plan: ObjectPlan, pass: PassResult): boolean {
+  const result = resultOf(plan, pass);
   const written = result?.kind === "written" ? result.object : undefined;
   if (written === undefined || plan.phase !== "Ready" || !hasStatus(written)) return false;
   return (
@@ -336,17 +337,19 @@ function startsRollout(plan: ObjectPlan, record: PassResult): boolean {
 
 function driftsOf(
   plan: ObjectPlan,
-  record: PassResult,
-  seen: ReadonlyMap<string, string>,
+  pass: PassResult,
+  firstSeenTimes: ReadonlyMap<string, string>,
 ): DriftStatus[] {
   return plan.drifts.map((planned) => {
-    const action = actionOf(planned, plan, record);
-    const shown = withoutPasted(planned, record);
-    const described = describeDrift(shown.drift, { ...shown, action });
-    const isRolled = action === "reverted" && planned.rollsPods === true;
-    const drift: DriftStatus = isRolled ? { ...described, rollsPods: true } : described;
-    const seenAt = seen.get(driftIdentity(drift)) ?? record.now;
-    return addRevertTime({ ...drift, seenAt }, record.fights);
+    const action = actionOf(planned, plan, pass);
+    const maskedDrift = maskPastedSecret(planned, pass);
+    const describedDrift = describeDrift(maskedDrift.drift, { ...maskedDrift, action });
+    const restartedPods = action === "reverted" && planned.rollsPods === true;
+    const drift: DriftStatus = restartedPods
+      ? { ...describedDrift, rollsPods: true }
+      : describedDrift;
+    const seenAt = firstSeenTimes.get(driftIdentity(drift)) ?? pass.now;
+    return addRevertTime({ ...drift, seenAt }, pass.fights);
   });
 }
 
@@ -354,24 +357,24 @@ function driftsOf(
  * Masks a secret that was pasted into the live value. This must happen before the value is
  * truncated.
  */
-function withoutPasted(planned: PlannedDrift, { secrets }: PassResult): PlannedDrift {
+function maskPastedSecret(planned: PlannedDrift, { secrets }: PassResult): PlannedDrift {
   const { drift } = planned;
   if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
   return { ...planned, drift: { ...drift, path: withoutSetItem(drift.path), live: WITHHELD } };
 }
 
-function proposalCandidatesOf(plan: ObjectPlan, record: PassResult): readonly ProposalCandidate[] {
+function proposalCandidatesOf(plan: ObjectPlan, pass: PassResult): readonly ProposalCandidate[] {
   return plan.drifts
     .filter(({ drift }) => isReportable(drift))
-    .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, record) }));
+    .map((planned) => withholdValues({ ...planned, action: actionOf(planned, plan, pass) }));
 }
 
 /**
  * Whether the step was skipped or conflicted, and the next pass retries it. False after
  * `CONFLICTS_MAX` conflicts.
  */
-function isRetriedSoon(plan: ObjectPlan, record: PassResult): boolean {
-  const result = resultOf(plan, record);
+function isRetriedSoon(plan: ObjectPlan, pass: PassResult): boolean {
+  const result = resultOf(plan, pass);
   if (result?.kind === "skipped") return true;
   return result?.kind === "conflict" && plan.nextHistory.conflictCount < CONFLICTS_MAX;
 }
@@ -383,11 +386,11 @@ function isRetriedSoon(plan: ObjectPlan, record: PassResult): boolean {
 function actionOf(
   planned: PlannedDrift,
   plan: ObjectPlan,
-  record: PassResult,
+  pass: PassResult,
 ): PlannedDrift["action"] {
-  if (planned.action === "contested") return actionOfContested(record);
-  if (planned.action !== "reverted" || record.results.size === 0) return planned.action;
-  const result = resultOf(plan, record);
+  if (planned.action === "contested") return actionOfContested(pass);
+  if (planned.action !== "reverted" || pass.results.size === 0) return planned.action;
+  const result = resultOf(plan, pass);
   if (result?.kind === "written" || result?.kind === "deleted") return "reverted";
   return result?.kind === "refused" ? "failed" : "open";
 }
@@ -406,15 +409,15 @@ function actionOfContested({ isPreview, suspension }: PassResult): PlannedDrift[
  * reported once however many objects it holds.
  */
 function withPermissionErrors(
-  refusals: readonly ErrorStatus[],
+  errors: readonly ErrorStatus[],
   plans: readonly ObjectPlan[],
 ): readonly ErrorStatus[] {
-  const all = [...refusals];
-  const reported = new Set(all.map(({ message }) => message));
+  const all = [...errors];
+  const reportedMessages = new Set(all.map(({ message }) => message));
   for (const { ref, blockers } of plans) {
     for (const { denied, have: message } of blockers) {
-      if (!denied || reported.has(message)) continue;
-      reported.add(message);
+      if (!denied || reportedMessages.has(message)) continue;
+      reportedMessages.add(message);
       all.push({ id: objectKey(ref.id), code: "forbidden", message });
     }
   }
@@ -424,26 +427,26 @@ function withPermissionErrors(
   );
 }
 
-function errorsOf(plan: ObjectPlan, record: PassResult): ErrorStatus[] {
-  const result = resultOf(plan, record);
+function errorsOf(plan: ObjectPlan, pass: PassResult): ErrorStatus[] {
+  const result = resultOf(plan, pass);
   const error = result?.kind === "refused" ? result.error : plan.error;
   if (error === undefined || result?.kind === "written") return [];
   return [{ id: objectKey(plan.ref.id), code: error.code, message: error.message }];
 }
 
-function resultOf(plan: ObjectPlan, record: PassResult): StepResult | undefined {
-  return record.results.size === 0 ? undefined : record.results.get(objectKey(plan.ref.id));
+function resultOf(plan: ObjectPlan, pass: PassResult): StepResult | undefined {
+  return pass.results.size === 0 ? undefined : pass.results.get(objectKey(plan.ref.id));
 }
 
 /**
  * Whether all planned writes of the object were sent. A write that a preview only plans still
  * counts as pending.
  */
-function hasNothingToDo(plan: ObjectPlan, record: PassResult): boolean {
+function hasNothingToDo(plan: ObjectPlan, pass: PassResult): boolean {
   const isAcknowledged =
     plan.acknowledge === undefined ||
-    record.acknowledgements?.get(objectKey(plan.ref.id))?.kind === "written";
-  return isAcknowledged && (plan.step === undefined || resultOf(plan, record)?.kind === "written");
+    pass.acknowledgements?.get(objectKey(plan.ref.id))?.kind === "written";
+  return isAcknowledged && (plan.step === undefined || resultOf(plan, pass)?.kind === "written");
 }
 
 /** Keeps the unresolved drift of objects that this pass could not check. */
@@ -469,14 +472,14 @@ function summarizeRestarts({
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];
     return step.restartsFor.map((source) => ({ source, consumer }));
   });
-  const fresh = [...groupBy(written, ({ source }) => source)].map(
+  const newRestarts = [...groupBy(written, ({ source }) => source)].map(
     ([source, group]): RestartStatus => ({
       source,
       consumers: group.map(({ consumer }) => consumer),
       at: now,
     }),
   );
-  const all = [...fresh, ...(previous.restarts ?? [])].slice(0, RESTARTS_MAX);
+  const all = [...newRestarts, ...(previous.restarts ?? [])].slice(0, RESTARTS_MAX);
   return all.length === 0 ? {} : { restarts: all };
 }
 
@@ -489,9 +492,9 @@ function describeHandling({
   skip,
   step,
 }: ObjectPlan): Pick<ObjectStatus, "mode" | "modeFrom" | "skip" | "releases"> {
-  const isUsual = mode.mode === "enforce" && mode.origin === "stack";
+  const isDefaultMode = mode.mode === "enforce" && mode.origin === "stack";
   return {
-    ...(isUsual ? {} : { mode: mode.mode, modeFrom: mode.origin }),
+    ...(isDefaultMode ? {} : { mode: mode.mode, modeFrom: mode.origin }),
     ...(skip === undefined
       ? {}
       : { skip: { label: skip.label, by: skip.by, at: skip.at, until: skip.until } }),

@@ -5,6 +5,6 @@ export function withSuspension(
   status: StackStatus,
   suspended: SuspensionStatus | undefined,
 ): StackStatus {
-  const { suspended: _, ...rest } = status;
-  return suspended === undefined ? rest : { ...rest, suspended };
+  const { suspended: _, ...otherFields } = status;
+  return suspended === undefined ? otherFields : { ...otherFields, suspended };
 }

@@ -14,15 +14,15 @@ import { belongsToStack, keysOf, type Snapshot } from "../../plan/model/snapshot
  * block one of its writes.
  */
 export function findAwaitedStacks(plan: Plan, { otherStacks }: Snapshot): ReadonlySet<string> {
-  const blocking = otherStacks.length === 0 ? [] : [...findBlocking(plan).keys()];
+  const blockerKeys = otherStacks.length === 0 ? [] : [...findBlockerTargets(plan).keys()];
   const blockingStacks = otherStacks.filter((otherStack) =>
-    blocking.some((key) => {
-      const reading = otherStack.rollouts?.get(key);
-      return reading !== undefined && belongsToStack(reading.object, otherStack);
+    blockerKeys.some((key) => {
+      const rolloutStatus = otherStack.rollouts?.get(key);
+      return rolloutStatus !== undefined && belongsToStack(rolloutStatus.object, otherStack);
     }),
   );
   return new Set([
-    ...plan.orphans.flatMap(({ behind }) => behind),
+    ...plan.orphans.flatMap(({ blockingStacks: behind }) => behind),
     ...blockingStacks.map(({ name }) => name),
   ]);
 }
@@ -32,7 +32,7 @@ export function findAwaitedStacks(plan: Plan, { otherStacks }: Snapshot): Readon
  * poll.
  */
 export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly ObjectRef[] {
-  return [...findBlocking(plan)]
+  return [...findBlockerTargets(plan)]
     .filter(
       ([key]) =>
         isUnmanaged(key, snapshot) &&
@@ -45,7 +45,7 @@ export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly 
  * The targets of all blockers. Sync waves produce many blockers with few targets, so ids are
  * deduplicated before their keys are computed.
  */
-function findBlocking({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
+function findBlockerTargets({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
   const ids = new Set<ObjectId>();
   for (const { blockers } of active) for (const { to } of blockers) ids.add(to);
   return new Map([...ids].map((id) => [objectKey(id), id]));

@@ -2,7 +2,7 @@ import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts
 import type { VersionOptions } from "../versions/running.ts";
 import {
   compareVersions,
-  explainBareMajor,
+  explainMajorOnly,
   highestOf,
   lowestOf,
   mayExceed,
@@ -12,7 +12,12 @@ import {
 import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
 import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
-import { knownVersions, maxVersionOf, type VersionBound, wantedVersion } from "./version-bounds.ts";
+import {
+  knownVersions,
+  maxVersionOf,
+  type VersionBound,
+  desiredVersionOf,
+} from "./version-bounds.ts";
 
 type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
 
@@ -25,50 +30,56 @@ type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;
  */
 export function checkDependent(
   write: LoweringWrite,
-  end: ResolvedEdge,
+  resolvedEdge: ResolvedEdge,
   paths: VersionPaths,
 ): GateResult {
-  const { edge, endpoint } = end;
-  const text = declaredVersion(write.body, paths);
-  const written = parseVersion(text);
-  const maxVersion = maxVersionOf(endpoint, options(paths));
-  if (maxVersion.kind === "lowest" || !mayLower(write, edge, written, paths)) return OPEN;
+  const { edge, endpoint } = resolvedEdge;
+  const versionString = declaredVersion(write.body, paths);
+  const newVersion = parseVersion(versionString);
+  const maxVersion = maxVersionOf(endpoint, dependentOptions(paths));
+  if (maxVersion.kind === "lowest" || !mayLower(write, edge, newVersion, paths)) return OPEN;
   if (endpoint.observation === "unreadable") {
-    return gateOfVerdict(edge, endpoint, assessPresence(endpoint), text);
+    return gateOfVerdict(edge, endpoint, assessPresence(endpoint), versionString);
   }
-  const known = highestOf(knownVersions(endpoint, options(paths)));
-  return written === undefined
-    ? unknownTargetGate(end, text, known)
-    : checkDowngrade({ write, end, paths, written }, maxVersion, known);
+  const knownVersion = highestOf(knownVersions(endpoint, dependentOptions(paths)));
+  return newVersion === undefined
+    ? unknownTargetGate(resolvedEdge, versionString, knownVersion)
+    : checkDowngrade({ write, resolvedEdge, paths, newVersion }, maxVersion, knownVersion);
 }
 
 interface Downgrade {
   readonly write: LoweringWrite;
-  readonly end: ResolvedEdge;
+  readonly resolvedEdge: ResolvedEdge;
   readonly paths: VersionPaths;
-  readonly written: Version;
+  readonly newVersion: Version;
 }
 
 function checkDowngrade(
   downgrade: Downgrade,
   maxVersion: VersionBound,
-  known: Version | undefined,
+  knownVersion: Version | undefined,
 ): GateResult {
-  const { end, paths, written } = downgrade;
-  const { edge, endpoint } = end;
-  const want = written.text;
+  const { resolvedEdge, paths, newVersion } = downgrade;
+  const { edge, endpoint } = resolvedEdge;
+  const want = newVersion.text;
   if (isNeverSatisfiable(downgrade)) {
-    const have = wantedVersion(endpoint, paths) ?? "";
+    const have = desiredVersionOf(endpoint, paths) ?? "";
     return closedGate(edge, endpoint, { reason: "VersionUnsatisfiable", want, have });
   }
-  if (known !== undefined && compareVersions(known, written, edge.compare) > 0) {
-    return closedGate(edge, endpoint, { reason: "VersionAhead", want, have: known.text });
+  if (knownVersion !== undefined && compareVersions(knownVersion, newVersion, edge.compare) > 0) {
+    return closedGate(edge, endpoint, { reason: "VersionAhead", want, have: knownVersion.text });
   }
-  const finding = checkMaxVersion(downgrade, maxVersion);
-  if (finding !== OPEN || known === undefined || !mayExceed(known, written, edge.compare)) {
-    return finding;
+  const result = checkMaxVersion(downgrade, maxVersion);
+  if (
+    result !== OPEN ||
+    knownVersion === undefined ||
+    !mayExceed(knownVersion, newVersion, edge.compare)
+  ) {
+    return result;
   }
-  return unknownVersionGate(edge, endpoint, want, { detail: explainBareMajor(known, written) });
+  return unknownVersionGate(edge, endpoint, want, {
+    detail: explainMajorOnly(knownVersion, newVersion),
+  });
 }
 
 /** Whether a write may set a version below one that the object runs, or removes its version. */
@@ -76,20 +87,20 @@ export function mayBeLower(
   { self, body, isRecreate }: LoweringWrite,
   paths: VersionPaths,
 ): boolean {
-  const highest = highestOf(knownVersions(self, options(paths)));
-  const written = parseVersion(declaredVersion(body, paths));
-  if (written === undefined) return highest !== undefined;
+  const highest = highestOf(knownVersions(self, dependentOptions(paths)));
+  const newVersion = parseVersion(declaredVersion(body, paths));
+  if (newVersion === undefined) return highest !== undefined;
   if (highest === undefined || isRecreate === true) return self.rollout !== undefined;
-  return mayExceed(highest, written, "full");
+  return mayExceed(highest, newVersion, "full");
 }
 
 /**
  * Whether a write may lower the object's lowest version, under any `compare` and `trust` setting.
  */
 export function lowersMinVersion(write: LoweringWrite, paths: VersionPaths): boolean {
-  const written = parseVersion(declaredVersion(write.body, paths));
+  const newVersion = parseVersion(declaredVersion(write.body, paths));
   return (["status", "pods"] as const).some((trust) =>
-    mayLower(write, { compare: "full", trust }, written, paths),
+    mayLower(write, { compare: "full", trust }, newVersion, paths),
   );
 }
 
@@ -97,7 +108,7 @@ export function lowersMinVersion(write: LoweringWrite, paths: VersionPaths): boo
  * The options for reading a dependent's versions. An edge's `trust` applies only to its target, so
  * this uses the default.
  */
-function options(paths: VersionPaths): VersionOptions {
+function dependentOptions(paths: VersionPaths): VersionOptions {
   return { paths, trust: "status" };
 }
 
@@ -108,14 +119,14 @@ function options(paths: VersionPaths): VersionOptions {
 function mayLower(
   write: LoweringWrite,
   edge: Pick<ResolvedEdge["edge"], "compare" | "trust">,
-  written: Version | undefined,
+  newVersion: Version | undefined,
   paths: VersionPaths,
 ): boolean {
   if (write.self.rollout === undefined && write.self.change !== "sent") return false;
-  const known = lowestOf(knownVersions(write.self, { paths, trust: edge.trust }));
-  if (written === undefined) return known !== undefined;
-  if (known === undefined || write.isRecreate === true) return true;
-  return mayExceed(known, written, edge.compare);
+  const knownVersion = lowestOf(knownVersions(write.self, { paths, trust: edge.trust }));
+  if (newVersion === undefined) return knownVersion !== undefined;
+  if (knownVersion === undefined || write.isRecreate === true) return true;
+  return mayExceed(knownVersion, newVersion, edge.compare);
 }
 
 /**
@@ -124,23 +135,27 @@ function mayLower(
  */
 function unknownTargetGate(
   { edge, endpoint }: ResolvedEdge,
-  text: string | undefined,
-  known: Version | undefined,
+  versionString: string | undefined,
+  knownVersion: Version | undefined,
 ): GateResult {
-  if (known === undefined) return OPEN;
-  const detail = `it runs ${known.text}, but ${newVersion(text)} is not a valid version to compare with`;
+  if (knownVersion === undefined) return OPEN;
+  const detail = `it runs ${knownVersion.text}, but ${describeInvalidVersion(versionString)} is not a valid version to compare with`;
   return unknownVersionGate(edge, endpoint, undefined, { detail });
 }
 
-function newVersion(text: string | undefined): string {
-  return text === undefined ? "this object's value in Git" : `${text}, this object's value in Git,`;
+function describeInvalidVersion(versionString: string | undefined): string {
+  return versionString === undefined
+    ? "this object's value in Git"
+    : `${versionString}, this object's value in Git,`;
 }
 
-function isNeverSatisfiable({ write, end, paths, written }: Downgrade): boolean {
-  const { edge, endpoint } = end;
+function isNeverSatisfiable({ write, resolvedEdge, paths, newVersion }: Downgrade): boolean {
+  const { edge, endpoint } = resolvedEdge;
   if (write.kind !== "change" || endpoint.desired === undefined) return false;
-  const wanted = parseVersion(declaredVersion(endpoint.desired, paths));
-  return wanted !== undefined && compareVersions(wanted, written, edge.compare) > 0;
+  const desiredVersion = parseVersion(declaredVersion(endpoint.desired, paths));
+  return (
+    desiredVersion !== undefined && compareVersions(desiredVersion, newVersion, edge.compare) > 0
+  );
 }
 
 /**
@@ -151,9 +166,12 @@ function declaresVersion({ endpoint }: ResolvedEdge, paths: VersionPaths): boole
   return live !== undefined && parseVersion(declaredVersion(live, paths)) !== undefined;
 }
 
-function checkMaxVersion({ end, paths, written }: Downgrade, maxVersion: VersionBound): GateResult {
-  const { edge, endpoint } = end;
-  const want = written.text;
+function checkMaxVersion(
+  { resolvedEdge, paths, newVersion }: Downgrade,
+  maxVersion: VersionBound,
+): GateResult {
+  const { edge, endpoint } = resolvedEdge;
+  const want = newVersion.text;
   switch (maxVersion.kind) {
     case "lowest":
     case "version":
@@ -165,7 +183,7 @@ function checkMaxVersion({ end, paths, written }: Downgrade, maxVersion: Version
         have: "not rolled out, so its highest version is not known",
       });
     case "unknown":
-      return declaresVersion(end, paths)
+      return declaresVersion(resolvedEdge, paths)
         ? closedGate(edge, endpoint, {
             reason: "VersionUnknown",
             want,

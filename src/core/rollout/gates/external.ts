@@ -17,8 +17,11 @@ export interface ExternalRequirement {
  * Checks the gate to a target outside the cluster, using only the version that it reported. Without
  * a version the gate is closed, and the state of its Secret may explain why.
  */
-export function checkExternal(end: ResolvedEdge, requirement: ExternalRequirement): GateResult {
-  const { edge, endpoint, external = { kind: "unpolled" } } = end;
+export function checkExternal(
+  resolvedEdge: ResolvedEdge,
+  requirement: ExternalRequirement,
+): GateResult {
+  const { edge, endpoint, external = { kind: "unpolled" } } = resolvedEdge;
   const want = requirement.want ?? "reachable";
   if (endpoint.change !== "none") {
     // The last poll used the Secret's previous content.

@@ -1,7 +1,7 @@
 import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import type { VersionPaths } from "../graph/declared-version.ts";
 import type { Edge, Gate } from "../graph/model/edge.ts";
-import { notObservedText } from "../observed-generation.ts";
+import { describeUnobservedGeneration } from "../observed-generation.ts";
 import { type Verdict, waiting } from "../verdict.ts";
 import { readVersions } from "../versions/running.ts";
 import {
@@ -24,7 +24,7 @@ import {
   unknownVersionGate,
 } from "./result.ts";
 import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
-import { maxVersionOf, sentVersion, wantedVersion } from "./version-bounds.ts";
+import { maxVersionOf, plannedVersionOf, desiredVersionOf } from "./version-bounds.ts";
 
 /**
  * Checks the gate of one edge before a change of its dependent. Informational edges are always
@@ -33,13 +33,13 @@ import { maxVersionOf, sentVersion, wantedVersion } from "./version-bounds.ts";
  * The caller must make sure that the target's rollout status is fresh before it acts on an open
  * gate.
  */
-export function evaluateGate(end: ResolvedEdge, paths: VersionPaths): GateResult {
-  const { edge, endpoint: target } = end;
+export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateResult {
+  const { edge, endpoint: target } = resolvedEdge;
   const { gate } = edge;
   if (edge.informational || gate.kind === "lockstep") return OPEN;
   if (target.error !== undefined) return rejectedGate(edge, target, target.error);
-  if (canSkipWaiting(end)) return OPEN;
-  if (edge.external !== "") return externalGate(end, gate);
+  if (canSkipWaiting(resolvedEdge)) return OPEN;
+  if (edge.external !== "") return externalGate(resolvedEdge, gate);
   switch (gate.kind) {
     case "exists":
       return gateOfVerdict(edge, target, assessExists(target), "exists");
@@ -48,7 +48,7 @@ export function evaluateGate(end: ResolvedEdge, paths: VersionPaths): GateResult
     case "rolled-out":
       return rolledOutGate(edge, target, paths);
     case "range":
-      return rangeGate(end, gate.range, paths);
+      return rangeGate(resolvedEdge, gate.range, paths);
   }
 }
 
@@ -58,13 +58,14 @@ export function evaluateGate(end: ResolvedEdge, paths: VersionPaths): GateResult
  * version.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
-  if (endpoint.isDone === true || edge.gate.kind === "range") return endpoint.isDone === true;
+  if (endpoint.isFinishedJob === true || edge.gate.kind === "range")
+    return endpoint.isFinishedJob === true;
   return endpoint.isDowngradeHeld === true && assessPresence(endpoint).kind === "ok";
 }
 
-function externalGate(end: ResolvedEdge, gate: Gate): GateResult {
+function externalGate(resolvedEdge: ResolvedEdge, gate: Gate): GateResult {
   const range = gate.kind === "range" ? gate.range : undefined;
-  return checkExternal(end, {
+  return checkExternal(resolvedEdge, {
     want: range,
     reason: "VersionOutOfRange",
     failsRequirement: (version) => range !== undefined && !isInRange(version, range),
@@ -73,7 +74,7 @@ function externalGate(end: ResolvedEdge, gate: Gate): GateResult {
 
 /** Checks the gate `rolled-out`. For a target without a declared version it equals `ready`. */
 export function rolledOutGate(edge: Edge, target: EdgeEndpoint, paths: VersionPaths): GateResult {
-  const want = wantedVersion(target, paths) ?? "ready";
+  const want = desiredVersionOf(target, paths) ?? "ready";
   const verdict = assessRolledOut(target, { paths, trust: edge.trust });
   if (verdict.kind === "waiting" && verdict.reason === "VersionUnknown") {
     return unknownVersionGate(edge, target, want, {
@@ -107,9 +108,12 @@ function rangeGate(
     return gateOfVerdict(edge, target, verdict, want);
   }
   const versions = readVersions(target.rollout, { paths, trust: edge.trust }, target.memos);
-  const sentText = sentVersion(target, paths);
-  const texts = sentText === undefined ? versions.all : [...versions.all, sentText];
-  const outOfRange = texts.filter((text) => isTextOutOfRange(text, range));
+  const plannedVersion = plannedVersionOf(target, paths);
+  const versionStrings =
+    plannedVersion === undefined ? versions.all : [...versions.all, plannedVersion];
+  const outOfRange = versionStrings.filter((versionString) =>
+    isVersionOutOfRange(versionString, range),
+  );
   if (outOfRange.length > 0) {
     return closedGate(edge, target, {
       reason: "VersionOutOfRange",
@@ -118,7 +122,7 @@ function rangeGate(
     });
   }
   if (versions.isOutdated) {
-    const have = notObservedText(target.rollout.object);
+    const have = describeUnobservedGeneration(target.rollout.object);
     return closedGate(edge, target, { reason: "NotObserved", want, have });
   }
   // A status reports only the lowest version, so higher ones are unknown until the rollout ends.
@@ -130,28 +134,31 @@ function rangeGate(
     return closedGate(edge, target, { reason: "RollingOut", want, have });
   }
   const unknown =
-    findUnusableVersion(texts) ??
+    findUnusableVersion(versionStrings) ??
     findUnreportedVersion(versions) ??
-    findPartlyInRange(texts, range);
+    findPartlyInRange(versionStrings, range);
   return unknown === undefined ? OPEN : unknownVersionGate(edge, target, want, unknown);
 }
 
-function isTextOutOfRange(text: string, range: string): boolean {
-  const version = parseVersion(text);
+function isVersionOutOfRange(versionString: string, range: string): boolean {
+  const version = parseVersion(versionString);
   return version !== undefined && isOutOfRange(version, range);
 }
 
-function findPartlyInRange(texts: readonly string[], range: string): UnknownVersion | undefined {
-  const bare = parseVersions(texts).find((each) => !isInRange(each, range));
+function findPartlyInRange(
+  versionStrings: readonly string[],
+  range: string,
+): UnknownVersion | undefined {
+  const majorOnly = parseVersions(versionStrings).find((each) => !isInRange(each, range));
   return (
-    bare && {
-      detail: `only some versions of ${bare.text} are in the range; use a more specific version`,
+    majorOnly && {
+      detail: `only some versions of ${majorOnly.text} are in the range; use a more specific version`,
     }
   );
 }
 
-function findUnusableVersion(texts: readonly string[]): UnknownVersion | undefined {
-  const invalid = texts.find((text) => parseVersion(text) === undefined);
+function findUnusableVersion(versionStrings: readonly string[]): UnknownVersion | undefined {
+  const invalid = versionStrings.find((versionString) => parseVersion(versionString) === undefined);
   if (invalid !== undefined) return { detail: `${invalid} is not a valid version` };
-  return texts.length === 0 ? { detail: "it declares no version" } : undefined;
+  return versionStrings.length === 0 ? { detail: "it declares no version" } : undefined;
 }

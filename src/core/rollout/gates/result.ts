@@ -1,6 +1,6 @@
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { EdgeEndpoint } from "../edge-endpoint.ts";
-import { type Edge, gateText } from "../graph/model/edge.ts";
+import { type Edge, formatGate } from "../graph/model/edge.ts";
 import { reasonInfo } from "../reasons.ts";
 import {
   type Blocker,
@@ -53,7 +53,7 @@ export function closedGate(edge: Edge, endpoint: EdgeEndpoint, gate: ClosedGate)
   const { stall } = endpoint;
   const common = {
     to: endpoint.id,
-    gate: gateText(edge.gate),
+    gate: formatGate(edge.gate),
     origin: edge.origin,
     ...requirementOf(gate.want),
   };
@@ -108,7 +108,7 @@ export function unknownVersionGate(
   if (edge.unknownVersion === "hold") {
     return closedGate(edge, endpoint, { reason: "VersionUnknown", want, have: detail, facts });
   }
-  const override = { to: endpoint.id, gate: gateText(edge.gate), origin: edge.origin };
+  const override = { to: endpoint.id, gate: formatGate(edge.gate), origin: edge.origin };
   return { blockers: [], overrides: [{ ...override, detail }] };
 }
 

@@ -45,7 +45,7 @@ function assessTermination({ isBeingRecreated, rollout }: EdgeEndpoint): Verdict
 }
 
 function assessAbsence(endpoint: EdgeEndpoint): Verdict {
-  if (endpoint.change === "sent" || endpoint.isDone === true) return OK;
+  if (endpoint.change === "sent" || endpoint.isFinishedJob === true) return OK;
   return endpoint.desired === undefined
     ? waiting("TargetNotFound", "it is neither in the cluster nor in Git")
     : waiting("TargetNotApplied", "it is in Git and not in the cluster yet");
@@ -59,7 +59,7 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
   if (endpoint.hookVerdict !== undefined) return endpoint.hookVerdict;
   const presence = assessPresence(endpoint);
   if (presence.kind !== "ok") return presence;
-  if (endpoint.isDone === true) return OK;
+  if (endpoint.isFinishedJob === true) return OK;
   if (endpoint.change === "pending") {
     return waiting("TargetNotApplied", "its own change is not applied yet");
   }
@@ -74,7 +74,7 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
   // nothing about the new one.
   const dependsOnPods =
     health.kind === "ok" || (health.kind === "failed" && health.cause !== undefined);
-  return withRecreation(endpoint, dependsOnPods ? (endpoint.lag ?? health) : health);
+  return withRecreationNote(endpoint, dependsOnPods ? (endpoint.operatorLag ?? health) : health);
 }
 
 /**
@@ -85,26 +85,26 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
 export function assessRolledOut(endpoint: EdgeEndpoint, options: VersionOptions): Verdict {
   const ready = assessReady(endpoint);
   if (ready.kind !== "ok" || endpoint.rollout === undefined) return ready;
-  return withRecreation(endpoint, assessVersions(endpoint.rollout, options, endpoint.memos));
+  return withRecreationNote(endpoint, assessVersions(endpoint.rollout, options, endpoint.memos));
 }
 
 function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: Memos): Verdict {
   const versions = readVersions(rollout, options, memos);
   const { declared } = versions;
   if (declared === undefined) return OK;
-  const others = versions.running.filter((text) => !isSameVersion(text, declared));
-  if (others.length > 0 && versions.statusBehindPods && !versions.hasVisiblePods) {
+  const otherVersions = versions.running.filter((text) => !isSameVersion(text, declared));
+  if (otherVersions.length > 0 && versions.statusBehindPods && !versions.hasVisiblePods) {
     return waiting(
       "StatusBehindPods",
-      `status reports ${others.join(", ")}, but its pods run a newer version`,
+      `status reports ${otherVersions.join(", ")}, but its pods run a newer version`,
     );
   }
-  const wanted = parseVersion(declared);
-  if (wanted === undefined && others.length > 0) {
-    return waiting("RollingOut", `it runs ${others.join(", ")}`);
+  const desiredVersion = parseVersion(declared);
+  if (desiredVersion === undefined && otherVersions.length > 0) {
+    return waiting("RollingOut", `it runs ${otherVersions.join(", ")}`);
   }
   return firstNotOk([
-    wanted === undefined ? OK : assessVersionGap(others, wanted),
+    desiredVersion === undefined ? OK : assessVersionGap(otherVersions, desiredVersion),
     versions.hasVisiblePods || reportsVersion(rollout, options)
       ? assessMissingVersions(versions)
       : OK,
@@ -115,19 +115,19 @@ function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: 
  * The verdict for running versions that differ from the declared one. Known differences are
  * reported before unknown versions, because only the latter can be overridden.
  */
-function assessVersionGap(others: readonly string[], wanted: Version): Verdict {
-  const byVersion = parseVersions(others).toSorted((a, b) => compareVersions(a, b, "full"));
+function assessVersionGap(otherVersions: readonly string[], desiredVersion: Version): Verdict {
+  const byVersion = parseVersions(otherVersions).toSorted((a, b) => compareVersions(a, b, "full"));
   const [lowest, highest] = [byVersion[0], byVersion.at(-1)];
-  if (lowest !== undefined && compareVersions(lowest, wanted, "full") < 0) {
+  if (lowest !== undefined && compareVersions(lowest, desiredVersion, "full") < 0) {
     return waiting("VersionBehind", lowest.text);
   }
-  if (highest !== undefined && compareVersions(highest, wanted, "full") > 0) {
+  if (highest !== undefined && compareVersions(highest, desiredVersion, "full") > 0) {
     return waiting("VersionAhead", highest.text);
   }
   if (highest !== undefined) return waiting("RollingOut", `it runs ${highest.text}`);
-  return others[0] === undefined
+  return otherVersions[0] === undefined
     ? OK
-    : waiting("VersionUnknown", `${others[0]} is not a valid version`);
+    : waiting("VersionUnknown", `${otherVersions[0]} is not a valid version`);
 }
 
 /**
@@ -148,7 +148,7 @@ function assessMissingVersions(versions: VersionStatus): Verdict {
     : waiting("VersionUnknown", unreported.detail, unreported.facts);
 }
 
-function withRecreation(endpoint: EdgeEndpoint, verdict: Verdict): Verdict {
+function withRecreationNote(endpoint: EdgeEndpoint, verdict: Verdict): Verdict {
   if (!endpoint.isRecreated || verdict.kind === "ok") return verdict;
   const message = `${verdict.message} (recreated since it was applied)`;
   if (verdict.kind === "failed") return failed(message, verdict.cause);

@@ -15,13 +15,17 @@ import { checkTarget } from "./target-skew.ts";
  * - Downgrade rule: a target's version is lowered only once no live dependent runs a higher one.
  */
 export function checkSkew(write: SkewWrite, paths: VersionPaths): GateResult {
-  const findings = [
-    ...write.targets.filter(isSkewEdge).map((end) => checkTarget(write, end, paths)),
-    ...write.dependents.filter(isSkewEdge).map((end) => checkDependent(write, end, paths)),
+  const results = [
+    ...write.targets
+      .filter(isSkewEdge)
+      .map((resolvedEdge) => checkTarget(write, resolvedEdge, paths)),
+    ...write.dependents
+      .filter(isSkewEdge)
+      .map((resolvedEdge) => checkDependent(write, resolvedEdge, paths)),
   ];
   return {
-    blockers: findings.flatMap((each) => each.blockers),
-    overrides: findings.flatMap((each) => each.overrides),
+    blockers: results.flatMap((each) => each.blockers),
+    overrides: results.flatMap((each) => each.overrides),
   };
 }
 

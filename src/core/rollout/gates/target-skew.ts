@@ -1,10 +1,10 @@
 import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
 import type { Edge } from "../graph/model/edge.ts";
-import { notObservedText } from "../observed-generation.ts";
+import { describeUnobservedGeneration } from "../observed-generation.ts";
 import { readVersions } from "../versions/running.ts";
 import {
   compareVersions,
-  explainBareMajor,
+  explainMajorOnly,
   lowestOf,
   mayExceed,
   parseVersion,
@@ -28,14 +28,14 @@ import {
   highestCertainVersion,
   knownVersions,
   minVersionOf,
-  wantedVersion,
+  desiredVersionOf,
 } from "./version-bounds.ts";
 
 interface TargetCheck {
   readonly write: SkewWrite;
-  readonly end: ResolvedEdge;
+  readonly resolvedEdge: ResolvedEdge;
   readonly paths: VersionPaths;
-  readonly written: Version;
+  readonly newVersion: Version;
   readonly direction: Direction;
 }
 
@@ -45,18 +45,22 @@ interface TargetCheck {
  * @param write The write of the dependent.
  * @param resolvedEdge An edge that starts at the dependent, with its target.
  */
-export function checkTarget(write: SkewWrite, end: ResolvedEdge, paths: VersionPaths): GateResult {
-  const { edge, endpoint } = end;
+export function checkTarget(
+  write: SkewWrite,
+  resolvedEdge: ResolvedEdge,
+  paths: VersionPaths,
+): GateResult {
+  const { edge, endpoint } = resolvedEdge;
   const isChange = write.kind === "change";
-  const written = parseVersion(declaredVersion(write.body, paths));
-  const direction = findDirection(write, written, edge.compare, paths);
-  const error = isChange ? findBlockingError(end, direction, paths) : undefined;
+  const newVersion = parseVersion(declaredVersion(write.body, paths));
+  const direction = findDirection(write, newVersion, edge.compare, paths);
+  const error = isChange ? findBlockingError(resolvedEdge, direction, paths) : undefined;
   if (error !== undefined) return rejectedGate(edge, endpoint, error);
-  if (endpoint.isDone === true) return OPEN;
+  if (endpoint.isFinishedJob === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
-  if (edge.external !== "") return checkExternalTarget(end, written, direction);
-  if (written === undefined) return rolledOutGate(edge, endpoint, paths);
-  const check = { write, end, paths, written, direction };
+  if (edge.external !== "") return checkExternalTarget(resolvedEdge, newVersion, direction);
+  if (newVersion === undefined) return rolledOutGate(edge, endpoint, paths);
+  const check = { write, resolvedEdge, paths, newVersion, direction };
   return isChange ? checkChange(check) : checkUpgrade(check);
 }
 
@@ -72,10 +76,10 @@ function findBlockingError(
 ): string | undefined {
   const { error } = endpoint;
   if (direction !== "lowers" || endpoint.isRejectedInGit === true) return error;
-  const wanted = parseVersion(wantedVersion(endpoint, paths));
+  const desiredVersion = parseVersion(desiredVersionOf(endpoint, paths));
   const lowest = lowestOf(knownVersions(endpoint, { paths, trust: edge.trust }));
-  if (wanted === undefined || lowest === undefined) return error;
-  return compareVersions(wanted, lowest, edge.compare) < 0 ? error : undefined;
+  if (desiredVersion === undefined || lowest === undefined) return error;
+  return compareVersions(desiredVersion, lowest, edge.compare) < 0 ? error : undefined;
 }
 
 /**
@@ -83,54 +87,61 @@ function findBlockingError(
  * does not apply.
  */
 function checkExternalTarget(
-  end: ResolvedEdge,
-  written: Version | undefined,
+  resolvedEdge: ResolvedEdge,
+  newVersion: Version | undefined,
   direction: Direction,
 ): GateResult {
   if (direction === "lowers") return OPEN;
-  return checkExternal(end, {
-    want: written?.text,
+  return checkExternal(resolvedEdge, {
+    want: newVersion?.text,
     reason: "VersionBehind",
     failsRequirement: (version) =>
-      written !== undefined &&
+      newVersion !== undefined &&
       direction === "raises" &&
-      mayExceed(written, version, end.edge.compare),
+      mayExceed(newVersion, version, resolvedEdge.edge.compare),
   });
 }
 
 function checkChange(check: TargetCheck): GateResult {
-  const { write, end, paths, written, direction } = check;
-  const { edge, endpoint } = end;
-  const wanted = parseVersion(wantedVersion(endpoint, paths));
+  const { write, resolvedEdge, paths, newVersion, direction } = check;
+  const { edge, endpoint } = resolvedEdge;
+  const desiredVersion = parseVersion(desiredVersionOf(endpoint, paths));
   const isManaged = endpoint.desired !== undefined;
-  if (isManaged && wanted !== undefined && compareVersions(written, wanted, edge.compare) > 0) {
+  if (
+    isManaged &&
+    desiredVersion !== undefined &&
+    compareVersions(newVersion, desiredVersion, edge.compare) > 0
+  ) {
     return closedGate(edge, endpoint, {
       reason: "VersionUnsatisfiable",
-      want: written.text,
-      have: wanted.text,
+      want: newVersion.text,
+      have: desiredVersion.text,
     });
   }
   if (direction === "lowers") return OPEN;
   const upgrade = checkUpgrade(check);
-  if (upgrade.blockers.length > 0 || isHeldByDependents(write, end, paths)) return upgrade;
+  if (upgrade.blockers.length > 0 || isHeldByDependents(write, resolvedEdge, paths)) return upgrade;
   return mergeOverrides(upgrade, checkRollout(check));
 }
 
 /** The upgrade rule, for a write that raises the dependent's highest version. */
 function checkUpgrade(check: TargetCheck): GateResult {
-  const { end, paths, written, direction } = check;
-  const { edge, endpoint } = end;
-  const want = written.text;
+  const { resolvedEdge, paths, newVersion, direction } = check;
+  const { edge, endpoint } = resolvedEdge;
+  const want = newVersion.text;
   if (direction !== "raises") return OPEN;
   const presence = assessPresence(endpoint);
   if (presence.kind !== "ok") return gateOfVerdict(edge, endpoint, presence, want);
   const minVersion = minVersionOf(endpoint, { paths, trust: edge.trust });
   switch (minVersion.kind) {
     case "version":
-      if (!mayExceed(written, minVersion.version, edge.compare)) return observedGate(check);
-      return compareVersions(written, minVersion.version, edge.compare) > 0
-        ? behindGate(check, minVersion.version)
-        : unknownMinVersionGate(check, { detail: explainBareMajor(written, minVersion.version) });
+      if (!mayExceed(newVersion, minVersion.version, edge.compare))
+        return checkStatusIsCurrent(check);
+      return compareVersions(newVersion, minVersion.version, edge.compare) > 0
+        ? versionBehindGate(check, minVersion.version)
+        : unknownMinVersionGate(check, {
+            detail: explainMajorOnly(newVersion, minVersion.version),
+          });
     case "lowest":
     case "highest":
       return closedGate(edge, endpoint, { reason: "RollingOut", want, have: "applied just now" });
@@ -143,15 +154,15 @@ function checkUpgrade(check: TargetCheck): GateResult {
  * Closes the gate if the target's version comes from the status of an older generation, because it
  * may have been downgraded since.
  */
-function observedGate({ end, written, paths }: TargetCheck): GateResult {
-  const { edge, endpoint } = end;
+function checkStatusIsCurrent({ resolvedEdge, newVersion, paths }: TargetCheck): GateResult {
+  const { edge, endpoint } = resolvedEdge;
   const { rollout, memos } = endpoint;
   const options = { paths, trust: edge.trust };
   if (rollout === undefined || !readVersions(rollout, options, memos).isOutdated) return OPEN;
   return closedGate(edge, endpoint, {
     reason: "NotObserved",
-    want: written.text,
-    have: notObservedText(rollout.object),
+    want: newVersion.text,
+    have: describeUnobservedGeneration(rollout.object),
   });
 }
 
@@ -160,21 +171,24 @@ function observedGate({ end, written, paths }: TargetCheck): GateResult {
  * first, because only unknown versions can be overridden.
  */
 function unknownMinVersionGate(
-  { end, written, paths }: TargetCheck,
+  { resolvedEdge, newVersion, paths }: TargetCheck,
   unknown: UnknownVersion,
 ): GateResult {
-  const { edge, endpoint } = end;
-  const want = written.text;
-  const known = knownVersions(endpoint, { paths, trust: edge.trust });
-  const low = known.find((each) => compareVersions(each, written, edge.compare) < 0);
-  return low === undefined
+  const { edge, endpoint } = resolvedEdge;
+  const want = newVersion.text;
+  const versions = knownVersions(endpoint, { paths, trust: edge.trust });
+  const tooLow = versions.find((each) => compareVersions(each, newVersion, edge.compare) < 0);
+  return tooLow === undefined
     ? unknownVersionGate(edge, endpoint, want, unknown)
-    : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: low.text });
+    : closedGate(edge, endpoint, { reason: "VersionBehind", want, have: tooLow.text });
 }
 
-function behindGate({ end, written, paths }: TargetCheck, minVersion: Version): GateResult {
-  const { edge, endpoint } = end;
-  const want = written.text;
+function versionBehindGate(
+  { resolvedEdge, newVersion, paths }: TargetCheck,
+  minVersion: Version,
+): GateResult {
+  const { edge, endpoint } = resolvedEdge;
+  const want = newVersion.text;
   const versions =
     endpoint.rollout &&
     readVersions(endpoint.rollout, { paths, trust: edge.trust }, endpoint.memos);
@@ -192,13 +206,16 @@ function behindGate({ end, written, paths }: TargetCheck, minVersion: Version): 
 }
 
 /** The rollout rule: the target's own change must be rolled out. */
-function checkRollout({ end, paths }: TargetCheck): GateResult {
-  const { edge, endpoint } = end;
+function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
+  const { edge, endpoint } = resolvedEdge;
   const rollout = rolledOutGate(edge, endpoint, paths);
   if (rollout.blockers.length > 0) return rollout;
-  const text = wantedVersion(endpoint, paths);
-  if (parseVersion(text) !== undefined) return rollout;
-  const detail = text === undefined ? "it declares no version" : `${text} is not a valid version`;
+  const versionString = desiredVersionOf(endpoint, paths);
+  if (parseVersion(versionString) !== undefined) return rollout;
+  const detail =
+    versionString === undefined
+      ? "it declares no version"
+      : `${versionString} is not a valid version`;
   return unknownVersionGate(edge, endpoint, undefined, { detail });
 }
 
@@ -233,14 +250,14 @@ type Direction = "raises" | "keeps" | "lowers";
  */
 function findDirection(
   write: SkewWrite,
-  written: Version | undefined,
+  newVersion: Version | undefined,
   compare: Edge["compare"],
   paths: VersionPaths,
 ): Direction {
-  if (written === undefined) return "keeps";
+  if (newVersion === undefined) return "keeps";
   if (write.isRecreate === true) return "raises";
   const highest = highestCertainVersion(write.self, { paths, trust: "status" });
   if (highest === undefined) return "raises";
-  if (mayExceed(written, highest, compare)) return "raises";
-  return compareVersions(written, highest, "full") < 0 ? "lowers" : "keeps";
+  if (mayExceed(newVersion, highest, compare)) return "raises";
+  return compareVersions(newVersion, highest, "full") < 0 ? "lowers" : "keeps";
 }

@@ -29,7 +29,7 @@ export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
   }
   if (endpoint.rollout === undefined) return { kind: "lowest" };
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
-  return findUnknownBound(versions) ?? boundOf(textsOf(endpoint, options), lowestOf);
+  return findUnknownBound(versions) ?? boundOf(versionStringsOf(endpoint, options), lowestOf);
 }
 
 /** The highest version of a dependent. */
@@ -39,22 +39,23 @@ export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
   }
   if (endpoint.rollout === undefined) {
     return endpoint.change === "sent"
-      ? boundOf(textsOf(endpoint, options), highestOf)
+      ? boundOf(versionStringsOf(endpoint, options), highestOf)
       : { kind: "lowest" };
   }
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
   const isComplete = versions.hasVisiblePods || versions.isScaledDown;
   if (versions.declared !== undefined && !isComplete) {
-    if (endpoint.change === "sent" || !isSettled(endpoint, versions)) return { kind: "highest" };
+    if (endpoint.change === "sent" || !isRolloutComplete(endpoint, versions))
+      return { kind: "highest" };
   }
-  return findUnknownBound(versions) ?? boundOf(textsOf(endpoint, options), highestOf);
+  return findUnknownBound(versions) ?? boundOf(versionStringsOf(endpoint, options), highestOf);
 }
 
 /**
  * The valid versions among those that an object is known to run or declare. It may also run others.
  */
 export function knownVersions(endpoint: EdgeEndpoint, options: VersionOptions): readonly Version[] {
-  return parseVersions(textsOf(endpoint, options));
+  return parseVersions(versionStringsOf(endpoint, options));
 }
 
 /**
@@ -67,27 +68,27 @@ export function highestCertainVersion(
 ): Version | undefined {
   const versions = endpoint.rollout && readVersions(endpoint.rollout, options, endpoint.memos);
   const isStatusOnly = versions?.declared !== undefined && !versions.hasVisiblePods;
-  const texts = isStatusOnly
-    ? [versions.declared, sentVersion(endpoint, options.paths)]
-    : textsOf(endpoint, options);
-  return highestOf(parseVersions(texts));
+  const versionStrings = isStatusOnly
+    ? [versions.declared, plannedVersionOf(endpoint, options.paths)]
+    : versionStringsOf(endpoint, options);
+  return highestOf(parseVersions(versionStrings));
 }
 
 /** The running versions, the live spec's version, and any version written since the read. */
-function textsOf(endpoint: EdgeEndpoint, options: VersionOptions): readonly string[] {
-  const seen =
+function versionStringsOf(endpoint: EdgeEndpoint, options: VersionOptions): readonly string[] {
+  const observedVersions =
     endpoint.rollout === undefined
       ? []
       : readVersions(endpoint.rollout, options, endpoint.memos).all;
-  const sentText = sentVersion(endpoint, options.paths);
-  return sentText === undefined ? seen : [...seen, sentText];
+  const plannedVersion = plannedVersionOf(endpoint, options.paths);
+  return plannedVersion === undefined ? observedVersions : [...observedVersions, plannedVersion];
 }
 
 /**
  * Whether the object is healthy and reports only its declared version. A status shows only the
  * lowest version, so the highest is unknown until then.
  */
-function isSettled(
+function isRolloutComplete(
   { rollout, memos }: EdgeEndpoint,
   { declared = "", running }: VersionStatus,
 ): boolean {
@@ -106,27 +107,27 @@ function findUnknownBound(versions: VersionStatus): VersionBound | undefined {
 }
 
 function boundOf(
-  texts: readonly string[],
+  versionStrings: readonly string[],
   choose: (versions: readonly Version[]) => Version | undefined,
 ): VersionBound {
-  const invalid = texts.find((text) => parseVersion(text) === undefined);
+  const invalid = versionStrings.find((text) => parseVersion(text) === undefined);
   if (invalid !== undefined) {
     return { kind: "unknown", detail: `${invalid} is not a valid version` };
   }
-  const version = choose(parseVersions(texts));
+  const version = choose(parseVersions(versionStrings));
   return version === undefined
     ? { kind: "unknown", detail: "it declares no version" }
     : { kind: "version", version };
 }
 
 /** The version in Git, or in the live spec of an unmanaged object. */
-export function wantedVersion(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
+export function desiredVersionOf(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
   const body = endpoint.desired ?? endpoint.rollout?.object;
   return body === undefined ? undefined : declaredVersion(body, paths);
 }
 
 /** The version of a write that was planned after the read, if there is one. */
-export function sentVersion(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
+export function plannedVersionOf(endpoint: EdgeEndpoint, paths: VersionPaths): string | undefined {
   const body = endpoint.planned ?? (endpoint.change === "sent" ? endpoint.desired : undefined);
   return body === undefined ? undefined : declaredVersion(body, paths);
 }

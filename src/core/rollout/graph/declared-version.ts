@@ -4,7 +4,7 @@ import {
   type Expression,
   type ExpressionPath,
   fieldAt,
-  memberPath,
+  pathFromKeys,
 } from "../../catalogue/expression/expression.ts";
 import { compileExpression, compilePath } from "../../catalogue/schema/entries.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
@@ -49,8 +49,8 @@ export type VersionLocation =
   | { readonly kind: "image"; readonly container: string };
 
 const DEFAULT_PATH: VersionPath = {
-  declared: memberPath(["spec", "version"]),
-  running: memberPath(["status", "version"]),
+  declared: pathFromKeys(["spec", "version"]),
+  running: pathFromKeys(["status", "version"]),
 };
 const BUILT_IN: VersionPaths = new Map(
   CATALOGUE.flatMap(({ health = [] }) => health).flatMap(({ kind, version }) => {
@@ -80,7 +80,7 @@ const DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container";
 export function declaredVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   if (workloadFamilyOf(body) === undefined) {
     const rule = versionRuleOf(body, paths);
-    return isUnversioned(body, rule) ? undefined : textOf(body, rule.declared);
+    return isUnversioned(body, rule) ? undefined : versionStringAt(body, rule.declared);
   }
   const pod = podTemplateOrPodOf(body);
   const location = pod === undefined ? undefined : findVersionLocation(pod);
@@ -90,7 +90,9 @@ export function declaredVersion(body: JsonObject, paths: VersionPaths): string |
 /** The running version in an object's status, as written. */
 export function reportedVersion(body: JsonObject, paths: VersionPaths): string | undefined {
   const rule = versionRuleOf(body, paths);
-  return isUnversioned(body, rule) ? undefined : rule.running && textOf(body, rule.running);
+  return isUnversioned(body, rule)
+    ? undefined
+    : rule.running && versionStringAt(body, rule.running);
 }
 
 export function isUnversioned(body: JsonObject, { unless }: VersionPath): boolean {
@@ -154,8 +156,8 @@ function imageVersion(image: string): string | undefined {
 }
 
 function mainContainerOf(pod: JsonObject): string {
-  const named = annotationOf(pod, DEFAULT_CONTAINER) ?? "";
-  if (containerOf(pod, named) !== undefined) return named;
+  const annotatedName = annotationOf(pod, DEFAULT_CONTAINER) ?? "";
+  if (containerOf(pod, annotatedName) !== undefined) return annotatedName;
   return textAt(pod, "spec", "containers", 0, "name") ?? "";
 }
 
@@ -169,26 +171,27 @@ function containerOf(pod: JsonObject, name: string): Json | undefined {
  */
 export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPath {
   const kind = kindKey(idOf(body));
-  const [own, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
-  if (own === undefined || builtIn === undefined) return own ?? builtIn ?? DEFAULT_PATH;
+  const [configured, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
+  if (configured === undefined || builtIn === undefined)
+    return configured ?? builtIn ?? DEFAULT_PATH;
   return {
-    ...own,
-    podLabel: own.podLabel ?? builtIn.podLabel,
-    replicas: own.replicas ?? builtIn.replicas,
-    runningReplicas: own.runningReplicas ?? builtIn.runningReplicas,
+    ...configured,
+    podLabel: configured.podLabel ?? builtIn.podLabel,
+    replicas: configured.replicas ?? builtIn.replicas,
+    runningReplicas: configured.runningReplicas ?? builtIn.runningReplicas,
   };
 }
 
-function textOf(body: JsonObject, path: ExpressionPath): string | undefined {
-  const found = fieldAt(body, path);
+function versionStringAt(body: JsonObject, path: ExpressionPath): string | undefined {
+  const value = fieldAt(body, path);
   // A number in the default `spec.version` is often a schema revision. Decimals are unreliable
   // anywhere: 1.10 parses as 1.1.
-  if (typeof found === "number" && Number.isInteger(found) && path !== DEFAULT_PATH.declared) {
-    return String(found);
+  if (typeof value === "number" && Number.isInteger(value) && path !== DEFAULT_PATH.declared) {
+    return String(value);
   }
-  if (typeof found !== "string") return undefined;
-  const isImage = found.includes(":") && !found.startsWith("sha256:");
-  return nonEmpty(isImage ? (imageVersion(found) ?? found) : found);
+  if (typeof value !== "string") return undefined;
+  const isImage = value.includes(":") && !value.startsWith("sha256:");
+  return nonEmpty(isImage ? (imageVersion(value) ?? value) : value);
 }
 
 function nonEmpty(text: string | undefined): string | undefined {

@@ -4,7 +4,7 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 import { describeGraph, type GraphDocument } from "./document.ts";
 import type { Graph } from "./model/edge.ts";
 
-type Link = GraphDocument["edges"][number];
+type DocumentEdge = GraphDocument["edges"][number];
 
 /**
  * Renders a graph as text grouped by tier, or as a Mermaid flowchart. Arrows lead from target to
@@ -20,24 +20,24 @@ export function renderGraph(
 }
 
 function renderText({ nodes, edges }: GraphDocument, { cycles }: Graph): string {
-  const known = new Set(nodes.map(({ id }) => id));
-  const linksOf = groupBy(edges, ({ from }) => from);
+  const idsInGit = new Set(nodes.map(({ id }) => id));
+  const edgesByDependent = groupBy(edges, ({ from }) => from);
   const lines = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
     `tier ${tier}`,
     ...members.flatMap(({ id, mode }) => [
       `  ${id}${mode === undefined ? "" : ` (mode ${mode})`}`,
-      ...(linksOf.get(id) ?? []).map((link) => `    ${linkText(link, known)}`),
+      ...(edgesByDependent.get(id) ?? []).map((edge) => `    ${formatEdge(edge, idsInGit)}`),
     ]),
   ]);
   return joinLines([...lines, ...cycles.map(({ text }) => `cycle: ${text}`)].map(printable));
 }
 
-function linkText(link: Link, known: ReadonlySet<string>): string {
-  const { to, origin, informational } = link;
+function formatEdge(edge: DocumentEdge, idsInGit: ReadonlySet<string>): string {
+  const { to, origin, informational } = edge;
   const notes = [
-    informational ? "not waited for" : describeGate(link),
+    informational ? "not waited for" : describeGate(edge),
     origin,
-    ...(known.has(to) ? [] : ["not in Git"]),
+    ...(idsInGit.has(to) ? [] : ["not in Git"]),
   ];
   return `${informational ? "refers to" : "after"} ${to} (${notes.join("; ")})`;
 }
@@ -46,7 +46,7 @@ function linkText(link: Link, known: ReadonlySet<string>): string {
  * Describes a gate, and notes if its target has no version. `rolled-out` then means the same as
  * `ready`.
  */
-function describeGate({ gate, unversioned }: Link): string {
+function describeGate({ gate, unversioned }: DocumentEdge): string {
   if (!unversioned) return gate;
   return gate === "rolled-out"
     ? `${gate}: no version is declared, ready is enough`
@@ -61,27 +61,27 @@ function printable(line: string): string {
 const NOT_IN_GIT = "not in Git";
 
 function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
-  const known = new Set(nodes.map(({ id }) => id));
+  const idsInGit = new Set(nodes.map(({ id }) => id));
   const notInGit = [...new Set(edges.map(({ to }) => to))]
-    .filter((id) => !known.has(id))
+    .filter((id) => !idsInGit.has(id))
     .toSorted();
-  const names = new Map([...known, ...notInGit].map((id, index) => [id, `n${index}`]));
-  function box(id: string, mode?: Mode): string {
+  const names = new Map([...idsInGit, ...notInGit].map((id, index) => [id, `n${index}`]));
+  function nodeLine(id: string, mode?: Mode): string {
     const text = mode === undefined ? id : `${id}, mode ${mode}`;
     return `    ${names.get(id)}["${escapeLabel(text)}"]`;
   }
   const tiers = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
     `  subgraph tier${tier}["tier ${tier}"]`,
-    ...members.map(({ id, mode }) => box(id, mode)),
+    ...members.map(({ id, mode }) => nodeLine(id, mode)),
     "  end",
   ]);
-  const rest =
+  const notInGitLines =
     notInGit.length === 0
       ? []
-      : [`  subgraph outside["${NOT_IN_GIT}"]`, ...notInGit.map((id) => box(id)), "  end"];
-  const arrows = edges.map((link) => {
-    const { from, to, informational } = link;
-    const arrow = informational ? "-.->" : `-->|"${escapeLabel(describeGate(link))}"|`;
+      : [`  subgraph outside["${NOT_IN_GIT}"]`, ...notInGit.map((id) => nodeLine(id)), "  end"];
+  const arrows = edges.map((edge) => {
+    const { from, to, informational } = edge;
+    const arrow = informational ? "-.->" : `-->|"${escapeLabel(describeGate(edge))}"|`;
     return `  ${names.get(to)} ${arrow} ${names.get(from)}`;
   });
   const cycleMembers = [...new Set(cycles.flat())].map((id) => names.get(id)).join(",");
@@ -89,7 +89,7 @@ function renderMermaid({ nodes, edges, cycles }: GraphDocument): string {
     cycleMembers === ""
       ? []
       : ["  classDef cycle stroke:#c00,stroke-width:3px", `  class ${cycleMembers} cycle`];
-  return joinLines(["flowchart LR", ...tiers, ...rest, ...arrows, ...styles]);
+  return joinLines(["flowchart LR", ...tiers, ...notInGitLines, ...arrows, ...styles]);
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { type Graph, gateText } from "./model/edge.ts";
+import { type Graph, formatGate } from "./model/edge.ts";
 import { needsVersion } from "./unversioned.ts";
 
 /** A graph as JSON: what `lockstep graph --output json` prints for each stack. Fields are added, never changed. */
@@ -43,7 +43,7 @@ export function describeGraph(
     edges: graph.edges.map((edge) => ({
       from: objectKey(edge.dependent),
       to: objectKey(edge.target),
-      gate: gateText(edge.gate),
+      gate: formatGate(edge.gate),
       origin: edge.origin,
       informational: edge.informational,
       unversioned: needsVersion(edge) && graph.unversioned.has(objectKey(edge.target)),

@@ -16,7 +16,7 @@ import {
 } from "./associations/association-index.ts";
 import { findAssociationEdges } from "./associations/edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
-import { type Edge, type Graph, mergeEdges, pairOf } from "./model/edge.ts";
+import { type Edge, type Graph, mergeEdges, edgeKey } from "./model/edge.ts";
 import {
   type GraphObject,
   indexObjects,
@@ -28,11 +28,11 @@ import { findPodSetupEdges, findStructureEdges } from "./structure/edges.ts";
 /** Collects built-in and user-declared edges, merged to one for each dependent and target. */
 export function findEdges(
   set: ObjectSet,
-  catalogue: AssociationIndex,
+  associationIndex: AssociationIndex,
 ): Pick<Graph, "waves"> & SetEdges {
   const associations = set.objects.map((object) => ({
     object,
-    ...findAssociationEdges(object, catalogue, set),
+    ...findAssociationEdges(object, associationIndex, set),
   }));
   const builtIn = [
     ...associations.flatMap(({ edges }) => edges),
@@ -40,7 +40,7 @@ export function findEdges(
     ...findPodSetupEdges(set),
   ];
   const userEdges = findUserEdges(set);
-  const overridden = new Set([...userEdges.after, ...userEdges.off].map(pairOf));
+  const overridden = new Set([...userEdges.after, ...userEdges.disabled].map(edgeKey));
   return {
     ...(userEdges.waves.size === 0 ? {} : { waves: { byObject: userEdges.waves, overridden } }),
     edges: mergeEdges([
@@ -54,20 +54,20 @@ export function findEdges(
       ),
       ...userEdges.problems,
     ],
-    warnings: [...findUnusedNones(set, userEdges, builtIn), ...userEdges.warnings],
+    warnings: [...warnOfUnusedNone(set, userEdges, builtIn), ...userEdges.warnings],
   };
 }
 
 /** Warns about a `@none` that disables nothing, which usually means a wrong id. */
-function findUnusedNones(
+function warnOfUnusedNone(
   set: ObjectSet,
-  { off, field, waves }: UserEdges,
+  { disabled, thirdParty, waves }: UserEdges,
   builtIn: readonly Edge[],
 ): readonly Warning[] {
-  if (off.length === 0) return [];
-  const existing = new Set([...builtIn, ...field].map(pairOf));
-  return off
-    .filter((ends) => !existing.has(pairOf(ends)))
+  if (disabled.length === 0) return [];
+  const existing = new Set([...builtIn, ...thirdParty].map(edgeKey));
+  return disabled
+    .filter((edgeIds) => !existing.has(edgeKey(edgeIds)))
     .filter(({ dependent, target }) => {
       const dependentWave = waves.get(objectKey(dependent)) ?? -Infinity;
       const isInEarlierWave = (waves.get(objectKey(target)) ?? Infinity) < dependentWave;
@@ -93,16 +93,16 @@ export function findLiveEdges(
   live: readonly { readonly id: ObjectId; readonly body: JsonObject }[],
   input: GraphInput,
 ): readonly Edge[] {
-  const catalogue = indexAssociations(input.associations);
-  const referring = live.filter(({ id }) =>
-    catalogue.get(kindKey(id)).some(({ gate }) => gate === "lockstep"),
+  const associationIndex = indexAssociations(input.associations);
+  const objectsWithReferences = live.filter(({ id }) =>
+    associationIndex.get(kindKey(id)).some(({ gate }) => gate === "lockstep"),
   );
   // This runs for every write, so skip indexing the manifests when there are no references.
-  if (referring.length === 0) return [];
+  if (objectsWithReferences.length === 0) return [];
   const set = indexManifests(input);
-  const found = referring.flatMap(({ id, body }) => {
+  const found = objectsWithReferences.flatMap(({ id, body }) => {
     const object = { id, body, where: objectKey(id) };
-    return findAssociationEdges(object, catalogue, set).edges;
+    return findAssociationEdges(object, associationIndex, set).edges;
   });
   if (found.length === 0) return [];
   return mergeEdges(keepBuiltInEdges(found, findUserEdges(set)));
@@ -116,13 +116,13 @@ export function findTargetKinds(
   objects: readonly Pick<GraphObject, "id" | "body">[],
   associations: readonly Association[],
 ): readonly string[] {
-  const catalogue = indexAssociations(associations);
+  const associationIndex = indexAssociations(associations);
   const empty = indexObjects([]);
   const edges = objects.flatMap(({ id, body }) => {
     const object = { id, body, where: "" };
     return [
       ...findAfterEdges(object, empty).edges,
-      ...findAssociationEdges(object, catalogue, empty).edges,
+      ...findAssociationEdges(object, associationIndex, empty).edges,
     ];
   });
   return [...new Set(edges.map(({ target }) => kindKey(target)))].toSorted();

@@ -19,7 +19,7 @@ import { findUnversioned } from "./unversioned.ts";
  */
 export function buildGraph(input: GraphInput): Graph {
   const set = indexManifests(input);
-  const { edges, problems, ...rest } = findAllEdges(set, input);
+  const { edges, problems, ...otherFields } = findAllEdges(set, input);
   const order = orderOf([...set.byKey.keys()], edges);
   const { tiers, cyclicComponents } = order;
   return {
@@ -32,7 +32,7 @@ export function buildGraph(input: GraphInput): Graph {
       ...findInvalidControlValues(set),
       ...cyclicComponents.flatMap((component) => problemsOf(component, set)),
     ]),
-    ...rest,
+    ...otherFields,
   };
 }
 
@@ -44,17 +44,20 @@ function findAllEdges(
   set: ObjectSet,
   { manifests, associations }: GraphInput,
 ): ReturnType<typeof findEdges> & Pick<Graph, "hooks"> {
-  const catalogue = indexAssociations(associations);
+  const associationIndex = indexAssociations(associations);
   const hookKeys = manifests
     .filter(({ hook }) => hook !== undefined)
     .map(({ id }) => objectKey(id));
-  if (hookKeys.length === 0) return findEdges(set, catalogue);
+  if (hookKeys.length === 0) return findEdges(set, associationIndex);
   const keys = [...set.byKey.keys()];
   const { early } = orderHooks(
     manifests,
-    findEdges({ ...set, exemptFromWaves: new Set(keys) }, catalogue).edges,
+    findEdges({ ...set, exemptFromWaves: new Set(keys) }, associationIndex).edges,
   );
-  const found = findEdges({ ...set, exemptFromWaves: new Set([...hookKeys, ...early]) }, catalogue);
+  const found = findEdges(
+    { ...set, exemptFromWaves: new Set([...hookKeys, ...early]) },
+    associationIndex,
+  );
   const hooks = orderHooks(manifests, orderOf(keys, found.edges).edges);
   return {
     ...found,
@@ -78,15 +81,15 @@ function orderOf(
       component.members.map((key) => [key, component] as const),
     ),
   );
-  const kept = edges.filter((edge) => {
+  const requiredEdges = edges.filter((edge) => {
     const component = componentOf.get(objectKey(edge.dependent));
     const isInCycle =
       component !== undefined && component === componentOf.get(objectKey(edge.target));
     return !(isInCycle && (edge.isOptional === true || isFoundByLabels(edge)));
   });
-  return kept.length === edges.length
+  return requiredEdges.length === edges.length
     ? { edges, ...order }
-    : { edges: kept, ...findOrder(keys, kept) };
+    : { edges: requiredEdges, ...findOrder(keys, requiredEdges) };
 }
 
 /**

@@ -28,10 +28,10 @@ export function indexManifests({
   isPartial,
   templates,
 }: GraphInput): ObjectSet {
-  const objects = manifests.map(({ id, body, location: place }) => ({
+  const objects = manifests.map(({ id, body, location }) => ({
     id,
     body,
-    where: formatLocation(place),
+    where: formatLocation(location),
   }));
   return indexObjects(objects, scopeOf, { isPartial: isPartial === true, templates });
 }

@@ -15,7 +15,7 @@ export function isGraphReusable(
   input: GraphInput,
 ): boolean {
   if (before.length !== input.manifests.length) return false;
-  const catalogue = indexAssociations(input.associations);
+  const associationIndex = indexAssociations(input.associations);
   const warned = new Set(graph.warnings.map(({ where }) => where));
   return input.manifests.every((manifest, index) => {
     const old = before[index];
@@ -25,7 +25,10 @@ export function isGraphReusable(
     if (graph.refused.has(objectKey(old.id)) || warned.has(formatLocation(old.location))) {
       return false;
     }
-    return graphInputsOf(old, catalogue, input) === graphInputsOf(manifest, catalogue, input);
+    return (
+      graphInputsOf(old, associationIndex, input) ===
+      graphInputsOf(manifest, associationIndex, input)
+    );
   });
 }
 
@@ -34,10 +37,10 @@ export function isGraphReusable(
  */
 function graphInputsOf(
   { id, body, hook }: Manifest,
-  catalogue: AssociationIndex,
+  associationIndex: AssociationIndex,
   { templates = new Map(), versionPaths = new Map() }: GraphInput,
 ): string {
-  if (id.kind === "CustomResourceDefinition" || catalogue.has(kindKey(id))) {
+  if (id.kind === "CustomResourceDefinition" || associationIndex.has(kindKey(id))) {
     return JSON.stringify([id, hook, body]);
   }
   return JSON.stringify([

@@ -12,9 +12,9 @@ export function findUnversioned(
   edges: readonly Edge[],
   paths: VersionPaths = new Map(),
 ): ReadonlySet<ObjectKey> {
-  const needed = new Set(edges.filter(needsVersion).map((edge) => objectKey(edge.target)));
+  const targetKeys = new Set(edges.filter(needsVersion).map((edge) => objectKey(edge.target)));
   return new Set(
-    [...needed].filter((key) => {
+    [...targetKeys].filter((key) => {
       const target = set.byKey.get(key);
       return target !== undefined && declaredVersion(target.body, paths) === undefined;
     }),
@@ -33,7 +33,7 @@ export function needsVersion({ gate, informational, external }: Edge): boolean {
  * because they only set an order.
  */
 export function findVersionGated(edges: readonly Edge[]): ReadonlySet<ObjectKey> {
-  const ends = edges
+  const gatedIds = edges
     .filter(
       (edge) =>
         needsVersion(edge) &&
@@ -42,5 +42,5 @@ export function findVersionGated(edges: readonly Edge[]): ReadonlySet<ObjectKey>
     .flatMap(({ gate, dependent, target }) =>
       gate.kind === "lockstep" ? [dependent, target] : [target],
     );
-  return new Set(ends.map(objectKey));
+  return new Set(gatedIds.map(objectKey));
 }

@@ -3,14 +3,14 @@ import type { VersionPaths } from "../graph/declared-version.ts";
 import { type HealthRules, indexByKind } from "../health-rule.ts";
 
 /** Indexes the configured `health` entries. Validation has already rejected duplicate kinds. */
-export function compileHealth(written: readonly HealthConfig[]): {
+export function compileHealth(entries: readonly HealthConfig[]): {
   readonly health: HealthRules;
   readonly versionPaths: VersionPaths;
 } {
   return {
-    health: indexByKind(written),
+    health: indexByKind(entries),
     versionPaths: new Map(
-      written.flatMap(({ kind, version }) => (version === undefined ? [] : [[kind, version]])),
+      entries.flatMap(({ kind, version }) => (version === undefined ? [] : [[kind, version]])),
     ),
   };
 }

@@ -20,14 +20,18 @@ import {
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
-import { isObserved, mayFailAtCurrentSpec, notObservedText } from "../observed-generation.ts";
+import {
+  isObserved,
+  mayFailAtCurrentSpec,
+  describeUnobservedGeneration,
+} from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { conditionStatus, conditionText, hasStatus, NO_STATUS } from "../status-fields.ts";
+import { conditionStatus, formatCondition, hasStatus, NO_STATUS } from "../status-fields.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findWriteTime } from "../write-times.ts";
 import { assessByConventions, readSignals } from "./conventions/conventions.ts";
 import { chooseKindRule } from "./kinds.ts";
-import { assessOwned } from "./owned-workloads.ts";
+import { assessOwnedWorkloads } from "./owned-workloads.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
@@ -38,42 +42,53 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
  * that these extend
  */
 export function assessHealth(rollout: RolloutStatus): Verdict {
-  const generic = assessGeneric(rollout);
+  const genericVerdict = assessGeneric(rollout);
   if (isBuiltInKind(rollout.object)) {
-    return generic.kind === "ok" ? withCause(rollout, assessKind(rollout)) : generic;
+    return genericVerdict.kind === "ok" ? withCause(rollout, assessKind(rollout)) : genericVerdict;
   }
-  if (isTerminating(rollout.object)) return generic;
-  const owned = assessOwned(rollout, assessHealth);
-  const reported = generic.kind === "ok" ? withPause(rollout, assessKind(rollout)) : generic;
-  return combine(isObserved(rollout) ? reported : withFailure(rollout, reported, owned), owned);
+  if (isTerminating(rollout.object)) return genericVerdict;
+  const workloadVerdict = assessOwnedWorkloads(rollout, assessHealth);
+  const statusVerdict =
+    genericVerdict.kind === "ok" ? withPauseNote(rollout, assessKind(rollout)) : genericVerdict;
+  return combineVerdicts(
+    isObserved(rollout)
+      ? statusVerdict
+      : withUnobservedFailure(rollout, statusVerdict, workloadVerdict),
+    workloadVerdict,
+  );
 }
 
 /** The worse of the operator's verdict and its workloads' verdict, with both messages. */
-function combine(reported: Verdict, owned: Verdict): Verdict {
-  if (reported.kind === "ok" || owned.kind === "ok") return firstNotOk([reported, owned]);
-  const message = `${reported.message}; ${owned.message}`;
-  return { ...(owned.kind === "failed" ? owned : reported), message };
+function combineVerdicts(statusVerdict: Verdict, workloadVerdict: Verdict): Verdict {
+  if (statusVerdict.kind === "ok" || workloadVerdict.kind === "ok")
+    return firstNotOk([statusVerdict, workloadVerdict]);
+  const message = `${statusVerdict.message}; ${workloadVerdict.message}`;
+  return { ...(workloadVerdict.kind === "failed" ? workloadVerdict : statusVerdict), message };
 }
 
 /**
  * Reports a failure in the status even if the observed generation is old. If the failure may
  * predate the spec, or the workloads are still rolling out, it is only added to the message.
  */
-function withFailure(rollout: RolloutStatus, unobserved: Verdict, owned: Verdict): Verdict {
+function withUnobservedFailure(
+  rollout: RolloutStatus,
+  notObservedVerdict: Verdict,
+  workloadVerdict: Verdict,
+): Verdict {
   const { object } = rollout;
-  if (unobserved.kind === "ok" || conditionStatus(object, "Reconciling") === "True") {
-    return unobserved;
+  if (notObservedVerdict.kind === "ok" || conditionStatus(object, "Reconciling") === "True") {
+    return notObservedVerdict;
   }
   const verdict = firstNotOk([assessStalled(object), assessKind(rollout)]);
-  if (verdict.kind !== "failed") return unobserved;
-  if (owned.kind === "ok" && mayFailAtCurrentSpec(object)) return verdict;
+  if (verdict.kind !== "failed") return notObservedVerdict;
+  if (workloadVerdict.kind === "ok" && mayFailAtCurrentSpec(object)) return verdict;
   const writtenAtMs = findWriteTime(object, "status");
-  if (writtenAtMs === undefined) return unobserved;
-  const earlier = `status of ${formatTime(writtenAtMs)}: ${verdict.message}`;
-  return { ...unobserved, message: `${unobserved.message}; ${earlier}` };
+  if (writtenAtMs === undefined) return notObservedVerdict;
+  const earlierFailure = `status of ${formatTime(writtenAtMs)}: ${verdict.message}`;
+  return { ...notObservedVerdict, message: `${notObservedVerdict.message}; ${earlierFailure}` };
 }
 
-function withPause({ object }: RolloutStatus, verdict: Verdict): Verdict {
+function withPauseNote({ object }: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind !== "waiting") return verdict;
   const { pause } = rolloutFactsOf(object);
   const when = compileExpression(pause?.when);
@@ -84,7 +99,7 @@ function withPause({ object }: RolloutStatus, verdict: Verdict): Verdict {
 
 function assessStalled(object: JsonObject): Verdict {
   return conditionStatus(object, "Stalled") === "True"
-    ? failed(conditionText(object, "Stalled"))
+    ? failed(formatCondition(object, "Stalled"))
     : OK;
 }
 
@@ -92,9 +107,9 @@ function assessGeneric(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   return firstNotOk([
     isTerminating(object) ? waiting("TargetTerminating", "it is being deleted") : OK,
-    isObserved(rollout) ? OK : waiting("NotObserved", notObservedText(object)),
+    isObserved(rollout) ? OK : waiting("NotObserved", describeUnobservedGeneration(object)),
     conditionStatus(object, "Reconciling") === "True"
-      ? waiting("RollingOut", conditionText(object, "Reconciling"))
+      ? waiting("RollingOut", formatCondition(object, "Reconciling"))
       : OK,
     assessStalled(object),
   ]);
@@ -106,8 +121,8 @@ function assessGeneric(rollout: RolloutStatus): Verdict {
  */
 function assessKind(rollout: RolloutStatus): Verdict {
   const { object, rule } = rollout;
-  const byUser = rule === undefined ? OK : assessByUserRule(object, rule);
-  if (byUser.kind !== "ok") return byUser;
+  const userVerdict = rule === undefined ? OK : assessByUserRule(object, rule);
+  if (userVerdict.kind !== "ok") return userVerdict;
   if (isBuiltInKind(object)) return chooseKindRule(object)(rollout);
   return rule?.ready === undefined ? assessCustomKind(rollout) : OK;
 }
@@ -147,34 +162,34 @@ export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const verdict = assessHealth(rollout);
   if (verdict.kind !== "waiting" || verdict.reason === "RollingOut") return false;
   if (findCatalogueRule(object)?.ready !== undefined) return false;
-  if (assessOwned(rollout, assessHealth).kind !== "ok") return false;
+  if (assessOwnedWorkloads(rollout, assessHealth).kind !== "ok") return false;
   return !hasStatus(object) || (verdict.reason === "NotReady" && readSignals(rollout).length === 0);
 }
 
 type Clause = "failed" | "progressing" | "ready";
 
-const INTRODUCTIONS: Readonly<Record<Clause, string>> = {
+const MESSAGE_PREFIXES: Readonly<Record<Clause, string>> = {
   failed: "the health rule reports a failure",
   progressing: "the health rule reports a rollout",
   ready: "the health rule's ready condition is not met",
 };
 
 function assessByUserRule(object: JsonObject, rule: HealthRule): Verdict {
-  return assess(object, rule, (expression, clause) => {
+  return evaluateRule(object, rule, (expression, clause) => {
     const fields = describeFields(expression, object);
-    return `${INTRODUCTIONS[clause]}: ${fields === "" ? "the rule reads no fields" : fields}`;
+    return `${MESSAGE_PREFIXES[clause]}: ${fields === "" ? "the rule reads no fields" : fields}`;
   });
 }
 
 function assessByCatalogueRule(object: JsonObject, rule: HealthRule): Verdict {
-  const verdict = assess(object, rule, (expression) => describeCause(expression, object));
+  const verdict = evaluateRule(object, rule, (expression) => describeCause(expression, object));
   return verdict.kind === "ok" || hasStatus(object) ? verdict : NO_STATUS;
 }
 
 /**
  * Evaluates a health rule. An expression with an unknown result counts as neither ready nor failed.
  */
-function assess(
+function evaluateRule(
   object: JsonObject,
   rule: HealthRule,
   describe: (expression: Expression, clause: Clause) => string,

@@ -10,7 +10,12 @@ import {
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { awaitCondition, conditionOf, conditionStatus, conditionText } from "../status-fields.ts";
+import {
+  requireCondition,
+  conditionOf,
+  conditionStatus,
+  formatCondition,
+} from "../status-fields.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { assessJob, assessPod } from "./pods.ts";
 import {
@@ -47,8 +52,8 @@ const RULES: ReadonlyMap<string, KindRule> = new Map<string, KindRule>([
   ["PodDisruptionBudget.policy", assessDisruptionBudget],
   ["CustomResourceDefinition.apiextensions.k8s.io", assessCrd],
   ["APIService.apiregistration.k8s.io", assessApiService],
-  ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", assessInjection],
-  ["MutatingWebhookConfiguration.admissionregistration.k8s.io", assessInjection],
+  ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", assessCaInjection],
+  ["MutatingWebhookConfiguration.admissionregistration.k8s.io", assessCaInjection],
 ]);
 
 /** The health rule of a built-in kind, whatever its version. */
@@ -66,7 +71,7 @@ function alwaysReady(): Verdict {
  */
 function assessByConditions({ object }: RolloutStatus): Verdict {
   const type = ["Ready", "Available"].find((each) => conditionOf(object, each) !== undefined);
-  return type === undefined ? OK : awaitCondition(object, type);
+  return type === undefined ? OK : requireCondition(object, type);
 }
 
 /** Conditions that mean that the volume does not yet have the requested size or class. */
@@ -93,8 +98,9 @@ function assessClaim(rollout: RolloutStatus): Verdict {
   if (phase === "Pending" && waitsForFirstPod(rollout)) return OK;
   if (phase !== "Bound") return waiting("NotReady", `phase ${phase ?? "unknown"}, not Bound`);
   const change = VOLUME_CHANGE_CONDITIONS.find((type) => conditionStatus(object, type) === "True");
-  const changing = change === undefined ? OK : waiting("RollingOut", conditionText(object, change));
-  return firstNotOk([assessResize(object), changing]);
+  const changeVerdict =
+    change === undefined ? OK : waiting("RollingOut", formatCondition(object, change));
+  return firstNotOk([assessResize(object), changeVerdict]);
 }
 
 /** Fails a claim whose resize is infeasible, such as `NodeResizeInfeasible`. */
@@ -144,13 +150,13 @@ function waitsForFirstPod({ object, related = [] }: RolloutStatus): boolean {
  */
 function assessCrd({ object }: RolloutStatus): Verdict {
   if (conditionStatus(object, "NamesAccepted") === "False") {
-    return failed(conditionText(object, "NamesAccepted"));
+    return failed(formatCondition(object, "NamesAccepted"));
   }
   const established = conditionStatus(object, "Established");
   if (established === "True") return OK;
   const isInstalling = textAt(conditionOf(object, "Established"), "reason") === "Installing";
   return established === "False" && !isInstalling
-    ? failed(conditionText(object, "Established"))
+    ? failed(formatCondition(object, "Established"))
     : waiting("NotReady", "it is not established yet");
 }
 
@@ -160,7 +166,7 @@ function assessCrd({ object }: RolloutStatus): Verdict {
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/configure-aggregation-layer/
  */
 function assessApiService(rollout: RolloutStatus): Verdict {
-  return firstNotOk([awaitCondition(rollout.object, "Available"), assessInjection(rollout)]);
+  return firstNotOk([requireCondition(rollout.object, "Available"), assessCaInjection(rollout)]);
 }
 
 /**
@@ -179,7 +185,7 @@ const CA_INJECTION_ANNOTATIONS = [
  * If an annotation requests a CA bundle, a webhook configuration or APIService is not ready until
  * it is injected, because every call fails until then.
  */
-function assessInjection({ object }: RolloutStatus): Verdict {
+function assessCaInjection({ object }: RolloutStatus): Verdict {
   const annotations = objectAt(object, "metadata", "annotations") ?? {};
   const annotation = CA_INJECTION_ANNOTATIONS.find((key) => Object.hasOwn(annotations, key));
   const isInjected = clientConfigsOf(object).every(
@@ -209,7 +215,7 @@ function clientConfigsOf(body: JsonObject): readonly Json[] {
 function assessService({ object }: RolloutStatus): Verdict {
   if (textAt(object, "spec", "type") !== "LoadBalancer") return OK;
   if (conditionStatus(object, "LoadBalancerPortsError") === "True") {
-    return waiting("NotReady", conditionText(object, "LoadBalancerPortsError"));
+    return waiting("NotReady", formatCondition(object, "LoadBalancerPortsError"));
   }
   return listAt(object, "status", "loadBalancer", "ingress").length > 0
     ? OK
@@ -243,9 +249,9 @@ function assessAutoscaler(rollout: RolloutStatus): Verdict {
   const object = withAnnotatedConditions(rollout.object);
   const active = conditionOf(object, "ScalingActive");
   if (textAt(active, "status") === "False" && PERMANENT_REASONS.has(textAt(active, "reason"))) {
-    return failed(conditionText(object, "ScalingActive"));
+    return failed(formatCondition(object, "ScalingActive"));
   }
-  return awaitCondition(object, "AbleToScale");
+  return requireCondition(object, "AbleToScale");
 }
 
 /**
@@ -257,7 +263,7 @@ function assessAutoscaler(rollout: RolloutStatus): Verdict {
 function assessDisruptionBudget({ object }: RolloutStatus): Verdict {
   const allowed = conditionOf(object, "DisruptionAllowed");
   return textAt(allowed, "reason") === "SyncFailed"
-    ? waiting("NotReady", conditionText(object, "DisruptionAllowed"))
+    ? waiting("NotReady", formatCondition(object, "DisruptionAllowed"))
     : OK;
 }
 

@@ -1,7 +1,7 @@
 import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { isObserved, notObservedText } from "../observed-generation.ts";
+import { isObserved, describeUnobservedGeneration } from "../observed-generation.ts";
 import { assessTemplate } from "../owned/template-workload.ts";
 import { assessReplicaSets, findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
@@ -12,7 +12,7 @@ import { findStallCause } from "./stall-cause.ts";
  * Whether all workloads of a custom resource are rolled out, regardless of its own status. A
  * failure from this function always has a `cause`, unlike one that the operator reports.
  */
-export function assessOwned(
+export function assessOwnedWorkloads(
   rollout: RolloutStatus,
   assessWorkload: (workload: RolloutStatus) => Verdict,
 ): Verdict {
@@ -66,5 +66,5 @@ function assessIntermediateOwner(
   const facts = { hasStatusSubresource, declaresObservedGeneration: false };
   return isObserved({ object, pods: [], replicaSets: [], facts, readAtMs, freshness })
     ? OK
-    : waiting("RollingOut", `${idOf(object).name}: ${notObservedText(object)}`);
+    : waiting("RollingOut", `${idOf(object).name}: ${describeUnobservedGeneration(object)}`);
 }

@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, textAt, valueAt } from "../../model/object/json.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { awaitCondition, conditionStatus, conditionText } from "../status-fields.ts";
+import { requireCondition, conditionStatus, formatCondition } from "../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /**
@@ -8,7 +8,7 @@ import { failed, OK, type Verdict, waiting } from "../verdict.ts";
  *
  * @see https://kubernetes.io/docs/tasks/configure-pod-container/resize-container-resources/
  */
-const RESIZES: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
+const RESIZE_CONDITIONS: readonly string[] = ["PodResizePending", "PodResizeInProgress"];
 
 /**
  * A Pod is ready when it is Running and Ready, or has succeeded. A Job's failed Pod is ignored,
@@ -33,7 +33,7 @@ export function assessPod({ object }: RolloutStatus): Verdict {
       return waiting(
         "NotReady",
         conditionStatus(object, "PodScheduled") === "False"
-          ? conditionText(object, "PodScheduled")
+          ? formatCondition(object, "PodScheduled")
           : `phase ${phase}`,
       );
   }
@@ -41,9 +41,9 @@ export function assessPod({ object }: RolloutStatus): Verdict {
 
 /** A running Pod is ready when its Ready condition is true and it is not being resized. */
 function assessRunning(body: JsonObject): Verdict {
-  const resize = RESIZES.find((type) => conditionStatus(body, type) === "True");
-  if (resize !== undefined) return waiting("RollingOut", conditionText(body, resize));
-  return awaitCondition(body, "Ready");
+  const resize = RESIZE_CONDITIONS.find((type) => conditionStatus(body, type) === "True");
+  if (resize !== undefined) return waiting("RollingOut", formatCondition(body, resize));
+  return requireCondition(body, "Ready");
 }
 
 function isOwnedByJob(object: JsonObject): boolean {
@@ -59,8 +59,10 @@ function isOwnedByJob(object: JsonObject): boolean {
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
 export function assessJob({ object }: RolloutStatus): Verdict {
-  const end = ["Failed", "FailureTarget"].find((type) => conditionStatus(object, type) === "True");
-  if (end !== undefined) return failed(conditionText(object, end));
+  const failure = ["Failed", "FailureTarget"].find(
+    (type) => conditionStatus(object, type) === "True",
+  );
+  if (failure !== undefined) return failed(formatCondition(object, failure));
   if (conditionStatus(object, "Complete") === "True") return OK;
   if (valueAt(object, "spec", "suspend") === true) {
     return waiting("NotReady", "it is suspended (spec.suspend)");

@@ -5,7 +5,7 @@ import { isTerminating } from "../../model/object/live-object.ts";
 import { findWorkloads } from "../owned/workloads.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { conditionsOf } from "../status-fields.ts";
+import { summarizeConditions } from "../status-fields.ts";
 import { readVersions, type VersionOptions } from "../versions/running.ts";
 import { findStateFields } from "./conventions/fields.ts";
 
@@ -48,7 +48,7 @@ export function fingerprintProgress(rollout: RolloutStatus, options: VersionOpti
   const { updated, old, updatedNotTerminating } = findPodRevisions(rollout);
   return canonicalText({
     status: STATUS_FIELDS.map((field) => valueAt(object, "status", field) ?? null),
-    conditions: conditionsOf(object).toSorted(),
+    conditions: summarizeConditions(object).toSorted(),
     rule: rule?.ready === undefined ? "" : describeProgress(rule.ready, object),
     states: isBuiltInKind(object)
       ? []

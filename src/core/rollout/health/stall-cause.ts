@@ -4,11 +4,11 @@ import { idOf } from "../../model/object/live-object.ts";
 import { findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import { currentReplicaSet, findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { conditionOf, conditionStatus, conditionText } from "../status-fields.ts";
+import { conditionOf, conditionStatus, formatCondition } from "../status-fields.ts";
 import type { StallCause } from "../verdict.ts";
 
 /** The `state.waiting.reason` values of a container that is not expected to recover by itself. */
-const STUCK_CONTAINER: ReadonlySet<string> = new Set([
+const STUCK_CONTAINER_REASONS: ReadonlySet<string> = new Set([
   "ImagePullBackOff",
   "ErrImagePull",
   "ErrImageNeverPull",
@@ -47,12 +47,12 @@ function findOwnedCause(rollout: RolloutStatus): StallCause | undefined {
   const pod = workloads
     .flatMap((each) => findPodRevisions(each).updated)
     .find((each) => conditionStatus(each, "Ready") !== "True");
-  return pod && { pod: idOf(pod).name, reason: "NotReady", message: conditionText(pod, "Ready") };
+  return pod && { pod: idOf(pod).name, reason: "NotReady", message: formatCondition(pod, "Ready") };
 }
 
 /** Whether the cause fails the rollout at once, without waiting for the deadline. */
 export function isFailFast(cause: StallCause): boolean {
-  return STUCK_CONTAINER.has(cause.reason);
+  return STUCK_CONTAINER_REASONS.has(cause.reason);
 }
 
 function stuckContainerOf(pod: JsonObject): StallCause | undefined {
@@ -60,7 +60,7 @@ function stuckContainerOf(pod: JsonObject): StallCause | undefined {
     ...listAt(pod, "status", "initContainerStatuses"),
     ...listAt(pod, "status", "containerStatuses"),
   ];
-  const stuck = statuses.find((each) => STUCK_CONTAINER.has(waitingReason(each)));
+  const stuck = statuses.find((each) => STUCK_CONTAINER_REASONS.has(waitingReason(each)));
   if (stuck === undefined) return undefined;
   const message = textAt(stuck, "state", "waiting", "message") ?? "";
   const container = textAt(stuck, "name") ?? "";

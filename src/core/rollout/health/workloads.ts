@@ -3,10 +3,10 @@ import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/j
 import { findPodRevisions, type PodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
-  awaitCondition,
+  requireCondition,
   conditionOf,
   conditionStatus,
-  conditionText,
+  formatCondition,
   statusCount,
 } from "../status-fields.ts";
 import { failed, firstNotOk, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";
@@ -25,17 +25,17 @@ const NO_DEADLINE = 2_147_483_647;
  */
 export function assessDeployment(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
-  const want = numberAt(object, "spec", "replicas") ?? 1;
-  const count = countAssessor(object, want);
+  const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
+  const assessCount = countAssessor(object, desiredCount);
   return firstNotOk([
     assessPause(object),
     assessDeadline(object),
-    assessRevisions(findPodRevisions(rollout), want),
-    count("replicas", "created", "RollingOut"),
-    count("updatedReplicas", "updated", "RollingOut"),
-    assessExtra(object, want),
-    count("availableReplicas", "available", "NotReady"),
-    count("readyReplicas", "ready", "NotReady"),
+    assessRevisions(findPodRevisions(rollout), desiredCount),
+    assessCount("replicas", "created", "RollingOut"),
+    assessCount("updatedReplicas", "updated", "RollingOut"),
+    assessSurgePods(object, desiredCount),
+    assessCount("availableReplicas", "available", "NotReady"),
+    assessCount("readyReplicas", "ready", "NotReady"),
     assessConditions(object),
   ]);
 }
@@ -48,23 +48,25 @@ function assessPause(body: JsonObject): Verdict {
 
 function assessDeadline(body: JsonObject): Verdict {
   return textAt(conditionOf(body, "Progressing"), "reason") === "ProgressDeadlineExceeded"
-    ? failed(conditionText(body, "Progressing"))
+    ? failed(formatCondition(body, "Progressing"))
     : OK;
 }
 
-function assessExtra(body: JsonObject, want: number): Verdict {
-  const extra = (statusCount(body, "replicas") ?? 0) - want;
-  return extra > 0 ? waiting("RollingOut", `${extra} pods more than the desired ${want}`) : OK;
+function assessSurgePods(body: JsonObject, desiredCount: number): Verdict {
+  const extra = (statusCount(body, "replicas") ?? 0) - desiredCount;
+  return extra > 0
+    ? waiting("RollingOut", `${extra} pods more than the desired ${desiredCount}`)
+    : OK;
 }
 
 function assessConditions(body: JsonObject): Verdict {
   const deadline = numberAt(body, "spec", "progressDeadlineSeconds") ?? NO_DEADLINE;
-  const isProgressKnown =
+  const isProgressComplete =
     deadline === NO_DEADLINE ||
     (conditionStatus(body, "Progressing") === "True" &&
       textAt(conditionOf(body, "Progressing"), "reason") === "NewReplicaSetAvailable");
-  if (!isProgressKnown) return waiting("RollingOut", conditionText(body, "Progressing"));
-  return awaitCondition(body, "Available");
+  if (!isProgressComplete) return waiting("RollingOut", formatCondition(body, "Progressing"));
+  return requireCondition(body, "Available");
 }
 
 /**
@@ -76,20 +78,20 @@ function assessConditions(body: JsonObject): Verdict {
  */
 export function assessStatefulSet(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
-  const want = numberAt(object, "spec", "replicas") ?? 1;
-  const count = countAssessor(object, want);
+  const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
+  const assessCount = countAssessor(object, desiredCount);
   const pods = findPodRevisions(rollout);
   return firstNotOk([
     textAt(object, "status", "updateRevision") === undefined
       ? waiting("NotObserved", "its status has no update revision")
       : OK,
-    withStrategy(object, assessRevisions(pods, want)),
-    count("replicas", "created", "RollingOut"),
-    withStrategy(object, count("updatedReplicas", "updated", "RollingOut")),
+    withStrategyNote(object, assessRevisions(pods, desiredCount)),
+    assessCount("replicas", "created", "RollingOut"),
+    withStrategyNote(object, assessCount("updatedReplicas", "updated", "RollingOut")),
     // Just after `spec.ordinals` changes, the status describes the previous pods and omits the new one.
-    assessSurplus(object, want, pods.updated.length + pods.old.length),
-    count("readyReplicas", "ready", "NotReady"),
-    count("availableReplicas", "available", "NotReady"),
+    assessSurplus(object, desiredCount, pods.updated.length + pods.old.length),
+    assessCount("readyReplicas", "ready", "NotReady"),
+    assessCount("availableReplicas", "available", "NotReady"),
   ]);
 }
 
@@ -101,15 +103,15 @@ export function assessStatefulSet(rollout: RolloutStatus): Verdict {
  */
 export function assessDaemonSet(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
-  const want = statusCount(object, "desiredNumberScheduled");
-  if (want === undefined) return waiting("NotObserved", "its status has no node count yet");
-  const count = countAssessor(object, want);
+  const desiredCount = statusCount(object, "desiredNumberScheduled");
+  if (desiredCount === undefined) return waiting("NotObserved", "its status has no node count yet");
+  const assessCount = countAssessor(object, desiredCount);
   return firstNotOk([
-    count("currentNumberScheduled", "created", "RollingOut"),
-    withStrategy(object, assessRevisions(findPodRevisions(rollout), want)),
-    withStrategy(object, count("updatedNumberScheduled", "updated", "RollingOut")),
-    count("numberAvailable", "available", "NotReady"),
-    count("numberReady", "ready", "NotReady"),
+    assessCount("currentNumberScheduled", "created", "RollingOut"),
+    withStrategyNote(object, assessRevisions(findPodRevisions(rollout), desiredCount)),
+    withStrategyNote(object, assessCount("updatedNumberScheduled", "updated", "RollingOut")),
+    assessCount("numberAvailable", "available", "NotReady"),
+    assessCount("numberReady", "ready", "NotReady"),
   ]);
 }
 
@@ -121,16 +123,16 @@ export function assessDaemonSet(rollout: RolloutStatus): Verdict {
  */
 export function assessReplicaSet(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
-  const want = numberAt(object, "spec", "replicas") ?? 1;
-  const count = countAssessor(object, want);
+  const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
+  const assessCount = countAssessor(object, desiredCount);
   return firstNotOk([
     conditionStatus(object, "ReplicaFailure") === "True"
-      ? waiting("NotReady", conditionText(object, "ReplicaFailure"))
+      ? waiting("NotReady", formatCondition(object, "ReplicaFailure"))
       : OK,
-    count("fullyLabeledReplicas", "labelled", "RollingOut"),
-    count("availableReplicas", "available", "NotReady"),
-    count("readyReplicas", "ready", "NotReady"),
-    assessSurplus(object, want),
+    assessCount("fullyLabeledReplicas", "labelled", "RollingOut"),
+    assessCount("availableReplicas", "available", "NotReady"),
+    assessCount("readyReplicas", "ready", "NotReady"),
+    assessSurplus(object, desiredCount),
   ]);
 }
 
@@ -140,26 +142,33 @@ export function assessReplicaSet(rollout: RolloutStatus): Verdict {
  */
 function countAssessor(
   body: JsonObject,
-  want: number,
-): (field: string, word: string, reason: ReasonCode) => Verdict {
-  return (field, word, reason) => {
-    const have = statusCount(body, field) ?? 0;
-    return have >= want ? OK : waiting(reason, `${have} of ${want} pods ${word}`);
+  desiredCount: number,
+): (field: string, stateName: string, reason: ReasonCode) => Verdict {
+  return (field, stateName, reason) => {
+    const actualCount = statusCount(body, field) ?? 0;
+    return actualCount >= desiredCount
+      ? OK
+      : waiting(reason, `${actualCount} of ${desiredCount} pods ${stateName}`);
   };
 }
 
-function assessSurplus(body: JsonObject, want: number, podCount = 0): Verdict {
-  const have = Math.max(statusCount(body, "replicas") ?? 0, podCount);
-  return have > want ? waiting("RollingOut", `${have} pods, ${want} wanted`) : OK;
+function assessSurplus(body: JsonObject, desiredCount: number, podCount = 0): Verdict {
+  const actualCount = Math.max(statusCount(body, "replicas") ?? 0, podCount);
+  return actualCount > desiredCount
+    ? waiting("RollingOut", `${actualCount} pods, ${desiredCount} wanted`)
+    : OK;
 }
 
 /**
  * Waits while old pods remain or there are too few updated ones. It counts the pods themselves,
  * because the status omits terminating pods.
  */
-function assessRevisions({ old, updatedNotTerminating }: PodRevisions, want: number): Verdict {
-  if (old.length === 0 && updatedNotTerminating >= want) return OK;
-  const updated = `${Math.min(updatedNotTerminating, want)} of ${want} pods updated`;
+function assessRevisions(
+  { old, updatedNotTerminating }: PodRevisions,
+  desiredCount: number,
+): Verdict {
+  if (old.length === 0 && updatedNotTerminating >= desiredCount) return OK;
+  const updated = `${Math.min(updatedNotTerminating, desiredCount)} of ${desiredCount} pods updated`;
   return waiting(
     "RollingOut",
     old.length === 0 ? updated : `${updated}, ${countText(old.length, "old pod")} remaining`,
@@ -180,12 +189,12 @@ export function isPausedByStrategy(body: JsonObject): boolean {
 }
 
 function isPartitionDone(body: JsonObject, partition: number): boolean {
-  const want = numberAt(body, "spec", "replicas") ?? 1;
+  const desiredCount = numberAt(body, "spec", "replicas") ?? 1;
   const observed = numberAt(body, "status", "observedGeneration") ?? 0;
   return (
     observed >= (numberAt(body, "metadata", "generation") ?? 0) &&
-    (statusCount(body, "updatedReplicas") ?? 0) >= want - partition &&
-    (statusCount(body, "readyReplicas") ?? 0) >= want
+    (statusCount(body, "updatedReplicas") ?? 0) >= desiredCount - partition &&
+    (statusCount(body, "readyReplicas") ?? 0) >= desiredCount
   );
 }
 
@@ -193,7 +202,7 @@ function isPartitionDone(body: JsonObject, partition: number): boolean {
  * Adds the partition or OnDelete strategy to a waiting verdict, since either can make it wait
  * forever.
  */
-function withStrategy(body: JsonObject, verdict: Verdict): Verdict {
+function withStrategyNote(body: JsonObject, verdict: Verdict): Verdict {
   if (verdict.kind !== "waiting") return verdict;
   const partition = numberAt(body, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;
   if (textAt(body, "spec", "updateStrategy", "type") === "OnDelete") {

@@ -7,7 +7,7 @@ import { fingerprintWorkloads } from "./workloads.ts";
  * How long to wait for an operator to update its workloads after a spec change. Some changes do not
  * affect them.
  */
-const REACTION_MS = 10_000;
+const REACTION_TIMEOUT_MS = 10_000;
 
 /**
  * A wait for an operator to react to a write. Until then, the status and the workloads may both
@@ -29,11 +29,11 @@ export interface AwaitedReaction {
  */
 export function expectReaction(
   rollout: RolloutStatus | undefined,
-  written: JsonObject,
+  appliedObject: JsonObject,
 ): AwaitedReaction | undefined {
   if (rollout?.owned === undefined) return undefined;
   const workloads = fingerprintWorkloads(rollout);
-  const isNewSpec = generationOf(written) !== generationOf(rollout.object);
+  const isNewSpec = generationOf(appliedObject) !== generationOf(rollout.object);
   return isNewSpec && workloads !== "" ? { workloads } : undefined;
 }
 
@@ -44,7 +44,7 @@ export function findAwaitedReaction(
   nowMs: number,
 ): Required<AwaitedReaction> | undefined {
   if (expected === undefined) return undefined;
-  const { workloads, untilMs = nowMs + REACTION_MS } = expected;
+  const { workloads, untilMs = nowMs + REACTION_TIMEOUT_MS } = expected;
   const isAwaited = nowMs < untilMs && workloads === fingerprintWorkloads(rollout);
   return isAwaited ? { workloads, untilMs } : undefined;
 }

@@ -39,13 +39,17 @@ export function assessTemplate(
   if (generation !== undefined && Number.isInteger(observed) && observed !== generation) {
     return waiting("NotObserved", `generation ${generation} of ${name}, observed ${observed}`);
   }
-  const wanted = podSpecOf(original);
+  const originalSpec = podSpecOf(original);
   const { copySuffix = "" } = rolloutFactsOf(object);
   const outdated = workloads.find((each) => {
     const copy = podSpecOf(each.object);
     return (
-      containersOf(copy).some((container) => containersOf(wanted).includes(container)) &&
-      COPIED_FIELDS.some((field) => !includes(copy?.[field], wanted?.[field], copySuffix))
+      containerNamesOf(copy).some((container) =>
+        containerNamesOf(originalSpec).includes(container),
+      ) &&
+      COPIED_FIELDS.some(
+        (field) => !containsOriginal(copy?.[field], originalSpec?.[field], copySuffix),
+      )
     );
   });
   if (outdated === undefined) return OK;
@@ -64,7 +68,7 @@ function podSpecOf(workload: JsonObject): JsonObject | undefined {
   return objectAt(podTemplateOf(workload) ?? workload["template"], "spec");
 }
 
-function containersOf(podSpec: JsonObject | undefined): readonly (string | undefined)[] {
+function containerNamesOf(podSpec: JsonObject | undefined): readonly (string | undefined)[] {
   return listAt(podSpec, "containers").map((each) => textAt(each, "name"));
 }
 
@@ -72,13 +76,19 @@ function containersOf(podSpec: JsonObject | undefined): readonly (string | undef
  * Whether a copy contains everything in the original. An operator may add to it, for example a
  * sidecar, and may append `suffix` to strings.
  */
-function includes(copy: Json | undefined, original: Json | undefined, suffix: string): boolean {
+function containsOriginal(
+  copy: Json | undefined,
+  original: Json | undefined,
+  suffix: string,
+): boolean {
   if (isJsonList(original)) {
-    return original.every((item) => listAt(copy).some((each) => includes(each, item, suffix)));
+    return original.every((item) =>
+      listAt(copy).some((each) => containsOriginal(each, item, suffix)),
+    );
   }
   if (isJsonObject(original)) {
     return Object.entries(original).every(([key, value]) =>
-      includes(valueAt(copy, key), value, suffix),
+      containsOriginal(valueAt(copy, key), value, suffix),
     );
   }
   return (

@@ -22,10 +22,10 @@ const TIME_FIELDS = [
  */
 export function quoteLastWarning(
   events: readonly JsonObject[],
-  ownManagers: readonly string[],
+  agentNames: readonly string[],
 ): string {
   const last = events
-    .filter((each) => textAt(each, "type") === "Warning" && !ownManagers.includes(reporterOf(each)))
+    .filter((each) => textAt(each, "type") === "Warning" && !agentNames.includes(reporterOf(each)))
     .toSorted((a, b) => timeOf(a) - timeOf(b))
     .at(-1);
   if (last === undefined) return "";

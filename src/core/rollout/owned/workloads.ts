@@ -10,7 +10,7 @@ import {
 } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { annotationOf, generationOf, idOf, uidOf } from "../../model/object/live-object.ts";
-import { controllerUidOf, isFinished, ownPods } from "../pods/owned.ts";
+import { controllerUidOf, isFinished, findLivePods } from "../pods/owned.ts";
 import type { KindFacts, RolloutStatus } from "../rollout-status.ts";
 import { OK, type Verdict, waiting } from "../verdict.ts";
 
@@ -25,29 +25,33 @@ export function findWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] 
   if (owned === undefined) return [];
   const pods = owned.objects.filter((each) => workloadFamilyOf(each) === "Pod");
   const replicaSets = owned.objects.filter((each) => workloadFamilyOf(each) === "ReplicaSet");
-  const parts = { pods, replicaSets, facts: WORKLOAD_FACTS, readAtMs, freshness };
+  const sharedFields = { pods, replicaSets, facts: WORKLOAD_FACTS, readAtMs, freshness };
   const workloads = owned.objects.filter((each) => workloadFamilyOf(each) !== undefined);
   const uids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
   const { keptAnnotation = "" } = rolloutFactsOf(object);
   // Without permission to list workloads, only the pods found by label can be assessed.
-  const labelled = owned.isPartial && workloads.length === 0 ? rollout.pods : [];
-  return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelled]
-    .map((each): RolloutStatus => ({ ...parts, object: each }))
+  const labelledPods = owned.isPartial && workloads.length === 0 ? rollout.pods : [];
+  return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelledPods]
+    .map((each): RolloutStatus => ({ ...sharedFields, object: each }))
     .filter((each) => annotationOf(each.object, keptAnnotation) === undefined && isRunning(each));
 }
 
 /** The pods that an operator keeps for a rollback, and removes after a delay. */
-export function findKeptPods({ object, owned }: RolloutStatus): readonly JsonObject[] {
+export function findRollbackPods({ object, owned }: RolloutStatus): readonly JsonObject[] {
   if (owned === undefined) return [];
   const { keptAnnotation = "" } = rolloutFactsOf(object);
-  const kept = owned.objects.filter((each) => annotationOf(each, keptAnnotation) !== undefined);
-  return kept.flatMap((set) => owned.objects.filter((pod) => controllerUidOf(pod) === uidOf(set)));
+  const keptReplicaSets = owned.objects.filter(
+    (each) => annotationOf(each, keptAnnotation) !== undefined,
+  );
+  return keptReplicaSets.flatMap((replicaSet) =>
+    owned.objects.filter((pod) => controllerUidOf(pod) === uidOf(replicaSet)),
+  );
 }
 
 function isRunning(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   const family = workloadFamilyOf(object);
-  if (family !== "Pod") return !isOldReplicaSet(rollout) || ownPods(rollout).length > 0;
+  if (family !== "Pod") return !isOldReplicaSet(rollout) || findLivePods(rollout).length > 0;
   return !isFinished(object) && (textAt(object, "spec", "restartPolicy") ?? "Always") === "Always";
 }
 
@@ -66,11 +70,13 @@ export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict 
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
   const old = replicaSets.find(isOldReplicaSet);
   if (old !== undefined) {
-    const pods = countText(ownPods(old).length, "old pod");
+    const pods = countText(findLivePods(old).length, "old pod");
     return waiting("RollingOut", `ReplicaSet ${idOf(old.object).name}: ${pods} remaining`);
   }
-  const mixed = [...groupBy(replicaSets, selectorOf).values()].find(({ length }) => length > 1);
-  const names = mixed?.map(({ object }) => idOf(object).name).join(", ");
+  const sameSelectorSets = [...groupBy(replicaSets, workloadKeyOf).values()].find(
+    ({ length }) => length > 1,
+  );
+  const names = sameSelectorSets?.map(({ object }) => idOf(object).name).join(", ");
   return names === undefined
     ? OK
     : waiting("RollingOut", `pods of several templates are running (ReplicaSets ${names})`);
@@ -80,7 +86,7 @@ export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict 
  * A key for the ReplicaSets of one workload: their owner and selector, without the label that
  * differs between templates, such as `pod-template-hash`.
  */
-function selectorOf({ object }: RolloutStatus): string {
+function workloadKeyOf({ object }: RolloutStatus): string {
   const labels = Object.entries(objectAt(object, "spec", "selector", "matchLabels") ?? {});
   const shared = labels.filter(([key]) => !/(?:hash|revision)$/i.test(key));
   return canonicalText([controllerUidOf(object), Object.fromEntries(shared)]);

@@ -18,14 +18,14 @@ import type { RolloutStatus } from "../rollout-status.ts";
  * count because they may still serve. A custom resource's pods are found by its `podLabel`, or else
  * by owner references.
  */
-export function ownPods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
-  return ownedPods(rollout, paths)
+export function findLivePods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
+  return findAllOwnedPods(rollout, paths)
     .filter((pod) => !isFinished(pod))
     .toSorted((a, b) => (idOf(a).name < idOf(b).name ? -1 : 1));
 }
 
 /** The ReplicaSets that a Deployment owns by its uid. */
-export function ownReplicaSets(rollout: RolloutStatus): readonly JsonObject[] {
+export function findOwnedReplicaSets(rollout: RolloutStatus): readonly JsonObject[] {
   return rollout.replicaSets.filter((each) => controllerUidOf(each) === uidOf(rollout.object));
 }
 
@@ -34,7 +34,7 @@ export function controllerUidOf(body: JsonObject): string {
   return textAt(controllerOf(body), "uid") ?? "";
 }
 
-function ownedPods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
+function findAllOwnedPods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
   switch (workloadFamilyOf(rollout.object)) {
     case "Pod":
       return [rollout.object];
@@ -97,9 +97,10 @@ function belongsToCronJob(pod: JsonObject, cronJob: JsonObject): boolean {
   if (textAt(owner, "kind") !== "Job") return false;
   const [uid, name = ""] = [textAt(owner, "uid"), textAt(owner, "name")];
   const isActive = listAt(cronJob, "status", "active").some((each) => textAt(each, "uid") === uid);
-  const ownName = idOf(cronJob).name;
+  const cronJobName = idOf(cronJob).name;
   return (
-    isActive || (name.startsWith(`${ownName}-`) && SCHEDULE_SUFFIX.test(name.slice(ownName.length)))
+    isActive ||
+    (name.startsWith(`${cronJobName}-`) && SCHEDULE_SUFFIX.test(name.slice(cronJobName.length)))
   );
 }
 

@@ -30,9 +30,9 @@ export interface CustomOwner {
 export class OwnerIndex {
   readonly #objects = new Map<ObjectKey, JsonObject>();
   /** Each object under each of its `ownerKeysOf`. */
-  readonly #byHandle = new Map<string, JsonObject>();
+  readonly #byOwnerKey = new Map<string, JsonObject>();
   /** The keys of the owned objects, by owner key. */
-  readonly #byOwner = new Index<ObjectKey>();
+  readonly #ownedKeys = new Index<ObjectKey>();
   readonly #customOwners = new Map<string, CustomOwner>();
 
   /** The custom resources that own an indexed object, by uid. */
@@ -52,26 +52,26 @@ export class OwnerIndex {
     const before = this.#objects.get(key);
     if (!put(this.#objects, key, object)) return false;
     if (before !== undefined) {
-      for (const handle of handlesOf(before)) this.#byHandle.delete(handle);
-      for (const owner of ownersOf(before)) this.#byOwner.delete(owner, key);
+      for (const ownerKey of ownerKeysOf(before)) this.#byOwnerKey.delete(ownerKey);
+      for (const owner of referencedOwnerKeys(before)) this.#ownedKeys.delete(owner, key);
     }
     if (object !== undefined) {
-      for (const handle of handlesOf(object)) this.#byHandle.set(handle, object);
-      for (const owner of ownersOf(object)) this.#byOwner.add(owner, key);
+      for (const ownerKey of ownerKeysOf(object)) this.#byOwnerKey.set(ownerKey, object);
+      for (const owner of referencedOwnerKeys(object)) this.#ownedKeys.add(owner, key);
     }
-    return [before, object].map((each) => each && this.#noteCustomOwners(each)).includes(true);
+    return [before, object].map((each) => each && this.#updateCustomOwners(each)).includes(true);
   }
 
   /** The objects that an owner owns directly or indirectly, sorted by key. */
   findDescendants(uid: string): readonly JsonObject[] {
     const found = new Map<ObjectKey, JsonObject>();
-    const handles = new Set([uid]);
-    for (const handle of handles) {
-      for (const key of this.#byOwner.get(handle)) {
+    const ownerKeys = new Set([uid]);
+    for (const ownerKey of ownerKeys) {
+      for (const key of this.#ownedKeys.get(ownerKey)) {
         const object = this.#objects.get(key);
-        if (object === undefined || (isByName(handle) && this.#hasOwner(object))) continue;
+        if (object === undefined || (isNameKey(ownerKey) && this.#hasOwner(object))) continue;
         found.set(key, object);
-        for (const each of handlesOf(object)) handles.add(each);
+        for (const each of ownerKeysOf(object)) ownerKeys.add(each);
       }
     }
     return [...found].toSorted(([a], [b]) => compareText(a, b)).map(([, object]) => object);
@@ -79,18 +79,19 @@ export class OwnerIndex {
 
   /** The owner keys of all direct and indirect owners, which include their uids. */
   findAncestors(key: ObjectKey): ReadonlySet<string> {
-    const handles = new Set(ownersOf(this.#objects.get(key) ?? {}));
-    for (const handle of handles) {
-      for (const owner of ownersOf(this.#byHandle.get(handle) ?? {})) handles.add(owner);
+    const ownerKeys = new Set(referencedOwnerKeys(this.#objects.get(key) ?? {}));
+    for (const ownerKey of ownerKeys) {
+      for (const owner of referencedOwnerKeys(this.#byOwnerKey.get(ownerKey) ?? {}))
+        ownerKeys.add(owner);
     }
-    return handles;
+    return ownerKeys;
   }
 
   #hasOwner(object: JsonObject): boolean {
-    return referencesOf(object).some((each) => this.#byHandle.has(textAt(each, "uid") ?? ""));
+    return referencesOf(object).some((each) => this.#byOwnerKey.has(textAt(each, "uid") ?? ""));
   }
 
-  #noteCustomOwners(object: JsonObject): boolean {
+  #updateCustomOwners(object: JsonObject): boolean {
     const { size } = this.#customOwners;
     for (const reference of referencesOf(object)) {
       const [apiVersion = "", kind = "", name = "", uid = ""] = REFERENCE_FIELDS.map((field) =>
@@ -98,7 +99,7 @@ export class OwnerIndex {
       );
       if (isBuiltInKind({ apiVersion, kind })) continue;
       const owner = { apiVersion, kind, name, namespace: idOf(object).namespace };
-      put(this.#customOwners, uid, this.#byOwner.get(uid).size === 0 ? undefined : owner);
+      put(this.#customOwners, uid, this.#ownedKeys.get(uid).size === 0 ? undefined : owner);
     }
     return size !== this.#customOwners.size;
   }
@@ -114,13 +115,13 @@ function referencesOf(object: JsonObject): readonly Json[] {
  * The keys by which owner references can find an object: its uid, and for a Deployment also
  * `namespace/name`, because its ReplicaSet can be deleted while the last pods still terminate.
  */
-function handlesOf(object: JsonObject): readonly string[] {
+function ownerKeysOf(object: JsonObject): readonly string[] {
   const { group, kind, namespace, name } = idOf(object);
   const isDeployment = group === "apps" && kind === "Deployment";
   return isDeployment ? [uidOf(object), `${namespace}/${name}`] : [uidOf(object)];
 }
 
-function ownersOf(object: JsonObject): readonly string[] {
+function referencedOwnerKeys(object: JsonObject): readonly string[] {
   return referencesOf(object).flatMap((owner) => {
     const [uid = "", name = ""] = [textAt(owner, "uid"), textAt(owner, "name")];
     if (textAt(owner, "kind") !== "ReplicaSet") return [uid];
@@ -128,6 +129,6 @@ function ownersOf(object: JsonObject): readonly string[] {
   });
 }
 
-function isByName(handle: string): boolean {
-  return handle.includes("/");
+function isNameKey(ownerKey: string): boolean {
+  return ownerKey.includes("/");
 }

@@ -10,7 +10,7 @@ import { isVersionInPods, type VersionPaths, versionRuleOf } from "../graph/decl
 import { OWNED_KINDS, OwnerIndex } from "./owner-index.ts";
 
 /** Other objects that are needed to assess one object. */
-export interface Related {
+export interface RelatedReads {
   /** What to read. An empty `name` means every object of the kind in the namespace. */
   readonly sources: readonly {
     readonly apiVersion: string;
@@ -30,11 +30,11 @@ export interface Related {
  * @param isVersionGated Whether a gate needs the object's version (`findVersionGated`). Only then
  * are pods read for their version, because otherwise the image tag need not match the spec.
  */
-export function findRelated(
+export function findRelatedReads(
   object: JsonObject,
   paths: VersionPaths,
   isVersionGated: boolean,
-): Related | undefined {
+): RelatedReads | undefined {
   const id = idOf(object);
   if (kindKey(id) === "PersistentVolumeClaim") {
     const name = textAt(object, "spec", "storageClassName") ?? "";
@@ -44,12 +44,12 @@ export function findRelated(
       pick: (classes) => classes,
     };
   }
-  if (claimTemplatesOf(object).length > 0) return relatedToClaims(object);
-  const isTraced = isVersionGated && id.namespace !== "" && isVersionInPods(object, paths);
-  if (!isTraced || versionRuleOf(object, paths).podLabel !== undefined) return undefined;
+  if (claimTemplatesOf(object).length > 0) return claimReadsOf(object);
+  const needsPods = isVersionGated && id.namespace !== "" && isVersionInPods(object, paths);
+  if (!needsPods || versionRuleOf(object, paths).podLabel !== undefined) return undefined;
   return {
     sources: OWNED_KINDS.map((kind) => ({ ...kind, namespace: id.namespace, name: "" })),
-    pick: (objects) => tracePods(object, objects),
+    pick: (objects) => findDescendantPods(object, objects),
   };
 }
 
@@ -57,10 +57,10 @@ export function findRelated(
  * The claims of a StatefulSet's pods, and the StorageClasses, which determine whether a claim can
  * grow.
  */
-function relatedToClaims(set: JsonObject): Related {
-  const { namespace } = idOf(set);
+function claimReadsOf(statefulSet: JsonObject): RelatedReads {
+  const { namespace } = idOf(statefulSet);
   const classes = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
-  const templates = claimTemplatesOf(set);
+  const templates = claimTemplatesOf(statefulSet);
   return {
     sources: [
       { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: "" },
@@ -70,12 +70,15 @@ function relatedToClaims(set: JsonObject): Related {
       objects.filter(
         (each) =>
           each["kind"] === classes.kind ||
-          templates.some((template) => findPodOfClaim(set, template, claimNameOf(each))),
+          templates.some((template) => findPodOfClaim(statefulSet, template, claimNameOf(each))),
       ),
   };
 }
 
-function tracePods(root: JsonObject, objects: readonly JsonObject[]): readonly JsonObject[] {
+function findDescendantPods(
+  root: JsonObject,
+  objects: readonly JsonObject[],
+): readonly JsonObject[] {
   const index = new OwnerIndex();
   for (const each of objects) index.set(objectKey(idOf(each)), each);
   return index.findDescendants(uidOf(root)).filter((each) => each["kind"] === "Pod");

@@ -37,22 +37,23 @@ export function findUnreplacedPods(rollout: RolloutStatus): UnreplacedPods | und
   if (isOnDelete) {
     const pods = [...unready, ...old.filter((pod) => !unready.includes(pod)).toReversed()];
     const why = "update strategy OnDelete replaces no pods; delete them one at a time";
-    return describe(pods, why, []);
+    return describeUnreplaced(pods, why, []);
   }
   const blocking = unready.filter((pod) => isToBeUpdated(pod, object));
   const why =
     "a StatefulSet does not replace a pod that is not ready; unless it recovers, delete it";
-  return describe(blocking, why, blocking);
+  return describeUnreplaced(blocking, why, blocking);
 }
 
-function isToBeUpdated(pod: JsonObject, set: JsonObject): boolean {
-  const { start, count } = ordinalsOf(set);
+function isToBeUpdated(pod: JsonObject, statefulSet: JsonObject): boolean {
+  const { start, count } = ordinalsOf(statefulSet);
   const index = Number(idOf(pod).name.split("-").at(-1)) - start;
-  const partition = numberAt(set, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;
+  const partition =
+    numberAt(statefulSet, "spec", "updateStrategy", "rollingUpdate", "partition") ?? 0;
   return index >= partition && index < count;
 }
 
-function describe(
+function describeUnreplaced(
   pods: readonly JsonObject[],
   why: string,
   blocking: readonly JsonObject[],

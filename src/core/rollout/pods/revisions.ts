@@ -21,7 +21,7 @@ import { kindKey } from "../../model/object/object-id.ts";
 import { isObserved } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { statusCount } from "../status-fields.ts";
-import { controllerUidOf, ownPods, ownReplicaSets } from "./owned.ts";
+import { controllerUidOf, findLivePods, findOwnedReplicaSets } from "./owned.ts";
 
 /** A workload's live pods, split by template revision. Both lists include terminating pods. */
 export interface PodRevisions {
@@ -37,8 +37,8 @@ const DAEMON_SET_GENERATION = "deprecated.daemonset.template.generation";
 
 /** Splits a workload's live pods into those of the current template and those of older ones. */
 export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
-  const pods = ownPods(rollout);
-  const isUpdated = updatedTest(rollout, pods);
+  const pods = findLivePods(rollout);
+  const isUpdated = isUpdatedPredicate(rollout, pods);
   const updated = pods.filter(isUpdated);
   return {
     updated,
@@ -56,12 +56,12 @@ export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
  */
 export function currentReplicaSet(rollout: RolloutStatus): JsonObject | undefined {
   const template = podTemplateOf(rollout.object);
-  return ownReplicaSets(rollout)
+  return findOwnedReplicaSets(rollout)
     .filter((each) => isJsonEqual(withoutHash(podTemplateOf(each)), withoutHash(template)))
     .toSorted((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1))[0];
 }
 
-function updatedTest(
+function isUpdatedPredicate(
   rollout: RolloutStatus,
   pods: readonly JsonObject[],
 ): (pod: JsonObject) => boolean {
@@ -96,8 +96,8 @@ function updatedTest(
  */
 function newestDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): string | undefined {
   const generation = annotationOf(rollout.object, DAEMON_SET_GENERATION);
-  const labelled = pods.some((pod) => labelOf(pod, TEMPLATE_GENERATION) !== undefined);
-  if (generation === undefined || !labelled) {
+  const hasGenerationLabels = pods.some((pod) => labelOf(pod, TEMPLATE_GENERATION) !== undefined);
+  if (generation === undefined || !hasGenerationLabels) {
     const newest = pods.toSorted((a, b) => (createdAt(a) > createdAt(b) ? -1 : 1))[0];
     return newest === undefined ? "" : labelOf(newest, REVISION_HASH);
   }
@@ -115,16 +115,19 @@ function reusedDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): 
   const { object } = rollout;
   const updated = statusCount(object, "updatedNumberScheduled") ?? 0;
   const isFullyUpdated = updated > 0 && updated === statusCount(object, "desiredNumberScheduled");
-  const staying = pods.filter((pod) => !isTerminating(pod));
-  const [hash, ...more] = new Set(staying.map((pod) => labelOf(pod, REVISION_HASH)));
-  return isObserved(rollout) && isFullyUpdated && more.length === 0 ? hash : "";
+  const nonTerminating = pods.filter((pod) => !isTerminating(pod));
+  const [hash, ...otherHashes] = new Set(nonTerminating.map((pod) => labelOf(pod, REVISION_HASH)));
+  return isObserved(rollout) && isFullyUpdated && otherHashes.length === 0 ? hash : "";
 }
 
 function withoutHash(template: JsonObject | undefined): Json {
   const labels = objectAt(template, "metadata", "labels") ?? {};
-  const kept = Object.entries(labels).filter(([key]) => key !== "pod-template-hash");
+  const otherLabels = Object.entries(labels).filter(([key]) => key !== "pod-template-hash");
   const metadata = objectAt(template, "metadata") ?? {};
-  return { ...template, metadata: withoutNulls({ ...metadata, labels: Object.fromEntries(kept) }) };
+  return {
+    ...template,
+    metadata: withoutNulls({ ...metadata, labels: Object.fromEntries(otherLabels) }),
+  };
 }
 
 /**
@@ -154,7 +157,7 @@ export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
     !isObserved(rollout) ||
     current !== update ||
     findPodRevisions(rollout).old.length > 0 ||
-    ownReplicaSets(rollout).some(
+    findOwnedReplicaSets(rollout).some(
       (each) => each !== currentSet && numberAt(each, "spec", "replicas") !== 0,
     )
   );

@@ -40,7 +40,7 @@ const MATCH_NOTHING: JsonObject = { matchExpressions: [{ key: "", operator: "Exi
  * @returns empty for a selector that selects everything or that is missing.
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#label-selectors
  */
-export function labelSelectorText(selector: JsonObject | undefined): string {
+export function formatLabelSelector(selector: JsonObject | undefined): string {
   const equalities = Object.entries(objectAt(selector, "matchLabels") ?? {}).flatMap(
     ([key, value]) => (typeof value === "string" ? [`${key}=${value}`] : []),
   );

@@ -14,7 +14,7 @@ export interface ConfigReference {
   /** The pod can start without it. */
   readonly isOptional: boolean;
   /** It is an image pull secret. */
-  readonly pullsImages: boolean;
+  readonly isImagePullSecret: boolean;
   /**
    * Describes the reference for messages, such as `env DB_PASSWORD of container web` or `volume
    * config`.
@@ -28,31 +28,31 @@ export interface ConfigReference {
  */
 export function findConfigReferences(spec: JsonObject): readonly ConfigReference[] {
   return [
-    ...CONTAINER_LISTS.flatMap(({ list, word }) =>
-      listAt(spec, list).flatMap((container) => ofContainer(container, word)),
+    ...CONTAINER_LISTS.flatMap(({ list, containerType }) =>
+      listAt(spec, list).flatMap((container) => containerReferences(container, containerType)),
     ),
-    ...listAt(spec, "volumes").flatMap(ofVolume),
+    ...listAt(spec, "volumes").flatMap(volumeReferences),
     ...listAt(spec, "imagePullSecrets").map((item) => ({
       ...fromName("Secret", textAt(item, "name"), "imagePullSecrets"),
-      pullsImages: true,
+      isImagePullSecret: true,
     })),
   ].filter(({ name }) => name !== "");
 }
 
 const CONTAINER_LISTS = [
-  { list: "containers", word: "container" },
-  { list: "initContainers", word: "init container" },
-  { list: "ephemeralContainers", word: "ephemeral container" },
+  { list: "containers", containerType: "container" },
+  { list: "initContainers", containerType: "init container" },
+  { list: "ephemeralContainers", containerType: "ephemeral container" },
 ] as const;
 
-function ofContainer(container: Json, word: string): readonly ConfigReference[] {
-  const owner = `${word} ${textAt(container, "name") ?? "?"}`;
+function containerReferences(container: Json, containerType: string): readonly ConfigReference[] {
+  const owner = `${containerType} ${textAt(container, "name") ?? "?"}`;
   return [
     ...listAt(container, "env").flatMap((variable) => {
-      const place = `env ${textAt(variable, "name") ?? "?"} of ${owner}`;
+      const location = `env ${textAt(variable, "name") ?? "?"} of ${owner}`;
       return [
-        fromReference("Secret", valueAt(variable, "valueFrom", "secretKeyRef"), place),
-        fromReference("ConfigMap", valueAt(variable, "valueFrom", "configMapKeyRef"), place),
+        fromReference("Secret", valueAt(variable, "valueFrom", "secretKeyRef"), location),
+        fromReference("ConfigMap", valueAt(variable, "valueFrom", "configMapKeyRef"), location),
       ];
     }),
     ...listAt(container, "envFrom").flatMap((source) => [
@@ -62,24 +62,24 @@ function ofContainer(container: Json, word: string): readonly ConfigReference[] 
   ];
 }
 
-function ofVolume(volume: Json): readonly ConfigReference[] {
-  const place = `volume ${textAt(volume, "name") ?? "?"}`;
-  const drivers = isJsonObject(volume) ? Object.values(volume).filter(isJsonObject) : [];
+function volumeReferences(volume: Json): readonly ConfigReference[] {
+  const location = `volume ${textAt(volume, "name") ?? "?"}`;
+  const volumeSources = isJsonObject(volume) ? Object.values(volume).filter(isJsonObject) : [];
   return [
-    fromReference("ConfigMap", valueAt(volume, "configMap"), place),
+    fromReference("ConfigMap", valueAt(volume, "configMap"), location),
     ...listAt(volume, "projected", "sources").flatMap((source) => [
-      fromReference("Secret", valueAt(source, "secret"), place),
-      fromReference("ConfigMap", valueAt(source, "configMap"), place),
+      fromReference("Secret", valueAt(source, "secret"), location),
+      fromReference("ConfigMap", valueAt(source, "configMap"), location),
     ]),
     // `secret` and `azureFile` volumes use `secretName`, storage drivers use `secretRef`, and CSI
     // uses `nodePublishSecretRef`.
-    ...drivers.flatMap((driver) => [
+    ...volumeSources.flatMap((volumeSource) => [
       {
-        ...fromName("Secret", textAt(driver, "secretName"), place),
-        isOptional: isOptional(driver),
+        ...fromName("Secret", textAt(volumeSource, "secretName"), location),
+        isOptional: isOptional(volumeSource),
       },
-      fromReference("Secret", valueAt(driver, "secretRef"), place),
-      fromReference("Secret", valueAt(driver, "nodePublishSecretRef"), place),
+      fromReference("Secret", valueAt(volumeSource, "secretRef"), location),
+      fromReference("Secret", valueAt(volumeSource, "nodePublishSecretRef"), location),
     ]),
   ];
 }
@@ -87,13 +87,16 @@ function ofVolume(volume: Json): readonly ConfigReference[] {
 function fromReference(
   kind: ConfigReference["kind"],
   reference: Json | undefined,
-  place: string,
+  location: string,
 ): ConfigReference {
-  return { ...fromName(kind, textAt(reference, "name"), place), isOptional: isOptional(reference) };
+  return {
+    ...fromName(kind, textAt(reference, "name"), location),
+    isOptional: isOptional(reference),
+  };
 }
 
-function fromName(kind: ConfigReference["kind"], name = "", place = ""): ConfigReference {
-  return { kind, name, isOptional: false, pullsImages: false, location: place };
+function fromName(kind: ConfigReference["kind"], name = "", location = ""): ConfigReference {
+  return { kind, name, isOptional: false, isImagePullSecret: false, location };
 }
 
 function isOptional(reference: Json | undefined): boolean {

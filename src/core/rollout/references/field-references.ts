@@ -37,8 +37,8 @@ export function findFieldReferences(
   const steps = field.replaceAll("[]", "").split(".");
   return findMatches({ path: "", value: body }, steps).flatMap(({ path, value }) => {
     const name = textAt(value) ?? textAt(value, "name") ?? textAt(value, "secretName") ?? "";
-    const written = textAt(value, "namespace") ?? "";
-    const namespace = written === "" ? defaultNamespace : written;
+    const explicitNamespace = textAt(value, "namespace") ?? "";
+    const namespace = explicitNamespace === "" ? defaultNamespace : explicitNamespace;
     const type = ["Secret", "ConfigMap"].find((each) => each === textAt(value, "type"));
     const isOfKind = (textAt(value, "kind") ?? type ?? kind) === kind;
     return isOfKind && namespace !== "" && OBJECT_NAME.test(name)
@@ -63,13 +63,13 @@ function findMatches(from: FieldValue, steps: readonly string[]): readonly Field
   if (step === undefined) return [from];
   if (!isJsonObject(value)) return [];
   const isDeep = step === "**";
-  const rest = steps.slice(1);
-  const below = Object.entries(value)
+  const remainingSteps = steps.slice(1);
+  const childMatches = Object.entries(value)
     .filter(
       ([key]) => isDeep || (step.startsWith("*") ? key.endsWith(step.slice(1)) : key === step),
     )
     .flatMap(([key, member]) =>
-      findMatches({ path: `${path}.${key}`, value: member }, isDeep ? steps : rest),
+      findMatches({ path: `${path}.${key}`, value: member }, isDeep ? steps : remainingSteps),
     );
-  return isDeep ? [...findMatches(from, rest), ...below] : below;
+  return isDeep ? [...findMatches(from, remainingSteps), ...childMatches] : childMatches;
 }

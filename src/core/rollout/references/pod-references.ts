@@ -62,7 +62,7 @@ export interface PodReference {
 export function findPodReferences(spec: JsonObject): readonly PodReference[] {
   return [
     ...findConfigReferences(spec).map(({ kind, name }) => namespaced(kind, name)),
-    ...listAt(spec, "volumes").flatMap(ofVolume),
+    ...listAt(spec, "volumes").flatMap(volumeReferences),
     // A pod that names no account runs as its namespace's `default`; `serviceAccount` is the deprecated spelling.
     namespaced(
       "ServiceAccount",
@@ -72,7 +72,7 @@ export function findPodReferences(spec: JsonObject): readonly PodReference[] {
   ].filter(({ name }) => name !== "");
 }
 
-function ofVolume(volume: Json): readonly PodReference[] {
+function volumeReferences(volume: Json): readonly PodReference[] {
   return [
     namespaced("PersistentVolumeClaim", textAt(volume, "persistentVolumeClaim", "claimName")),
     storageClass(textAt(volume, "ephemeral", "volumeClaimTemplate", "spec", "storageClassName")),

@@ -8,7 +8,12 @@ import { type Association, indexAssociations } from "../graph/associations/assoc
 import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
 import { acceptsTarget, findFieldReferences } from "../references/field-references.ts";
 import { findPodSpecs } from "../references/pod-references.ts";
-import { isLabelled, type RestartRules, restartChoice, templateOf } from "./rules.ts";
+import {
+  hasWatchLabel,
+  type RestartRules,
+  restartAnnotationOf,
+  podTemplatePathOf,
+} from "./rules.ts";
 import { sourceFieldsOf } from "./sources.ts";
 
 export interface ConsumerInputs {
@@ -30,7 +35,7 @@ export function describeConsumers(
   inputs: ConsumerInputs,
 ): readonly Consumer[] {
   const { associations = [], observation } = inputs;
-  const catalogue = indexAssociations(associations);
+  const associationIndex = indexAssociations(associations);
   const live = observation.kind === "present" ? observation.object : undefined;
   return manifests.flatMap((manifest) => {
     const specs =
@@ -40,18 +45,20 @@ export function describeConsumers(
     const references = specs
       .flatMap(findConfigReferences)
       .filter(({ kind, name }) => kind === source.kind && name === source.name);
-    const fields = sourceFieldsOf(manifest.id, catalogue);
-    const named = fields
+    const fields = sourceFieldsOf(manifest.id, associationIndex);
+    const fieldReferences = fields
       .filter((entry) => acceptsTarget(entry, live))
       .flatMap((entry) => findFieldReferences(manifest, entry))
       .filter(({ id }) => objectKey(id) === objectKey(source));
-    const places = [...new Set([...references, ...named].map(({ location: place }) => place))];
+    const places = [
+      ...new Set([...references, ...fieldReferences].map(({ location }) => location)),
+    ];
     if (places.length === 0) return [];
     const mayRestart =
-      references.length > 0 && templateOf(manifest.id, inputs.restarts) !== undefined;
+      references.length > 0 && podTemplatePathOf(manifest.id, inputs.restarts) !== undefined;
     const effect =
       fields.length > 0 && !mayRestart
-        ? none("its operator handles restarts")
+        ? noEffect("its operator handles restarts")
         : effectOn(manifest, references, inputs);
     return [{ id: objectKey(manifest.id), places, ...effect }];
   });
@@ -65,44 +72,47 @@ function effectOn(
   inputs: ConsumerInputs,
 ): Effect {
   const { id } = manifest;
-  if (templateOf(id, inputs.restarts) === undefined) return effectByKind(id);
-  const obstacle = findObstacle(manifest, references, inputs);
-  return obstacle === undefined
+  if (podTemplatePathOf(id, inputs.restarts) === undefined) return effectByKind(id);
+  const reason = findNoRestartReason(manifest, references, inputs);
+  return reason === undefined
     ? { effect: "restart", why: explainWatch(manifest, inputs) }
-    : none(obstacle);
+    : noEffect(reason);
 }
 
 /** The kinds whose pods are not restarted on a change, with the reason. */
-const OTHER_KINDS: ReadonlyMap<string, Effect> = new Map([
+const EFFECT_BY_KIND: ReadonlyMap<string, Effect> = new Map([
   ["CronJob.batch", { effect: "next-run", why: "its next run reads the current content" }],
-  ["Job.batch", none("a Job is immutable and reads the content when it starts")],
-  ["Pod", none("a standalone Pod has no controller to recreate it")],
-  ["ReplicaSet.apps", none("a ReplicaSet does not replace existing pods")],
+  ["Job.batch", noEffect("a Job is immutable and reads the content when it starts")],
+  ["Pod", noEffect("a standalone Pod has no controller to recreate it")],
+  ["ReplicaSet.apps", noEffect("a ReplicaSet does not replace existing pods")],
 ]);
 
 function effectByKind(id: ObjectId): Effect {
   return (
-    OTHER_KINDS.get(kindKey(id)) ??
-    none(`secrets.templates has no pod template path for ${kindKey(id)}`)
+    EFFECT_BY_KIND.get(kindKey(id)) ??
+    noEffect(`secrets.templates has no pod template path for ${kindKey(id)}`)
   );
 }
 
-function none(why: string): Effect {
+function noEffect(why: string): Effect {
   return { effect: "none", why };
 }
 
 /** Why a restartable workload is not restarted, or `undefined` if it is. */
-function findObstacle(
+function findNoRestartReason(
   manifest: Manifest,
   references: readonly ConfigReference[],
   inputs: ConsumerInputs,
 ): string | undefined {
   const { restarts } = inputs;
   if (restarts.watch === "off") return "secrets.watch is off";
-  if (restartChoice(manifest.body) === "off") return `${CONTROL_KEYS.restart} is off`;
+  if (restartAnnotationOf(manifest.body) === "off") return `${CONTROL_KEYS.restart} is off`;
   const mode = inputs.modeOf(manifest);
   if (mode !== "enforce") return `its mode is ${mode}`;
-  if (!restarts.imagePullSecrets && references.every(({ pullsImages }) => pullsImages)) {
+  if (
+    !restarts.imagePullSecrets &&
+    references.every(({ isImagePullSecret }) => isImagePullSecret)
+  ) {
     return "it is only used as an image pull secret, and secrets.imagePullSecrets is false";
   }
   return isWatched(manifest, inputs)
@@ -111,12 +121,12 @@ function findObstacle(
 }
 
 function isWatched(manifest: Manifest, { agent, restarts, observation }: ConsumerInputs): boolean {
-  if (restarts.watch === "all" || restartChoice(manifest.body) === "on") return true;
-  return observation.kind === "present" && isLabelled(observation.object, agent);
+  if (restarts.watch === "all" || restartAnnotationOf(manifest.body) === "on") return true;
+  return observation.kind === "present" && hasWatchLabel(observation.object, agent);
 }
 
 function explainWatch(manifest: Manifest, { agent, restarts }: ConsumerInputs): string {
-  if (restartChoice(manifest.body) === "on") return `${CONTROL_KEYS.restart} is on`;
+  if (restartAnnotationOf(manifest.body) === "on") return `${CONTROL_KEYS.restart} is on`;
   return restarts.watch === "all"
     ? "secrets.watch is all"
     : `it has the label ${CONTROL_KEYS.watchedBy}: ${agent}`;

@@ -44,7 +44,7 @@ export interface MarkDecision {
 
 export interface MarkInputs {
   /** The workload's current marks, or `undefined` if it is about to be created. */
-  readonly present: RestartMarks | undefined;
+  readonly liveMarks: RestartMarks | undefined;
   /** `undefined` if the digest keys are unavailable. The marks are then kept. */
   readonly keys: ContentKeys | undefined;
   /** This write changes the pod template anyway, so obsolete annotations can be removed from it. */
@@ -62,8 +62,8 @@ export interface MarkInputs {
  * same content is not a change.
  */
 export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
-  const before = inputs.present?.bySlot ?? new Map<string, RestartMark>();
-  const decided = new Map(
+  const before = inputs.liveMarks?.bySlot ?? new Map<string, RestartMark>();
+  const decisions = new Map(
     sources.map(
       (source) =>
         [source.slot, { source, ...decideMark(source, before.get(source.slot), inputs) }] as const,
@@ -72,17 +72,19 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
   // A source that Git no longer references keeps its template annotation until Git changes the
   // template.
   const unreferenced = [...before]
-    .filter(([slot]) => !decided.has(slot) && !inputs.isTemplateChanging)
-    .map(([slot, mark]) => [slot, unchanged(unwatched(mark))] as const);
-  const all = [...decided, ...unreferenced];
+    .filter(([slot]) => !decisions.has(slot) && !inputs.isTemplateChanging)
+    .map(([slot, mark]) => [slot, withoutRestart(withoutBaseline(mark))] as const);
+  const all = [...decisions, ...unreferenced];
   const uids = findUids(
     [...sources, ...(inputs.labelOnly ?? [])],
-    inputs.present?.uids ?? new Set(),
+    inputs.liveMarks?.uids ?? new Set(),
   );
   return {
     recorded: { bySlot: marksOf(all.map(([slot, { recorded }]) => [slot, recorded])), uids },
     restarted: { bySlot: marksOf(all.map(([slot, { restarted }]) => [slot, restarted])), uids },
-    changed: [...decided.values()].flatMap(({ source, isChanged }) => (isChanged ? [source] : [])),
+    changed: [...decisions.values()].flatMap(({ source, isChanged }) =>
+      isChanged ? [source] : [],
+    ),
   };
 }
 
@@ -107,37 +109,39 @@ function decideMark(
 ): DecidedMark {
   switch (state.kind) {
     case "unknown":
-      return unchanged(mark);
+      return withoutRestart(mark);
     case "unwatched":
-      return unchanged(mark === undefined ? undefined : unwatched(mark));
+      return withoutRestart(mark === undefined ? undefined : withoutBaseline(mark));
     case "absent":
       // Pods start without an optional source, so creating it later is a change. They cannot start
       // without a required one, so they always get its first content.
-      return unchanged(mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined));
+      return withoutRestart(
+        mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined),
+      );
     case "present":
       return decidePresent(state.object, mark, inputs);
   }
 }
 
-function unchanged(mark: RestartMark | undefined): DecidedMark {
+function withoutRestart(mark: RestartMark | undefined): DecidedMark {
   return { recorded: mark, restarted: mark, isChanged: false };
 }
 
 function decidePresent(
   object: JsonObject,
   mark: RestartMark | undefined,
-  { keys, present }: MarkInputs,
+  { keys, liveMarks }: MarkInputs,
 ): DecidedMark {
-  if (keys === undefined) return unchanged(mark);
+  if (keys === undefined) return withoutRestart(mark);
   const baseline = keys.digest(object);
   const updated = { baseline, content: baseline };
-  if (present === undefined) return unchanged(updated);
+  if (liveMarks === undefined) return withoutRestart(updated);
   if (mark === undefined || mark.baseline === NOT_WATCHED) {
-    return unchanged({ baseline, content: mark?.content });
+    return withoutRestart({ baseline, content: mark?.content });
   }
   const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
   // A digest under an unknown or rotated key is not a change.
-  if (isSame !== false) return unchanged({ baseline, content: mark.content });
+  if (isSame !== false) return withoutRestart({ baseline, content: mark.content });
   return { recorded: mark, restarted: updated, isChanged: true };
 }
 
@@ -145,7 +149,7 @@ function decidePresent(
  * Drops the baseline but keeps the template annotation, because removing that would restart the
  * pods.
  */
-function unwatched({ content }: RestartMark): RestartMark | undefined {
+function withoutBaseline({ content }: RestartMark): RestartMark | undefined {
   return content === undefined ? undefined : { baseline: NOT_WATCHED, content };
 }
 

@@ -65,8 +65,8 @@ export function slotOf(
 const ANNOTATIONS_PATH = ["metadata", "annotations"] as const;
 const LABELS_PATH = ["metadata", "labels"] as const;
 
-function templateAnnotationsPath(template: readonly string[]): readonly string[] {
-  return [...template, "metadata", "annotations"];
+function templateAnnotationsPath(templatePath: readonly string[]): readonly string[] {
+  return [...templatePath, "metadata", "annotations"];
 }
 
 /**
@@ -81,43 +81,59 @@ function templateAnnotationsPath(template: readonly string[]): readonly string[]
  */
 export function readMarks(
   live: JsonObject,
-  { names, template }: { readonly names: readonly string[]; readonly template: readonly string[] },
+  {
+    managers,
+    templatePath,
+  }: { readonly managers: readonly string[]; readonly templatePath: readonly string[] },
 ): RestartMarks {
   const templateMarks = readOwned(
     live,
-    names,
-    templateAnnotationsPath(template),
+    managers,
+    templateAnnotationsPath(templatePath),
     CONTROL_PREFIXES.content,
-  ).map(([slot, value]) => [slot, parseMark(`${textOf(value)} ${textOf(value)}`)] as const);
-  const seen = readOwned(live, names, ANNOTATIONS_PATH, CONTROL_PREFIXES.seen).map(
-    ([slot, value]) => [slot, parseMark(textOf(value))] as const,
+  ).map(
+    ([slot, value]) =>
+      [slot, parseMark(`${stringOrEmpty(value)} ${stringOrEmpty(value)}`)] as const,
+  );
+  const baselineMarks = readOwned(live, managers, ANNOTATIONS_PATH, CONTROL_PREFIXES.seen).map(
+    ([slot, value]) => [slot, parseMark(stringOrEmpty(value))] as const,
   );
   return {
-    bySlot: new Map([...templateMarks, ...seen]),
-    uids: new Set(readOwned(live, names, LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid)),
+    bySlot: new Map([...templateMarks, ...baselineMarks]),
+    uids: new Set(
+      readOwned(live, managers, LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid),
+    ),
   };
 }
 
 /** Reads Lockstep's entries with a prefix from a map, and strips the prefix. */
 function readOwned(
   live: JsonObject,
-  names: readonly string[],
+  managers: readonly string[],
   mapPath: readonly string[],
   prefix: string,
 ): readonly (readonly [string, Json])[] {
   return Object.entries(objectAt(live, ...mapPath) ?? {})
-    .filter(([key]) => key.startsWith(prefix) && isOurs(live, fieldPath([...mapPath, key]), names))
+    .filter(
+      ([key]) =>
+        key.startsWith(prefix) &&
+        isUnownedOrLockstepOwned(live, fieldPath([...mapPath, key]), managers),
+    )
     .map(([key, value]) => [key.slice(prefix.length), value] as const);
 }
 
-function isOurs(live: JsonObject, path: FieldPath, names: readonly string[]): boolean {
+function isUnownedOrLockstepOwned(
+  live: JsonObject,
+  path: FieldPath,
+  managers: readonly string[],
+): boolean {
   const owners = findOwners(live, path);
   return (
-    owners.length === 0 || owners.some((owner) => names.some((name) => isOwnEntry(owner, name)))
+    owners.length === 0 || owners.some((owner) => managers.some((name) => isOwnEntry(owner, name)))
   );
 }
 
-function textOf(value: Json): string {
+function stringOrEmpty(value: Json): string {
   return typeof value === "string" ? value : "";
 }
 
@@ -127,13 +143,13 @@ function parseMark(text: string): RestartMark {
   return { baseline: baseline === "" ? NOT_WATCHED : baseline, content };
 }
 
-function markText({ baseline, content }: RestartMark): string {
+function formatMark({ baseline, content }: RestartMark): string {
   return content === undefined ? baseline : `${baseline} ${content}`;
 }
 
 /** Formats marks canonically, for comparison. */
-export function marksText(marks: RestartMarks): string {
-  const slots = [...marks.bySlot].map(([slot, mark]) => `${slot} ${markText(mark)}`);
+export function formatMarks(marks: RestartMarks): string {
+  const slots = [...marks.bySlot].map(([slot, mark]) => `${slot} ${formatMark(mark)}`);
   return [...slots.toSorted(), ...[...marks.uids].toSorted()].join("\n");
 }
 
@@ -141,10 +157,10 @@ export function marksText(marks: RestartMarks): string {
 export function withMarks(
   body: JsonObject,
   marks: RestartMarks,
-  template: readonly string[],
+  templatePath: readonly string[],
 ): JsonObject {
-  const seen = [...marks.bySlot].map(
-    ([slot, mark]) => [`${CONTROL_PREFIXES.seen}${slot}`, markText(mark)] as const,
+  const baselineMarks = [...marks.bySlot].map(
+    ([slot, mark]) => [`${CONTROL_PREFIXES.seen}${slot}`, formatMark(mark)] as const,
   );
   const templateMarks = [...marks.bySlot].flatMap(([slot, { content }]) =>
     content === undefined ? [] : [[`${CONTROL_PREFIXES.content}${slot}`, content] as const],
@@ -152,8 +168,12 @@ export function withMarks(
   const labels = [...marks.uids].map(
     (uid) => [`${CONTROL_PREFIXES.source}${uid}`, "true"] as const,
   );
-  const withBaselines = mergeAt(mergeAt(body, ANNOTATIONS_PATH, seen), LABELS_PATH, labels);
-  return mergeAt(withBaselines, templateAnnotationsPath(template), templateMarks);
+  const withBaselines = mergeAt(
+    mergeAt(body, ANNOTATIONS_PATH, baselineMarks),
+    LABELS_PATH,
+    labels,
+  );
+  return mergeAt(withBaselines, templateAnnotationsPath(templatePath), templateMarks);
 }
 
 /** Adds members to the map at `path`, and creates the map if it is missing. */
@@ -163,7 +183,7 @@ function mergeAt(
   members: readonly (readonly [string, string])[],
 ): JsonObject {
   if (members.length === 0) return body;
-  const [field, ...rest] = path;
+  const [field, ...remainingPath] = path;
   if (field === undefined) return { ...body, ...Object.fromEntries(members) };
-  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, rest, members) };
+  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, remainingPath, members) };
 }

@@ -33,22 +33,22 @@ export function rateLimitRules(
  * dropped after a window without changes.
  */
 export function recordChangedSources(
-  limit: RestartRateLimit,
+  history: RestartRateLimit,
   changed: readonly ObjectKey[],
-  at: FightClock,
+  clock: FightClock,
 ): RestartRateLimit {
-  const updated = recordForeignChanges(limit, changed.map(asForeignChange), at);
-  const isOver = updated.whole === undefined || isQuiet(updated.whole, at);
-  return isOver ? NO_FIGHTS : updated;
+  const updated = recordForeignChanges(history, changed.map(asForeignChange), clock);
+  const isExpired = updated.whole === undefined || isQuiet(updated.whole, clock);
+  return isExpired ? NO_FIGHTS : updated;
 }
 
 /** Records a restart for these sources. */
 export function recordRestart(
-  limit: RestartRateLimit,
+  history: RestartRateLimit,
   sources: readonly ObjectKey[],
-  at: FightClock,
+  clock: FightClock,
 ): RestartRateLimit {
-  return recordReverts(limit, sources.map(asForeignChange), at);
+  return recordReverts(history, sources.map(asForeignChange), clock);
 }
 
 /**
@@ -56,16 +56,16 @@ export function recordRestart(
  * happen now.
  */
 export function findDeferredUntil(
-  limit: RestartRateLimit,
+  history: RestartRateLimit,
   changed: readonly ObjectKey[],
-  at: FightClock,
+  clock: FightClock,
 ): number | undefined {
-  const { atMs } = chooseRevertTime(limit, changed.map(asForeignChange), at);
-  return atMs === undefined || atMs <= at.nowMs ? undefined : atMs;
+  const { atMs } = chooseRevertTime(history, changed.map(asForeignChange), clock);
+  return atMs === undefined || atMs <= clock.nowMs ? undefined : atMs;
 }
 
 /** A source that has restarted a workload too often. */
-export interface SlowedSource extends Pick<Fight, "count" | "firstMs"> {
+export interface RateLimitedSource extends Pick<Fight, "count" | "firstMs"> {
   /** The source's key. Empty if all sources together used up the workload's budget. */
   readonly source: string;
   /**
@@ -76,15 +76,17 @@ export interface SlowedSource extends Pick<Fight, "count" | "firstMs"> {
 }
 
 /** The sources whose restarts of a workload are currently rate limited. */
-export function listSlowed(
+export function listRateLimitedSources(
   { paths, whole }: RestartRateLimit,
   { rules, nowMs }: FightClock,
-): readonly SlowedSource[] {
+): readonly RateLimitedSource[] {
   const all = [...paths, ...(whole === undefined ? [] : [["", whole] as const])];
-  return all.flatMap(([source, bucket]) => {
-    if (!isContested(bucket, { rules, nowMs })) return [];
-    const { count, firstMs, isTaken, seenMs } = bucket;
-    return [{ source, count, firstMs, endsMs: isTaken ? undefined : seenMs + rules.windowMs }];
+  return all.flatMap(([source, sourceHistory]) => {
+    if (!isContested(sourceHistory, { rules, nowMs })) return [];
+    const { count, firstMs, isDrifted, lastActivityMs } = sourceHistory;
+    return [
+      { source, count, firstMs, endsMs: isDrifted ? undefined : lastActivityMs + rules.windowMs },
+    ];
   });
 }
 

@@ -37,32 +37,32 @@ export interface RestartSettings extends Omit<RestartRules, "templates"> {
   readonly templates: readonly { readonly kind: string; readonly path: readonly string[] }[];
 }
 
-const TEMPLATE = ["spec", "template"] as const;
+const DEFAULT_TEMPLATE_PATH = ["spec", "template"] as const;
 
 /**
  * The path of a kind's pod template, or `undefined` if Lockstep does not restart that kind.
  * Operators such as ECK restart their own pods, a Job is immutable, and a CronJob's next run reads
  * the new content.
  */
-export function templateOf(
+export function podTemplatePathOf(
   id: Pick<ObjectId, "group" | "kind">,
   { templates }: Pick<RestartRules, "templates">,
 ): readonly string[] | undefined {
   const kind = kindKey(id);
-  return templates.get(kind) ?? (ROLLING_KINDS.has(kind) ? TEMPLATE : undefined);
+  return templates.get(kind) ?? (ROLLING_KINDS.has(kind) ? DEFAULT_TEMPLATE_PATH : undefined);
 }
 
 /**
  * The value of the `restart` annotation in Git. An invalid value is reported elsewhere, and counts
  * as unset.
  */
-export function restartChoice(manifest: JsonObject): "on" | "off" | undefined {
+export function restartAnnotationOf(manifest: JsonObject): "on" | "off" | undefined {
   const text = annotationOf(manifest, CONTROL_KEYS.restart);
   return text === "on" || text === "off" ? text : undefined;
 }
 
 /** Whether a Secret or ConfigMap has the `watched-by` label for this agent. */
-export function isLabelled(source: JsonObject, agent: string): boolean {
+export function hasWatchLabel(source: JsonObject, agent: string): boolean {
   return labelOf(source, CONTROL_KEYS.watchedBy) === agent;
 }
 

@@ -23,13 +23,13 @@ export interface ConfigSourceView {
   /** Why `keys` is unavailable, or empty. */
   readonly reason: string;
   /** The watched objects. */
-  readonly followed: ReadonlyMap<ObjectKey, JsonObject>;
+  readonly watched: ReadonlyMap<ObjectKey, JsonObject>;
   /** The error of each LIST request by `listKey`, or empty if it succeeded. */
   readonly lists: ReadonlyMap<string, string>;
   /** The objects that were read individually. */
   readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;
   /** The number of objects beyond the limit of individual watches. */
-  readonly leftOut: number;
+  readonly unwatchedCount: number;
 }
 
 export function listKey({ kind, namespace }: Pick<ObjectId, "kind" | "namespace">): string {

@@ -21,13 +21,13 @@ export interface UsedConfigSource {
 /** The most sources tracked for one workload. Each needs an annotation. */
 const SOURCES_MAX = 200;
 
-interface Found {
+interface SearchResult {
   readonly used: readonly UsedConfigSource[];
   /** The number of sources beyond the limit. */
-  readonly leftOut: number;
+  readonly unwatchedCount: number;
 }
 
-const NOTHING_FOUND: Found = { used: [], leftOut: 0 };
+const NO_SOURCES: SearchResult = { used: [], unwatchedCount: 0 };
 
 interface FindOptions {
   /** Whether image pull secrets count. */
@@ -37,31 +37,31 @@ interface FindOptions {
 /** The Secrets and ConfigMaps that a pod template uses, up to the limit. */
 export function findConfigSources(
   body: JsonObject,
-  template: readonly string[],
+  templatePath: readonly string[],
   options: FindOptions,
 ): readonly UsedConfigSource[] {
-  return searchConfigSources(body, template, options).used;
+  return searchConfigSources(body, templatePath, options).used;
 }
 
 /** Like `findConfigSources`, but also counts the sources beyond the limit. */
 export function searchConfigSources(
   body: JsonObject,
-  template: readonly string[],
+  templatePath: readonly string[],
   { imagePullSecrets }: FindOptions,
-): Found {
-  const spec = objectAt(body, ...template, "spec");
-  if (spec === undefined) return NOTHING_FOUND;
+): SearchResult {
+  const spec = objectAt(body, ...templatePath, "spec");
+  if (spec === undefined) return NO_SOURCES;
   const references = findConfigReferences(spec).filter(
-    ({ pullsImages }) => imagePullSecrets || !pullsImages,
+    ({ isImagePullSecret }) => imagePullSecrets || !isImagePullSecret,
   );
   const all = [...groupBy(references, ({ kind, name }) => `${kind}/${name}`).values()].flatMap(
-    (group) => describe(group),
+    (group) => mergeReferences(group),
   );
   const used = all.slice(0, SOURCES_MAX);
-  return { used, leftOut: all.length - used.length };
+  return { used, unwatchedCount: all.length - used.length };
 }
 
-function describe(group: readonly ConfigReference[]): readonly UsedConfigSource[] {
+function mergeReferences(group: readonly ConfigReference[]): readonly UsedConfigSource[] {
   const [first] = group;
   if (first === undefined) return [];
   return [
@@ -69,22 +69,25 @@ function describe(group: readonly ConfigReference[]): readonly UsedConfigSource[
       kind: first.kind,
       name: first.name,
       isOptional: group.every(({ isOptional }) => isOptional),
-      places: [...new Set(group.map(({ location: place }) => place))],
+      places: [...new Set(group.map(({ location }) => location))],
     },
   ];
 }
 
 /** The fields of a kind that name Secrets and ConfigMaps for its operator. Lockstep never restarts pods for them. */
-export function sourceFieldsOf(id: ObjectId, catalogue: AssociationIndex): readonly Association[] {
-  return catalogue.get(kindKey(id)).filter(({ selector }) => selector === "source");
+export function sourceFieldsOf(
+  id: ObjectId,
+  associationIndex: AssociationIndex,
+): readonly Association[] {
+  return associationIndex.get(kindKey(id)).filter(({ selector }) => selector === "source");
 }
 
 /** The Secrets and ConfigMaps in a custom resource's namespace for which it gets a uid label. */
 export function findOperatorSources(
   manifest: Manifest,
-  catalogue: AssociationIndex,
+  associationIndex: AssociationIndex,
 ): readonly UsedConfigSource[] {
-  const found = sourceFieldsOf(manifest.id, catalogue)
+  const found = sourceFieldsOf(manifest.id, associationIndex)
     .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
     .flatMap((entry) => findFieldReferences(manifest, entry))
     .filter(({ id }) => id.namespace === manifest.id.namespace);

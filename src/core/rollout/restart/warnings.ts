@@ -2,7 +2,7 @@ import { formatLocation, type Manifest, type Warning } from "../../manifests/man
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { type RestartRules, restartChoice, templateOf } from "./rules.ts";
+import { type RestartRules, restartAnnotationOf, podTemplatePathOf } from "./rules.ts";
 import type { ConfigSourceView } from "./source-view.ts";
 import { searchConfigSources } from "./sources.ts";
 
@@ -12,7 +12,7 @@ import { searchConfigSources } from "./sources.ts";
  */
 export function warnOfUnwatchedSources(sources: ConfigSourceView | undefined): readonly Warning[] {
   if (sources === undefined) return [];
-  const { leftOut } = sources;
+  const { unwatchedCount } = sources;
   const failedLists = [...sources.lists].filter(([, reason]) => reason !== "");
   return [
     ...(sources.reason === "" ? [] : [warning("Secrets and ConfigMaps", sources.reason)]),
@@ -23,13 +23,13 @@ export function warnOfUnwatchedSources(sources: ConfigSourceView | undefined): r
     ...[...sources.read].flatMap(([key, { observation }]) =>
       observation.kind === "unreadable" ? [warning(key, observation.reason)] : [],
     ),
-    ...(leftOut === 0 ? [] : [{ where: "", what: explainWatchLimit(leftOut) }]),
+    ...(unwatchedCount === 0 ? [] : [{ where: "", what: explainWatchLimit(unwatchedCount) }]),
   ];
 }
 
 /** The warning for workloads that reference more sources than can be watched individually. */
-export function explainWatchLimit(leftOut: number): string {
-  return `workloads with ${CONTROL_KEYS.restart}: "on" reference too many Secrets and ConfigMaps to watch individually: changes to ${leftOut} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
+export function explainWatchLimit(unwatchedCount: number): string {
+  return `workloads with ${CONTROL_KEYS.restart}: "on" reference too many Secrets and ConfigMaps to watch individually: changes to ${unwatchedCount} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
 }
 
 function warning(what: string, reason: string): Warning {
@@ -45,12 +45,12 @@ export function warnOfOtherAgents(
   manifests: readonly Manifest[],
   agent: string,
 ): readonly Warning[] {
-  return manifests.flatMap(({ id, body, location: place }): readonly Warning[] => {
+  return manifests.flatMap(({ id, body, location }): readonly Warning[] => {
     const isSource = id.group === "" && (id.kind === "Secret" || id.kind === "ConfigMap");
-    const labelled = isSource ? labelOf(body, CONTROL_KEYS.watchedBy) : undefined;
-    if (labelled === undefined || labelled === agent) return [];
-    const what = `${objectKey(id)}: label ${CONTROL_KEYS.watchedBy} is "${labelled}", but this agent is "${agent}", so it restarts no pods when the object changes`;
-    return [{ where: formatLocation(place), what }];
+    const labelValue = isSource ? labelOf(body, CONTROL_KEYS.watchedBy) : undefined;
+    if (labelValue === undefined || labelValue === agent) return [];
+    const what = `${objectKey(id)}: label ${CONTROL_KEYS.watchedBy} is "${labelValue}", but this agent is "${agent}", so it restarts no pods when the object changes`;
+    return [{ where: formatLocation(location), what }];
   });
 }
 
@@ -60,12 +60,12 @@ export function warnOfSourceLimit(
   restarts: RestartRules,
 ): readonly Warning[] {
   if (restarts.watch === "off") return [];
-  return manifests.flatMap(({ id, body, location: place }): readonly Warning[] => {
-    const template = templateOf(id, restarts);
-    if (template === undefined || restartChoice(body) === "off") return [];
-    const { leftOut } = searchConfigSources(body, template, restarts);
-    if (leftOut === 0) return [];
-    const what = `${objectKey(id)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last ${leftOut} that it references do not restart pods`;
-    return [{ where: formatLocation(place), what }];
+  return manifests.flatMap(({ id, body, location }): readonly Warning[] => {
+    const templatePath = podTemplatePathOf(id, restarts);
+    if (templatePath === undefined || restartAnnotationOf(body) === "off") return [];
+    const { unwatchedCount } = searchConfigSources(body, templatePath, restarts);
+    if (unwatchedCount === 0) return [];
+    const what = `${objectKey(id)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last ${unwatchedCount} that it references do not restart pods`;
+    return [{ where: formatLocation(location), what }];
   });
 }

@@ -31,12 +31,12 @@ export function findWaveOwners(source: JsonObject): readonly WaveOwner[] {
 
 function asWaveOwner(reference: Json): WaveOwner | undefined {
   if (!isJsonObject(reference)) return undefined;
-  const { apiVersion, kind, name, uid, controller, blockOwnerDeletion, ...more } = reference;
+  const { apiVersion, kind, name, uid, controller, blockOwnerDeletion, ...otherFields } = reference;
   const hasWaveShape =
     apiVersion === "apps/v1" &&
     controller === false &&
     blockOwnerDeletion === true &&
-    Object.keys(more).length === 0;
+    Object.keys(otherFields).length === 0;
   const isNamed = typeof kind === "string" && typeof name === "string" && typeof uid === "string";
   return hasWaveShape && isNamed && KINDS.has(kind) ? { kind, name, uid } : undefined;
 }

@@ -17,7 +17,7 @@ import {
 } from "../graph/declared-version.ts";
 import type { Edge } from "../graph/model/edge.ts";
 import { isObserved } from "../observed-generation.ts";
-import { ownPods } from "../pods/owned.ts";
+import { findLivePods } from "../pods/owned.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { compareVersions, lowestOf, parseVersion, parseVersions } from "./version.ts";
 
@@ -63,10 +63,16 @@ export function readVersions(
   memos?: Memos,
 ): VersionStatus {
   const { paths, trust } = options;
-  return memos?.call(read, rollout, paths, trust) ?? read(rollout, paths, trust);
+  return (
+    memos?.call(computeVersions, rollout, paths, trust) ?? computeVersions(rollout, paths, trust)
+  );
 }
 
-function read(rollout: RolloutStatus, paths: VersionPaths, trust: Edge["trust"]): VersionStatus {
+function computeVersions(
+  rollout: RolloutStatus,
+  paths: VersionPaths,
+  trust: Edge["trust"],
+): VersionStatus {
   return workloadFamilyOf(rollout.object) === undefined
     ? readFromStatus(rollout, { paths, trust })
     : readFromPods(rollout, { paths, trust });
@@ -74,16 +80,16 @@ function read(rollout: RolloutStatus, paths: VersionPaths, trust: Edge["trust"])
 
 function readFromPods(rollout: RolloutStatus, options: VersionOptions): VersionStatus {
   const { object } = rollout;
-  const pods = ownPods(rollout);
-  const shape = podTemplateOrPodOf(object);
-  const location = shape === undefined ? undefined : findVersionLocation(shape);
+  const pods = findLivePods(rollout);
+  const podTemplate = podTemplateOrPodOf(object);
+  const location = podTemplate === undefined ? undefined : findVersionLocation(podTemplate);
   const declared = declaredVersion(object, options.paths);
-  const texts = location === undefined ? [] : textsOf(pods, location);
+  const podVersions = location === undefined ? [] : podVersionsAt(pods, location);
   const rollingPods = workloadFamilyOf(object) === "CronJob" ? [] : pods;
   return {
     declared,
-    running: rollingPods.length === 0 ? [] : sortedUnique(texts),
-    all: sortedUnique([...texts, ...textIfAny(declared)]),
+    running: rollingPods.length === 0 ? [] : sortedUnique(podVersions),
+    all: sortedUnique([...podVersions, ...listIfDefined(declared)]),
     unknown: rollingPods.filter((pod) => lacksVersion(pod, location)).map((pod) => idOf(pod).name),
     hasVisiblePods: true,
     isOutdated: false,
@@ -97,18 +103,18 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
   const declared = declaredVersion(object, options.paths);
   const reported = reportedVersion(object, options.paths);
   const pods = readPodVersions(rollout, options.paths);
-  const podTexts = pods.flatMap(({ text }) => textIfAny(text));
+  const podVersions = pods.flatMap(({ text }) => listIfDefined(text));
   const isInPods = isVersionInPods(object, options.paths);
-  const statusBehindPods = isBehind(reported, podTexts);
-  const hasVisiblePods = (isInPods || options.trust === "pods") && podTexts.length > 0;
-  const isScaledDown = podTexts.length === 0 && isSettledAtZero(rollout, options.paths);
-  const seen = hasVisiblePods ? podTexts : textIfAny(reported);
-  const running = isScaledDown ? [] : seen;
+  const statusBehindPods = isBehind(reported, podVersions);
+  const hasVisiblePods = (isInPods || options.trust === "pods") && podVersions.length > 0;
+  const isScaledDown = podVersions.length === 0 && isScaleDownComplete(rollout, options.paths);
+  const observedVersions = hasVisiblePods ? podVersions : listIfDefined(reported);
+  const running = isScaledDown ? [] : observedVersions;
   const statusLacksVersion = declared !== undefined && !isScaledDown && running.length === 0;
   return {
     declared,
     running: sortedUnique(running),
-    all: sortedUnique([...running, ...textIfAny(declared)]),
+    all: sortedUnique([...running, ...listIfDefined(declared)]),
     unknown: statusLacksVersion
       ? ["status"]
       : pods.filter(({ text }) => isInPods && text === undefined).map(({ pod }) => pod),
@@ -124,7 +130,7 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
  * Whether the spec asks for zero replicas, the controller has observed that, and the status counts
  * none.
  */
-function isSettledAtZero(rollout: RolloutStatus, paths: VersionPaths): boolean {
+function isScaleDownComplete(rollout: RolloutStatus, paths: VersionPaths): boolean {
   const { object } = rollout;
   const { runningReplicas } = versionRuleOf(object, paths);
   const counts = runningReplicas?.map((path) => fieldAt(object, path)) ?? [
@@ -137,9 +143,9 @@ function isSettledAtZero(rollout: RolloutStatus, paths: VersionPaths): boolean {
   );
 }
 
-function isBehind(reported: string | undefined, podTexts: readonly string[]): boolean {
-  const pods = parseVersions(podTexts);
-  const lowestPod = pods.length === podTexts.length ? lowestOf(pods) : undefined;
+function isBehind(reported: string | undefined, podVersions: readonly string[]): boolean {
+  const pods = parseVersions(podVersions);
+  const lowestPod = pods.length === podVersions.length ? lowestOf(pods) : undefined;
   const status = parseVersion(reported);
   if (lowestPod === undefined || status === undefined) return false;
   return compareVersions(status, lowestPod, "full") < 0;
@@ -153,16 +159,16 @@ function lacksVersion(pod: JsonObject, location: VersionLocation | undefined): b
   return location !== undefined && versionAt(pod, location) === undefined;
 }
 
-function textsOf(pods: readonly JsonObject[], location: VersionLocation): readonly string[] {
-  return pods.flatMap((pod) => textIfAny(versionAt(pod, location)));
+function podVersionsAt(pods: readonly JsonObject[], location: VersionLocation): readonly string[] {
+  return pods.flatMap((pod) => listIfDefined(versionAt(pod, location)));
 }
 
-function textIfAny(text: string | undefined): readonly string[] {
+function listIfDefined(text: string | undefined): readonly string[] {
   return text === undefined ? [] : [text];
 }
 
-function sortedUnique(texts: readonly string[]): readonly string[] {
-  return [...new Set(texts)].toSorted();
+function sortedUnique(podVersions: readonly string[]): readonly string[] {
+  return [...new Set(podVersions)].toSorted();
 }
 
 /** The version of each of a custom resource's pods; `undefined` for a pod that should have one and does not. */
@@ -172,7 +178,7 @@ function readPodVersions(
 ): readonly { readonly pod: string; readonly text: string | undefined }[] {
   const rule = versionRuleOf(rollout.object, paths);
   const { container, declared, podField } = rule;
-  const pods = isUnversioned(rollout.object, rule) ? [] : ownPods(rollout, paths);
+  const pods = isUnversioned(rollout.object, rule) ? [] : findLivePods(rollout, paths);
   const image = textAt(fieldAt(rollout.object, declared)) ?? "";
   const names = new Set(
     container === undefined ? pods.flatMap((pod) => containersRunning(pod, image)) : [container],

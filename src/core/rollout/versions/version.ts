@@ -18,7 +18,7 @@ export interface Version {
    * The tag is only a major version, such as `8`, and means any 8.x.y. `canonical` is the lowest of
    * them.
    */
-  readonly isBareMajor: boolean;
+  readonly isMajorOnly: boolean;
   readonly major: number;
   readonly minor: number;
 }
@@ -33,7 +33,7 @@ const PRERELEASE =
  * The most digits of a major-only version. A longer number is a year, a date, a build number or a
  * commit hash.
  */
-const BARE_MAJOR_DIGITS_MAX = 3;
+const MAJOR_ONLY_DIGITS_MAX = 3;
 
 /** Matches the suffix of a date (`24-01-15`) or of a build with a commit hash (`117-3f1e9b0`). */
 const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
@@ -50,7 +50,7 @@ export function parseVersion(text = ""): Version | undefined {
   const parts = splitSuffix(suffix);
   if (numbers === undefined || parts === undefined) return undefined;
   const isOneNumber = !numbers.includes(".");
-  if (isOneNumber && (numbers.length > BARE_MAJOR_DIGITS_MAX || DATE_OR_HASH.test(suffix))) {
+  if (isOneNumber && (numbers.length > MAJOR_ONLY_DIGITS_MAX || DATE_OR_HASH.test(suffix))) {
     return undefined;
   }
   const { prerelease, variant } = parts;
@@ -65,7 +65,7 @@ export function parseVersion(text = ""): Version | undefined {
     variant,
     major,
     minor,
-    isBareMajor: isOneNumber && prerelease === "",
+    isMajorOnly: isOneNumber && prerelease === "",
   };
 }
 
@@ -77,15 +77,15 @@ export function parseVersions(texts: readonly (string | undefined)[]): readonly 
 function splitSuffix(
   suffix: string,
 ): { readonly prerelease: string; readonly variant: string } | undefined {
-  const [attached = "", ...rest] = suffix.split(/[-_]/);
+  const [attached = "", ...otherWords] = suffix.split(/[-_]/);
   if (attached !== "" && !PRERELEASE.test(attached)) return undefined;
-  const words = attached === "" ? rest : [attached, ...rest];
-  const at = words.findIndex((word) => PRERELEASE.test(word));
-  if (at < 0) return { prerelease: "", variant: words.join("-") };
+  const words = attached === "" ? otherWords : [attached, ...otherWords];
+  const prereleaseIndex = words.findIndex((word) => PRERELEASE.test(word));
+  if (prereleaseIndex < 0) return { prerelease: "", variant: words.join("-") };
   // rc10, rc-10 and rc.10 are the same, and come after rc2.
-  const count = /^[1-9]\d*$/.test(words[at + 1] ?? "") ? 2 : 1;
+  const count = /^[1-9]\d*$/.test(words[prereleaseIndex + 1] ?? "") ? 2 : 1;
   const prerelease = words
-    .splice(at, count)
+    .splice(prereleaseIndex, count)
     .join(".")
     .replace(/^([a-z]+)0*(\d)/i, "$1.$2");
   return { prerelease, variant: words.join("-") };
@@ -97,7 +97,7 @@ function splitSuffix(
  * and minor only, as Elastic does.
  */
 export function compareVersions(a: Version, b: Version, by: Edge["compare"]): number {
-  if (a.isBareMajor || b.isBareMajor) return a.major - b.major;
+  if (a.isMajorOnly || b.isMajorOnly) return a.major - b.major;
   return compareLowest(a, b, by);
 }
 
@@ -111,14 +111,14 @@ function compareLowest(a: Version, b: Version, by: Edge["compare"]): number {
  * versions count as the same.
  */
 export function mayExceed(a: Version, b: Version, by: Edge["compare"]): boolean {
-  if (a.isBareMajor && a.major === b.major) return !b.isBareMajor;
+  if (a.isMajorOnly && a.major === b.major) return !b.isMajorOnly;
   return compareLowest(a, b, by) > 0;
 }
 
 /** Why two versions of one major cannot be compared. */
-export function explainBareMajor(a: Version, b: Version): string {
-  const [bare, other] = a.isBareMajor ? [a, b] : [b, a];
-  return `${bare.text} may be above or below ${other.text}; use a more specific version`;
+export function explainMajorOnly(a: Version, b: Version): string {
+  const [majorOnly, other] = a.isMajorOnly ? [a, b] : [b, a];
+  return `${majorOnly.text} may be above or below ${other.text}; use a more specific version`;
 }
 
 const WITH_PRERELEASES = { includePrerelease: true } as const;
@@ -128,7 +128,7 @@ const WITH_PRERELEASES = { includePrerelease: true } as const;
  * Prereleases are included.
  */
 export function isInRange(version: Version, range: string): boolean {
-  return version.isBareMajor
+  return version.isMajorOnly
     ? semver.subset(rangeOfMajor(version), range, WITH_PRERELEASES)
     : semver.satisfies(version.canonical, range, WITH_PRERELEASES);
 }
@@ -137,7 +137,7 @@ export function isInRange(version: Version, range: string): boolean {
  * Whether a version is outside a valid range. For a major-only version, all its releases must be.
  */
 export function isOutOfRange(version: Version, range: string): boolean {
-  return version.isBareMajor
+  return version.isMajorOnly
     ? !semver.intersects(rangeOfMajor(version), range, WITH_PRERELEASES)
     : !isInRange(version, range);
 }
@@ -172,17 +172,21 @@ export function highestOf(versions: readonly Version[]): Version | undefined {
  */
 export function isSameVersion(running: string, declared: string): boolean {
   if (running === declared) return true;
-  const [have, want] = [parseVersion(running), parseVersion(declared)];
-  if (have === undefined || want === undefined || (have.isBareMajor && !want.isBareMajor)) {
+  const [runningVersion, declaredVersion] = [parseVersion(running), parseVersion(declared)];
+  if (
+    runningVersion === undefined ||
+    declaredVersion === undefined ||
+    (runningVersion.isMajorOnly && !declaredVersion.isMajorOnly)
+  ) {
     return false;
   }
   return (
-    agree(have.build, want.build) &&
-    agree(have.variant, want.variant) &&
-    compareVersions(have, want, "full") === 0
+    isEqualOrEmpty(runningVersion.build, declaredVersion.build) &&
+    isEqualOrEmpty(runningVersion.variant, declaredVersion.variant) &&
+    compareVersions(runningVersion, declaredVersion, "full") === 0
   );
 }
 
-function agree(a: string, b: string): boolean {
+function isEqualOrEmpty(a: string, b: string): boolean {
   return a === "" || b === "" || a === b;
 }

@@ -87,7 +87,10 @@ function drawRounds(seed: number): readonly (readonly Edit[])[] {
   return suiteSize({ sample: rounds.slice(1), soak: rounds });
 }
 
-async function run<Stack>({ folder }: Workspace, ...args: readonly string[]): Promise<Stack> {
+async function runForStack<Stack>(
+  { folder }: Workspace,
+  ...args: readonly string[]
+): Promise<Stack> {
   const { stdout, stderr, code } = await lockstep([...args, "--output=json"], {
     folder,
     env: { PATH: pathWith("helm", "kustomize") },
@@ -96,8 +99,8 @@ async function run<Stack>({ folder }: Workspace, ...args: readonly string[]): Pr
   return JSON.parse(stdout).stacks[0];
 }
 
-async function presentDrift(workspace: Workspace): Promise<readonly string[]> {
-  const { differences } = await run<StackDifferences>(workspace, "drift");
+async function currentDriftPaths(workspace: Workspace): Promise<readonly string[]> {
+  const { differences } = await runForStack<StackDifferences>(workspace, "drift");
   return differences.filter(({ state }) => state === "present").map(({ path }) => path);
 }
 
@@ -136,7 +139,7 @@ describeReal("seeded live edits of overlays and charts", () => {
       const stagingBefore = await runTool(tool, staging, tree);
       await workspace.configure({ source: { path }, stack });
       await workspace.commit(files);
-      await run(workspace, "sync");
+      await runForStack(workspace, "sync");
 
       for (const edits of drawRounds(seed)) {
         for (const [command] of edits) {
@@ -147,8 +150,8 @@ describeReal("seeded live edits of overlays and charts", () => {
         const {
           edited,
           refused,
-          files: changed,
-        } = await run<StackAdoption>(workspace, "adopt", "--folder", tree);
+          files: changedFiles,
+        } = await runForStack<StackAdoption>(workspace, "adopt", "--folder", tree);
         const reasons = edits.flatMap(([, byTool]) => byTool?.[tool] ?? []);
         const scenario = JSON.stringify({ edits, edited, refused });
         expect(refused.map(({ reason }) => reason).toSorted(), `in ${scenario}`).toEqual(
@@ -156,18 +159,18 @@ describeReal("seeded live edits of overlays and charts", () => {
         );
         expect(edited, `in ${scenario}`).toHaveLength(edits.length - reasons.length);
 
-        const texts = changed.map(async (file) => [
+        const texts = changedFiles.map(async (file) => [
           file.path,
           await readFile(join(tree, file.path), "utf8"),
         ]);
         await workspace.commit(Object.fromEntries(await Promise.all(texts)));
         await workspace.configure({ source: { path }, stack: { ...stack, mode: "observe" } });
-        expect(await presentDrift(workspace)).toEqual(refused.map((each) => each.path));
+        expect(await currentDriftPaths(workspace)).toEqual(refused.map((each) => each.path));
         await workspace.configure({ source: { path }, stack });
-        await run(workspace, "sync");
+        await runForStack(workspace, "sync");
         await expectLive(workspace, edited);
       }
-      expect(await presentDrift(workspace)).toEqual([]);
+      expect(await currentDriftPaths(workspace)).toEqual([]);
       expect(await runTool(tool, staging, tree)).toBe(stagingBefore);
     },
   );

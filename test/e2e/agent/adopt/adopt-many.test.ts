@@ -21,19 +21,19 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import {
   drawEdits,
-  type MadeEdit,
+  type FieldEdit,
   patchOf,
   styledFiles,
 } from "../../../support/stack/adopted-stack.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
-const EVERY_MS = 1_000;
+const REPORT_INTERVAL_MS = 1_000;
 const BATCHES = suiteSize({ sample: 1, soak: 5 });
 /** Edits per pull request. The limit is 100. */
-const EDITS = suiteSize({ sample: 20, soak: 60 });
+const EDITS_PER_BATCH = suiteSize({ sample: 20, soak: 60 });
 const ENFORCED_EDITS = 40;
 
 interface Fixture extends GiteaStack {
@@ -50,28 +50,30 @@ describeReal("Adopting many live edits through Gitea", () => {
     const enforced = await openGiteaStack(gitea(), { clock });
     const clone = await openGiteaClone(gitea(), enforced.repository);
     await clone.push("main", styledFiles());
-    await passes(enforced.stack, 3);
-    const opened = mode === "enforce" ? enforced : await enforced.reopen([`mode: ${mode}`]);
-    await passes(opened.stack, 2);
-    return { ...opened, clock, clone };
+    await runPasses(enforced.stack, 3);
+    const giteaStack = mode === "enforce" ? enforced : await enforced.reopen([`mode: ${mode}`]);
+    await runPasses(giteaStack.stack, 2);
+    return { ...giteaStack, clock, clone };
   }
 
-  test(`under observe, merging ${BATCHES * EDITS} random edits leaves no drift and causes no write`, {
+  test(`under observe, merging ${BATCHES * EDITS_PER_BATCH} random edits leaves no drift and causes no write`, {
     timeout: 180_000,
   }, async () => {
     const fixture = await open("observe");
     const { stack } = fixture;
     const mark = await auditMark();
-    const all = drawEdits(seededRandom(1), BATCHES * EDITS, { namespace: stack.namespace });
-    expect(all).toHaveLength(BATCHES * EDITS);
+    const allEdits = drawEdits(seededRandom(1), BATCHES * EDITS_PER_BATCH, {
+      namespace: stack.namespace,
+    });
+    expect(allEdits).toHaveLength(BATCHES * EDITS_PER_BATCH);
     for (let batch = 0; batch < BATCHES; batch += 1) {
-      const edits = all.slice(batch * EDITS, (batch + 1) * EDITS);
+      const edits = allEdits.slice(batch * EDITS_PER_BATCH, (batch + 1) * EDITS_PER_BATCH);
       const status = await adopt(fixture, edits);
       expect(status.drift.map(({ id, path, action }) => `${id} ${path} ${action}`)).toEqual([]);
     }
     expect(await writesSince(stack, mark)).toEqual([]);
     expect(await fixture.pulls()).toHaveLength(BATCHES);
-    await expectGitIsLive(fixture);
+    await expectClusterMatchesGit(fixture);
     expect(commentsOf(await filesOf(fixture))).toEqual(commentsOf(styledFiles()));
   });
 
@@ -88,35 +90,35 @@ describeReal("Adopting many live edits through Gitea", () => {
       await editAndPropose(fixture, edits);
       const mark = await auditMark();
       await merge(fixture);
-      await passes(stack, 2);
-      const written = await writesSince(stack, mark);
-      expect(written.length).toBeLessThanOrEqual(ENFORCED_EDITS);
-      const names = written.map(({ uri }) => uri.split("?")[0]);
+      await runPasses(stack, 2);
+      const writes = await writesSince(stack, mark);
+      expect(writes.length).toBeLessThanOrEqual(ENFORCED_EDITS);
+      const names = writes.map(({ uri }) => uri.split("?")[0]);
       expect(names).toEqual([...new Set(names)]);
       for (const { target, steps, value } of edits) {
         const live = valueAt(await admin().get(target), ...steps);
         expect(live, `${target.name} ${steps.join(".")}`).toBe(value ?? undefined);
       }
-      await expectGitIsLive(fixture);
+      await expectClusterMatchesGit(fixture);
     },
   );
 });
 
-async function adopt(fixture: Fixture, edits: readonly MadeEdit[]): Promise<StackStatus> {
+async function adopt(fixture: Fixture, edits: readonly FieldEdit[]): Promise<StackStatus> {
   await editAndPropose(fixture, edits);
   return merge(fixture);
 }
 
 /** Makes the edits as kubectl, and waits until a pull request proposes them. */
-async function editAndPropose(fixture: Fixture, edits: readonly MadeEdit[]): Promise<void> {
+async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Promise<void> {
   const { stack, clock } = fixture;
   const byObject = groupBy(edits, ({ target }) => `${target.kind} ${target.name}`);
   const targets: Target[] = [];
   await Promise.all(
-    [...byObject.values()].map(async (ofObject) => {
-      const [first] = ofObject;
+    [...byObject.values()].map(async (objectEdits) => {
+      const [first] = objectEdits;
       if (first === undefined) return;
-      const patch = patchOf(await admin().get(first.target), ofObject);
+      const patch = patchOf(await admin().get(first.target), objectEdits);
       if (patch.length === 0) return;
       await admin().patch(first.target, { json: patch }, { as: "kubectl-edit" });
       targets.push(first.target);
@@ -135,8 +137,8 @@ async function editAndPropose(fixture: Fixture, edits: readonly MadeEdit[]): Pro
     { timeoutMs: 60_000 },
   );
   await settle(stack);
-  clock.move(EVERY_MS);
-  await passes(stack, 1);
+  clock.move(REPORT_INTERVAL_MS);
+  await runPasses(stack, 1);
   await settle(stack);
 }
 
@@ -145,8 +147,8 @@ async function merge(fixture: Fixture): Promise<StackStatus> {
   const open = (await fixture.pulls()).filter(({ state }) => state === "open");
   expect(open).toHaveLength(1);
   await person.merge(repository, open[0]?.number ?? 0);
-  clock.move(EVERY_MS);
-  await passes(stack, 2);
+  clock.move(REPORT_INTERVAL_MS);
+  await runPasses(stack, 2);
   await settle(stack);
   return stack.pass();
 }
@@ -163,7 +165,7 @@ async function filesOf({ clone }: Fixture): Promise<Readonly<Record<string, stri
  * Checks that the cluster matches Git, using an independent YAML parser. ConfigMaps must have no
  * extra keys.
  */
-async function expectGitIsLive(fixture: Fixture): Promise<void> {
+async function expectClusterMatchesGit(fixture: Fixture): Promise<void> {
   const texts = Object.values(await filesOf(fixture));
   const manifests = texts
     .flatMap((text) => parseAllDocuments(text))
@@ -180,8 +182,8 @@ async function expectGitIsLive(fixture: Fixture): Promise<void> {
 }
 
 /** Removes differences in API version and port order. */
-function normalize(read: JsonObject): JsonObject {
-  const object = { ...read, apiVersion: "" };
+function normalize(original: JsonObject): JsonObject {
+  const object = { ...original, apiVersion: "" };
   const ports = listAt(object, "spec", "ports");
   if (ports.length === 0) return object;
   const sorted = ports.toSorted((a, b) => (numberAt(a, "port") ?? 0) - (numberAt(b, "port") ?? 0));

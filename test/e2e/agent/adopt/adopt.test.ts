@@ -7,7 +7,7 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -16,7 +16,7 @@ const FILE = "shop/all.yaml";
 const ROUNDS = suiteSize({ sample: 4, soak: 6 });
 
 /** Manifests with comments, anchors, block and flow style, and several documents. */
-const TEXT = `# The shop.
+const MANIFESTS = `# The shop.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -63,7 +63,7 @@ spec:
 `;
 
 /** The kubectl arguments of each edit. `n` makes each value unique. */
-const ACTS: readonly ((n: number) => readonly string[])[] = [
+const KUBECTL_EDITS: readonly ((n: number) => readonly string[])[] = [
   (n) => ["set", "image", "deployment/web", `web=web:1.0.${n}`],
   (n) => ["scale", "deployment/web", `--replicas=${2 + (n % 3)}`],
   (n) => ["set", "env", "deployment/web", `MODE=loud-${n}`],
@@ -86,9 +86,9 @@ function argsPatch(n: number): string {
 }
 
 /** Picks an edit by seed. Consecutive seeds visit all edits in a shuffled order. */
-function actOf(seed: number): readonly string[] {
-  const act = ACTS[(seed * 5) % ACTS.length];
-  return act?.(seed) ?? [];
+function pickEdit(seed: number): readonly string[] {
+  const editArgs = KUBECTL_EDITS[(seed * 5) % KUBECTL_EDITS.length];
+  return editArgs?.(seed) ?? [];
 }
 
 async function edit(stack: TestStack, args: readonly string[]): Promise<void> {
@@ -97,7 +97,7 @@ async function edit(stack: TestStack, args: readonly string[]): Promise<void> {
 }
 
 /** Adopts all drift and commits it. Returns the new text and the adopted paths. */
-async function adopt(stack: TestStack, text: string): Promise<Adopted> {
+async function adopt(stack: TestStack, text: string): Promise<AdoptionResult> {
   const { drifts, manifests } = await findAdoptableDrifts(stack.stack);
   const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
   expect(plan.refused.map(({ drift, reason }) => [drift.path, reason])).toEqual([]);
@@ -106,7 +106,7 @@ async function adopt(stack: TestStack, text: string): Promise<Adopted> {
   return { text: edited, paths: plan.edited.map(({ drift }) => drift.path) };
 }
 
-interface Adopted {
+interface AdoptionResult {
   readonly text: string;
   readonly paths: readonly string[];
 }
@@ -120,12 +120,12 @@ function targets({ namespace }: TestStack): readonly Target[] {
 }
 
 /** The objects' specs and data. */
-async function values(stack: TestStack): Promise<readonly unknown[]> {
+async function readLiveValues(stack: TestStack): Promise<readonly unknown[]> {
   const objects = await Promise.all(targets(stack).map(async (target) => admin().get(target)));
   return objects.map(({ spec, data }) => ({ spec, data }));
 }
 
-function differing({ drift }: StackStatus): readonly string[] {
+function describeDrift({ drift }: StackStatus): readonly string[] {
   return drift.map((each) => `${each.class} ${each.path} ${each.action}`);
 }
 
@@ -133,17 +133,17 @@ function differing({ drift }: StackStatus): readonly string[] {
 async function editAndAdopt(
   stack: TestStack,
   text: string,
-  acts: readonly (readonly string[])[],
-): Promise<Adopted> {
+  edits: readonly (readonly string[])[],
+): Promise<AdoptionResult> {
   const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
   await observer.pass();
-  for (const act of acts) await edit(observer, act);
+  for (const editArgs of edits) await edit(observer, editArgs);
   // A pass cannot compute drift while the Deployment controller keeps writing.
   await edit(observer, ["rollout", "status", "deployment/web", "--timeout=60s"]);
   await untilSeen(observer, ...targets(stack));
   const adopted = await adopt(observer, text);
   expect((await adopt(observer, adopted.text)).paths).toEqual([]);
-  expect(differing(await observer.sync())).toEqual([]);
+  expect(describeDrift(await observer.sync())).toEqual([]);
   return adopted;
 }
 
@@ -151,19 +151,19 @@ async function editAndAdopt(
  * Syncs under `enforce`, and checks that no value changes and that each object is applied at most
  * once.
  */
-async function applyOnce(stack: TestStack): Promise<void> {
-  const before = await values(stack);
+async function expectAppliedOnce(stack: TestStack): Promise<void> {
+  const before = await readLiveValues(stack);
   const enforcer = await openTestStack({ like: stack });
   const mark = await auditMark();
   const status = await enforcer.sync();
-  expect([status.inSync, differing(status)]).toEqual([true, []]);
-  await passes(enforcer, 2);
+  expect([status.inSync, describeDrift(status)]).toEqual([true, []]);
+  await runPasses(enforcer, 2);
   const applies = (await writesSince(enforcer, mark)).filter(({ uri }) =>
     uri.includes("force=true"),
   );
   const names = applies.map(({ resource }) => resource);
   expect(names).toEqual([...new Set(names)]);
-  expect(await values(stack)).toEqual(before);
+  expect(await readLiveValues(stack)).toEqual(before);
 }
 
 describeReal("Adopting drift into plain manifests", () => {
@@ -171,19 +171,19 @@ describeReal("Adopting drift into plain manifests", () => {
     timeout: 240_000,
   }, async () => {
     const stack = await openTestStack();
-    await stack.commit({ [FILE]: TEXT });
+    await stack.commit({ [FILE]: MANIFESTS });
     expect((await stack.sync()).inSync).toBe(true);
-    let text = TEXT;
+    let text = MANIFESTS;
     const paths: string[] = [];
     for (let round = 0; round < ROUNDS; round += 1) {
-      const acts = [0, 1, 2, 3].map((step) => actOf(round * 4 + step));
-      const adopted = await editAndAdopt(stack, text, acts);
+      const edits = [0, 1, 2, 3].map((step) => pickEdit(round * 4 + step));
+      const adopted = await editAndAdopt(stack, text, edits);
       text = adopted.text;
       paths.push(...adopted.paths);
-      await applyOnce(stack);
+      await expectAppliedOnce(stack);
     }
     expect(paths.length).toBeGreaterThan(ROUNDS);
-    const comments = TEXT.match(/# [a-z].*/g) ?? [];
+    const comments = MANIFESTS.match(/# [a-z].*/g) ?? [];
     expect(comments.filter((comment) => !text.includes(comment))).toEqual([]);
   });
 });

@@ -9,7 +9,7 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
 
 const FILE = "shop/colours.yaml";
 const COLOURS = settings("colours", { sky: "blue" });
-const TEXT = `apiVersion: v1
+const MANIFEST = `apiVersion: v1
 kind: ConfigMap
 metadata: { name: colours }
 data: { sky: blue }
@@ -19,40 +19,48 @@ data: { sky: blue }
  * The value of `reports.every`. No timer fires within it, so an agent that the test has replaced
  * publishes nothing.
  */
-const EVERY = "5m";
-const LATER_MS = 300_000;
+const REPORT_INTERVAL = "5m";
+const REPORT_INTERVAL_MS = 300_000;
 
 describeReal("An open pull request on Gitea", () => {
   const gitea = useGitea();
 
   async function open(): Promise<GiteaStack & { readonly clock: MovableClock }> {
     const clock = movableClock();
-    const opened = await openGiteaStack(gitea(), { clock, reports: { every: EVERY } });
-    await opened.commit({ [FILE]: TEXT });
-    await opened.stack.sync();
-    await settle(opened.stack);
-    return { ...opened, clock };
+    const giteaStack = await openGiteaStack(gitea(), {
+      clock,
+      reports: { every: REPORT_INTERVAL },
+    });
+    await giteaStack.commit({ [FILE]: MANIFEST });
+    await giteaStack.stack.sync();
+    await settle(giteaStack.stack);
+    return { ...giteaStack, clock };
   }
 
   test("the description links to the full report and stays stable, and the agent still owns the pull request after reports.author changes", async () => {
-    const opened = await open();
-    await edit(opened, "grey");
-    const body = await bodyOf(opened);
+    const giteaStack = await open();
+    await edit(giteaStack, "grey");
+    const body = await bodyOf(giteaStack);
     const [, page = ""] = /\[`drift-reports\/\S+\.md`\]\((\S+)\)/.exec(body) ?? [];
-    expect(page).toContain(`/${opened.repository}/src/branch/lockstep/test/${opened.stack.name}/`);
+    expect(page).toContain(
+      `/${giteaStack.repository}/src/branch/lockstep/test/${giteaStack.stack.name}/`,
+    );
     const response = await fetch(page);
     expect(response.status).toBe(200);
     expect(await response.text()).toContain("ConfigMap/");
-    opened.clock.move(LATER_MS);
-    await opened.pass();
-    expect(await bodyOf(opened)).toBe(body);
+    giteaStack.clock.move(REPORT_INTERVAL_MS);
+    await giteaStack.pass();
+    expect(await bodyOf(giteaStack)).toBe(body);
 
-    const { repository, clock, stack } = opened;
+    const { repository, clock, stack } = giteaStack;
     expect(stack.stack.state.current?.content.offers).toContain(
-      stack.stack.pullRequests.proposal.notes.pushed,
+      stack.stack.pullRequests.pullRequestState.notes.pushed,
     );
 
-    const reports = { every: EVERY, author: { name: "Robot", email: "robot@example.org" } };
+    const reports = {
+      every: REPORT_INTERVAL,
+      author: { name: "Robot", email: "robot@example.org" },
+    };
     const restarted = await openGiteaStack(gitea(), {
       clock,
       at: repository,
@@ -61,15 +69,15 @@ describeReal("An open pull request on Gitea", () => {
     });
     await restarted.pass();
     await edit(restarted, "red");
-    clock.move(LATER_MS);
+    clock.move(REPORT_INTERVAL_MS);
     expect((await restarted.pass()).refusals).toEqual([]);
     expect(await restarted.pulls()).toHaveLength(1);
-    expect(await restarted.read(FILE, branchOf(restarted))).toBe(TEXT.replace("blue", "red"));
+    expect(await restarted.read(FILE, branchOf(restarted))).toBe(MANIFEST.replace("blue", "red"));
   });
 });
 
-async function bodyOf(opened: GiteaStack): Promise<string> {
-  return (await opened.pulls())[0]?.body ?? "";
+async function bodyOf(giteaStack: GiteaStack): Promise<string> {
+  return (await giteaStack.pulls())[0]?.body ?? "";
 }
 
 function branchOf({ stack }: GiteaStack): string {
@@ -77,10 +85,10 @@ function branchOf({ stack }: GiteaStack): string {
 }
 
 /** Makes a kubectl edit, which the agent reverts and proposes. */
-async function edit(opened: GiteaStack, sky: string): Promise<void> {
-  const { stack } = opened;
+async function edit(giteaStack: GiteaStack, sky: string): Promise<void> {
+  const { stack } = giteaStack;
   const patch = ["--type=merge", `--patch=${JSON.stringify({ data: { sky } })}`];
   await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
   await untilSeen(stack, targetIn(stack.namespace, COLOURS));
-  await opened.pass();
+  await giteaStack.pass();
 }

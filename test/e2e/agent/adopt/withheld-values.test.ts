@@ -5,7 +5,7 @@ import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { reader, secret } from "../../../support/plan/restart-fixture.ts";
+import { secretConsumer, secret } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -18,13 +18,13 @@ describeReal("Values withheld from reports and pull requests", () => {
   /**
    * Returns the pull request's body, every commit that Lockstep pushed, and the state ConfigMap.
    */
-  async function readPublished(opened: GiteaStack, title: RegExp): Promise<readonly string[]> {
+  async function readPublished(giteaStack: GiteaStack, title: RegExp): Promise<readonly string[]> {
     const pull = await eventually("the pull request", async () => {
-      await opened.pass();
-      return (await opened.pulls()).find((each) => title.test(each.title));
+      await giteaStack.pass();
+      return (await giteaStack.pulls()).find((each) => title.test(each.title));
     });
-    const clone = await openGiteaClone(gitea(), opened.repository);
-    const namespace = opened.stack.agentNamespace;
+    const clone = await openGiteaClone(gitea(), giteaStack.repository);
+    const namespace = giteaStack.stack.agentNamespace;
     return [
       pull.body,
       await clone.git(["log", "--patch", "--all", "--not", "main"]),
@@ -39,69 +39,73 @@ describeReal("Values withheld from reports and pull requests", () => {
       live: "only-in-etcd",
       unlabelled: "from-an-operator",
     };
-    const opened = await openGiteaStack(gitea());
-    const { namespace } = opened.stack;
-    const blog = reader("blog", "db", "cache");
+    const giteaStack = await openGiteaStack(gitea());
+    const { namespace } = giteaStack.stack;
+    const blog = secretConsumer("blog", "db", "cache");
     await runKubectl(["-n", namespace, "apply", "--filename=-"], {
       input: [secret("db", { url: values.live }), secret("cache", { url: values.unlabelled }, {})]
         .map((each) => JSON.stringify(each))
         .join("\n"),
     });
-    await opened.commit({
+    await giteaStack.commit({
       "blog.json": JSON.stringify(blog),
       "notes.json": JSON.stringify(NOTES),
       "mail.json": JSON.stringify(secret("mail", { login: values.inGit })),
     });
-    await opened.pass();
+    await giteaStack.pass();
 
     await runKubectl(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${values.typed}`]);
-    await untilSeen(opened.stack, targetIn(namespace, blog));
-    await editNotes(opened, {
+    await untilSeen(giteaStack.stack, targetIn(namespace, blog));
+    await editNotes(giteaStack, {
       motd: "thawed",
       a: values.inGit,
       b: `use ${values.live}`,
       c: values.unlabelled,
     });
 
-    const published = await readPublished(opened, /^Adopt/);
+    const published = await readPublished(giteaStack, /^Adopt/);
     for (const text of published) {
       expect(Object.values(values).filter((each) => text.includes(each))).toEqual([]);
       expect(text).toContain("DB_PASSWORD");
       expect(text).toContain("thawed");
     }
-    expect(await opened.pulls()).toMatchObject([{ title: expect.stringMatching(/^Adopt 1 /) }]);
+    expect(await giteaStack.pulls()).toMatchObject([{ title: expect.stringMatching(/^Adopt 1 /) }]);
   });
 
   test("with reports.values: false, Git gets paths only, and the status keeps the values", async () => {
-    const opened = await openGiteaStack(gitea(), { reports: { values: false } });
-    await opened.commit({ "notes.json": JSON.stringify(NOTES) });
-    await opened.pass();
+    const giteaStack = await openGiteaStack(gitea(), { reports: { values: false } });
+    await giteaStack.commit({ "notes.json": JSON.stringify(NOTES) });
+    await giteaStack.pass();
 
-    await editNotes(opened, { motd: "thawed" });
+    await editNotes(giteaStack, { motd: "thawed" });
 
-    const [body, commits] = await readPublished(opened, /^Report 1 change/);
+    const [body, commits] = await readPublished(giteaStack, /^Report 1 change/);
     for (const text of [body, commits]) {
       expect(text).toContain("data.motd");
       expect(text).not.toMatch(/frozen|thawed/);
     }
-    expect(opened.stack.stack.status.drift).toMatchObject([{ live: "thawed" }]);
+    expect(giteaStack.stack.stack.status.drift).toMatchObject([{ live: "thawed" }]);
   });
 
   test("a Namespace applied by kubectl, as after lockstep install, is not drift and opens no pull request", async () => {
-    const opened = await openGiteaStack(gitea());
-    const target = { apiVersion: "v1", kind: "Namespace", name: `${opened.stack.namespace}-blog` };
+    const giteaStack = await openGiteaStack(gitea());
+    const target = {
+      apiVersion: "v1",
+      kind: "Namespace",
+      name: `${giteaStack.stack.namespace}-blog`,
+    };
     const { name, ...type } = target;
     const input = JSON.stringify({ ...type, metadata: { name } });
     await runKubectl(["apply", "--filename=-"], { input });
-    await opened.commit({
+    await giteaStack.commit({
       "ns.json": input,
       "cm.json": JSON.stringify(settings("settings", { motd: "frozen" }, { namespace: name })),
     });
 
-    expect(await opened.pass()).toMatchObject({ inSync: true, drift: [], fights: [] });
+    expect(await giteaStack.pass()).toMatchObject({ inSync: true, drift: [], fights: [] });
 
-    expect(await opened.pulls()).toEqual([]);
-    expect(opened.stack.stack.reports.files.size).toBe(0);
+    expect(await giteaStack.pulls()).toEqual([]);
+    expect(giteaStack.stack.stack.reports.files.size).toBe(0);
     const annotation = "kubectl.kubernetes.io/last-applied-configuration";
     expect(
       textAt(await admin().get(target), "metadata", "annotations", annotation),

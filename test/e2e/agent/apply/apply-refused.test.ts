@@ -1,22 +1,22 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { denyForbiddenSettings } from "../../../support/cluster/deny-by-policy.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const TWICE: JsonObject = deployment("web", {
+const DUPLICATE_ENV: JsonObject = deployment("web", {
   pod: {
     containers: [
       {
@@ -37,7 +37,7 @@ describeReal("Refused manifests", () => {
     const good = await stack.commit(manifestFiles(settings("a", { mode: "fast" })));
     await stack.sync();
     const mark = await auditMark();
-    await stack.commit(manifestFiles(TWICE, settings("a", { mode: "slow" })));
+    await stack.commit(manifestFiles(DUPLICATE_ENV, settings("a", { mode: "slow" })));
     const status = await stack.pass();
     expect(status.problems.map(({ where, what }) => `${where} ${what}`)).toEqual([
       expect.stringMatching(/^deployment-web\.yaml:\d+:\d+ .*env.*MODE/),
@@ -75,7 +75,7 @@ describeReal("Refused manifests", () => {
   )("$what is reported with its path before its tier is written", async ({ bad, says }) => {
     const stack = await openTestStack();
     const { namespace, user } = stack;
-    const next = marked(settings("next", { a: "1" }), {
+    const next = withMetadata(settings("next", { a: "1" }), {
       annotations: { "lockstep.dev/after": idIn("", bad) },
     });
     const mark = await auditMark();
@@ -85,14 +85,14 @@ describeReal("Refused manifests", () => {
       expect.stringContaining(`${idIn(namespace, bad)} invalid`),
     ]);
     expect(status.refusals[0]?.message).toContain(says);
-    expect(JSON.stringify([status, stack.logged])).not.toContain("987654321");
+    expect(JSON.stringify([status, stack.logLines])).not.toContain("987654321");
     const blockers = stack.object(idIn(namespace, next))?.blockers ?? [];
     expect(blockers.map(({ to, reason }) => `${to} ${reason}`)).toEqual([
       `${idIn(namespace, bad)} Refused`,
     ]);
     const sent = (await auditSince(mark, { user: user.name, namespace }))
       .filter(({ verb }) => verb === "patch")
-      .map(briefEntry);
+      .map(summarizeEntry);
     const refusedAt = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
     const writtenAt = sent.findIndex((each) => !each.includes("dry-run"));
     expect(refusedAt).toBeGreaterThanOrEqual(0);
@@ -122,13 +122,13 @@ describeReal("Refused manifests", () => {
       await admin().patch(steady, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
       await untilSeen(stack, steady);
 
-      const onBad = marked(settings("on-bad", { a: "1" }), {
+      const onBad = withMetadata(settings("on-bad", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/bad" },
       });
-      const onGood = marked(settings("on-good", { a: "1" }), {
+      const onGood = withMetadata(settings("on-good", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/good" },
       });
-      const onBoth = marked(settings("on-both", { a: "1" }), {
+      const onBoth = withMetadata(settings("on-both", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/on-good, ConfigMap/on-bad" },
       });
       await stack.commit(manifestFiles(bad, settings("good", { a: "1" }), onBad, onGood, onBoth));
@@ -136,7 +136,7 @@ describeReal("Refused manifests", () => {
       const status = await stack.sync();
 
       expect(status.refusals.map(({ id }) => id)).toEqual([idIn(namespace, bad)]);
-      expect((await writesSince(stack, mark)).map(briefEntry).toSorted()).toEqual([
+      expect((await writesSince(stack, mark)).map(summarizeEntry).toSorted()).toEqual([
         `patch configmaps/bad ${code}`,
         "patch configmaps/good 201",
         "patch configmaps/on-good 201",
@@ -152,9 +152,9 @@ describeReal("Refused manifests", () => {
       ]);
       expect(stack.object(idIn(namespace, onBoth))?.phase).toBe("DelayingChanges");
 
-      const later = await auditMark();
-      await passes(stack, 5);
-      expect(await writesSince(stack, later)).toEqual([]);
+      const quietMark = await auditMark();
+      await runPasses(stack, 5);
+      expect(await writesSince(stack, quietMark)).toEqual([]);
     },
   );
 });

@@ -8,7 +8,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -18,7 +18,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 /** The metadata that Lockstep adds to every object. */
-const OUR_MARKS = [
+const LOCKSTEP_METADATA_PATHS = [
   "metadata.annotations.lockstep.dev/revision",
   "metadata.labels.applyset.kubernetes.io/part-of",
   "metadata.labels.lockstep.dev/stack",
@@ -57,7 +57,7 @@ describeReal("Applying", () => {
     await stack.sync();
     const created = await admin().get(web);
 
-    await stack.commit(manifestFiles(marked(WEB, { annotations: { note: "2" } })));
+    await stack.commit(manifestFiles(withMetadata(WEB, { annotations: { note: "2" } })));
     await stack.sync();
     const changed = await admin().get(web);
 
@@ -71,25 +71,27 @@ describeReal("Applying", () => {
       "patch deployments/web lockstep force=true Strict 200",
       "patch deployments/web lockstep force=true Strict 201",
     ]);
-    const guards = writes
+    const preconditions = writes
       .filter(({ resource }) => resource === "deployments")
       .map(({ body }) => [
         textAt(body, "metadata", "uid"),
         textAt(body, "metadata", "resourceVersion"),
       ]);
-    expect(guards[0]).toEqual([undefined, undefined]);
-    expect(guards[1]?.[0]).toBe(uidOf(created));
-    expect(Number(guards[1]?.[1])).toBeLessThan(Number(resourceVersionOf(changed)));
+    expect(preconditions[0]).toEqual([undefined, undefined]);
+    expect(preconditions[1]?.[0]).toBe(uidOf(created));
+    expect(Number(preconditions[1]?.[1])).toBeLessThan(Number(resourceVersionOf(changed)));
 
     expect(entriesOf(changed).filter((each) => each.startsWith("lockstep"))).toEqual([
       "lockstep Apply",
     ]);
-    expect(ownedPaths(created, "lockstep Apply")).toEqual([...OUR_MARKS, ...WEB_PATHS].toSorted());
+    expect(ownedPaths(created, "lockstep Apply")).toEqual(
+      [...LOCKSTEP_METADATA_PATHS, ...WEB_PATHS].toSorted(),
+    );
     expect(ownedPaths(changed, "lockstep Apply")).toEqual(
-      [...OUR_MARKS, ...WEB_PATHS, "metadata.annotations.note"].toSorted(),
+      [...LOCKSTEP_METADATA_PATHS, ...WEB_PATHS, "metadata.annotations.note"].toSorted(),
     );
     expect(ownedPaths(await admin().get(targetIn(namespace, config)), "lockstep Apply")).toEqual(
-      [...OUR_MARKS, "data.mode"].toSorted(),
+      [...LOCKSTEP_METADATA_PATHS, "data.mode"].toSorted(),
     );
   });
 

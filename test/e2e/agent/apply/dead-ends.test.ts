@@ -2,8 +2,18 @@ import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, idIn, marked, settings } from "../../../support/manifests/kube-manifests.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  deployment,
+  idIn,
+  withMetadata,
+  settings,
+} from "../../../support/manifests/kube-manifests.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
@@ -45,7 +55,7 @@ function storage(
   ];
 }
 
-const CLAIM_USER = marked(withVolume({ persistentVolumeClaim: { claimName: "data" } }), {
+const CLAIM_USER = withMetadata(withVolume({ persistentVolumeClaim: { claimName: "data" } }), {
   annotations: { "argocd.argoproj.io/sync-wave": "1" },
 });
 
@@ -61,7 +71,7 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("server defaults do not block a new strategy or volume source", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     await syncOnly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
     const uid = textAt(await findLive(stack, RECREATE), "metadata", "uid");
     const onDelete = statefulSet({ updateStrategy: { type: "OnDelete" } });
@@ -87,7 +97,7 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("defaults that the previous tool owns do not block a new strategy", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
       as: "helm",
     });
@@ -100,7 +110,7 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("a dropped serviceAccountName does not come back through its alias", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     await syncOnly(stack, ACCOUNT, deployment("web", { pod: { serviceAccountName: "robot" } }));
     await syncOnly(stack, deployment("web"));
     expect(await findLive(stack, deployment("web"))).not.toHaveProperty(
@@ -111,7 +121,7 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("a claim that waits for its first pod does not hold that pod", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim, volume] = storage(stack.namespace, "WaitForFirstConsumer");
     await syncOnly(stack, storageClass, claim, volume, CLAIM_USER);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Bound" } });
@@ -120,7 +130,7 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("an unused claim of a late-binding class outside Git is in sync", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = storage(stack.namespace, "WaitForFirstConsumer");
     await admin().create(storageClass);
     await syncOnly(stack, claim);
@@ -130,24 +140,24 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("a claim that should bind immediately holds the next wave", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = storage(stack.namespace, "Immediate");
     await commitOnly(stack, storageClass, claim, CLAIM_USER);
     await stack.pass();
     await passUntil(stack, "the claim is pending", () =>
       blockersOf(stack, idIn(stack.namespace, CLAIM_USER)).join().includes("not Bound"),
     );
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(await findLive(stack, CLAIM_USER)).toBeUndefined();
   });
 
   test.concurrent("a token Secret is written once, after its ServiceAccount", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const mark = await auditMark();
     await commitOnly(stack, TOKEN);
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     await syncOnly(stack, TOKEN, ACCOUNT);
     const written = (await writesSince(stack, mark)).map(({ name }) => name);
     expect(written).toEqual(["kept", "robot", "token"]);
@@ -156,7 +166,7 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("an object can wait for a cluster-scoped object outside Git", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const annotations = { "lockstep.dev/after": "APIService.apiregistration.k8s.io/v1.apps@ready" };
     await syncOnly(stack, settings("late", {}, { annotations }));
     expect(await findLive(stack, settings("late", {}))).toBeDefined();
@@ -165,7 +175,7 @@ describeReal("Changes that could block a rollout forever", () => {
   test.concurrent("a chart's post-delete Job is reported and not run", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const job = {
       apiVersion: "batch/v1",
       kind: "Job",

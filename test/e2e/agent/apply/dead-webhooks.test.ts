@@ -4,7 +4,11 @@ import type { StackStatus } from "../../../../src/core/report/documents/status-d
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
+import {
+  openTestStack,
+  type TestStack,
+  type RegisterCleanup,
+} from "../../../support/stack/test-stack.ts";
 import { commitOnly, syncOnly } from "../../../support/stack/whole-commits.ts";
 
 /** The webhook's Service. It is headless, so calls to it fail without any network traffic. */
@@ -30,7 +34,7 @@ function rulesFor(group: string, resource: string, operation: string): JsonObjec
   };
 }
 
-function webhook({ namespace }: TestStack, more: JsonObject, type = "Validating"): JsonObject {
+function webhook({ namespace }: TestStack, overrides: JsonObject, type = "Validating"): JsonObject {
   return {
     apiVersion: "admissionregistration.k8s.io/v1",
     kind: `${type}WebhookConfiguration`,
@@ -43,15 +47,19 @@ function webhook({ namespace }: TestStack, more: JsonObject, type = "Validating"
         clientConfig: { service: { namespace, name: "policy" } },
         namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } },
         ...rulesFor("apps", "deployments", "UPDATE"),
-        ...more,
+        ...overrides,
       },
     ],
   };
 }
 
-async function openBroken(whenDone: WhenDone, more: JsonObject, type?: string): Promise<TestStack> {
-  const stack = await openTestStack({ whenDone });
-  await syncOnly(stack, SERVICE, backend("1.0.0"), webhook(stack, more, type));
+async function openWithDeadWebhook(
+  registerCleanup: RegisterCleanup,
+  overrides: JsonObject,
+  type?: string,
+): Promise<TestStack> {
+  const stack = await openTestStack({ registerCleanup });
+  await syncOnly(stack, SERVICE, backend("1.0.0"), webhook(stack, overrides, type));
   return stack;
 }
 
@@ -79,7 +87,7 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
   )(
     "one sync applies a webhook change ($what) together with the backend fix",
     async ({ type, repair }, { onTestFinished }) => {
-      const stack = await openBroken(onTestFinished, {}, type);
+      const stack = await openWithDeadWebhook(onTestFinished, {}, type);
       await syncOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, repair, type));
       expect(await imageOf(stack)).toBe("policy:2.0.0");
     },
@@ -88,7 +96,7 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
   test.concurrent("a fix of only the backend is reported as a Deadlock until the webhook is removed", async ({
     onTestFinished,
   }) => {
-    const stack = await openBroken(onTestFinished, {});
+    const stack = await openWithDeadWebhook(onTestFinished, {});
     await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, {}));
     const advice = [expect.stringContaining("in Git, exempt the backend in Validating")];
     expect(deadlocksOf(await stack.preview())).toEqual(advice);
@@ -103,7 +111,7 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
     onTestFinished,
   }) => {
     const pods = rulesFor("", "pods", "CREATE");
-    const stack = await openBroken(onTestFinished, pods);
+    const stack = await openWithDeadWebhook(onTestFinished, pods);
     stack.start();
     await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, pods));
     await stack.until("the deadlock is reported", (status) => deadlocksOf(status).length > 0);

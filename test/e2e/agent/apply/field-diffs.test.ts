@@ -22,39 +22,43 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 20 }) }, (_, seed) => seed);
 const ROUNDS = suiteSize({ sample: 2, soak: 5 });
 
-function drawMap(dice: Random): Record<string, string> {
+function randomMap(random: Random): Record<string, string> {
   return Object.fromEntries(
-    ["a", "b", "c"].filter(() => dice.chance(0.6)).map((key) => [key, dice.pick(["red", "blue"])]),
+    ["a", "b", "c"]
+      .filter(() => random.chance(0.6))
+      .map((key) => [key, random.pick(["red", "blue"])]),
   );
 }
 
-function drawApp(name: string, dice: Random, annotations: JsonObject): JsonObject {
+function randomApp(name: string, random: Random, annotations: JsonObject): JsonObject {
   const container = {
     name: "web",
-    image: dice.pick(["web:1", "web:2"]),
-    env: Object.entries(drawMap(dice)).map(([key, value]) => ({ name: key, value })),
-    resources: { requests: { cpu: dice.pick(["0.1", "100m", "0.2"]) } },
+    image: random.pick(["web:1", "web:2"]),
+    env: Object.entries(randomMap(random)).map(([key, value]) => ({ name: key, value })),
+    resources: { requests: { cpu: random.pick(["0.1", "100m", "0.2"]) } },
   };
-  const containers = dice.chance(0.3)
+  const containers = random.chance(0.3)
     ? [container, { name: "side", image: "side:1" }]
     : [container];
   return deployment(name, {
-    metadata: { labels: drawMap(dice), annotations },
-    spec: { replicas: 0, ...(dice.chance(0.5) && { revisionHistoryLimit: 3 }) },
-    pod: dice.chance(0.6) ? { containers } : {},
+    metadata: { labels: randomMap(random), annotations },
+    spec: { replicas: 0, ...(random.chance(0.5) && { revisionHistoryLimit: 3 }) },
+    pod: random.chance(0.6) ? { containers } : {},
   });
 }
 
-function drawObjects(dice: Random): JsonObject[] {
+function randomObjects(random: Random): JsonObject[] {
   return [
-    drawApp("db", dice, {}),
-    drawApp("web", dice, { "lockstep.dev/after": "Deployment.apps/db" }),
+    randomApp("db", random, {}),
+    randomApp("web", random, { "lockstep.dev/after": "Deployment.apps/db" }),
     service("web", {
-      selector: { app: "web", ...drawMap(dice) },
-      sessionAffinity: dice.pick(["None", "ClientIP"]),
+      selector: { app: "web", ...randomMap(random) },
+      sessionAffinity: random.pick(["None", "ClientIP"]),
     }),
-    settings("always", { keep: "1", ...drawMap(dice) }),
-    ...["one", "two"].filter(() => dice.chance(0.6)).map((name) => settings(name, drawMap(dice))),
+    settings("always", { keep: "1", ...randomMap(random) }),
+    ...["one", "two"]
+      .filter(() => random.chance(0.6))
+      .map((name) => settings(name, randomMap(random))),
   ];
 }
 
@@ -104,8 +108,8 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
     "seed %i",
     { timeout: 120_000 },
     async (seed, { expect, onTestFinished }) => {
-      const dice = seededRandom(seed);
-      const stack = await openTestStack({ whenDone: onTestFinished });
+      const random = seededRandom(seed);
+      const stack = await openTestStack({ registerCleanup: onTestFinished });
       const { namespace } = stack;
       const all = [
         deployment("db"),
@@ -117,19 +121,19 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
         return Promise.all(all.map(async (each) => admin().find(targetIn(namespace, each))));
       }
       for (let round = 0; round <= ROUNDS; round += 1) {
-        if (round > 0 && dice.chance(0.6)) {
+        if (round > 0 && random.chance(0.6)) {
           const edit = {
             spec: { minReadySeconds: 1, template: { spec: { nodeSelector: { by: "hand" } } } },
           };
           await admin().patch(
-            targetIn(namespace, deployment(dice.pick(["db", "web"]))),
+            targetIn(namespace, deployment(random.pick(["db", "web"]))),
             { merge: edit },
             { as: "kubectl-edit" },
           );
         }
-        await stack.commit({ "all.yaml": manifestText(...drawObjects(dice)) });
+        await stack.commit({ "all.yaml": manifestText(...randomObjects(random)) });
         const before = await read();
-        const planner = await openTestStack({ like: stack, whenDone: onTestFinished });
+        const planner = await openTestStack({ like: stack, registerCleanup: onTestFinished });
         const plan = await previewStack(planner.stack, { hasDiffs: true });
         expect(await stack.sync(60_000)).toMatchObject({
           inSync: true,
@@ -142,20 +146,20 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
           const [old, now] = [before[index], after[index]];
           const { diff, restartsPods = false } = plan.objects.find((each) => each.id === id) ?? {};
           const predicted = applyDiff(old, diff, expect);
-          const stays = old !== undefined && now !== undefined;
+          const existsBeforeAndAfter = old !== undefined && now !== undefined;
           expect(
             {
               isNew: diff?.isNew === true,
               isPruned: plan.orphans.some((each) => each.id === id && each.action !== "keep"),
               restartsPods,
-              fields: stays && predicted,
+              fields: existsBeforeAndAfter && predicted,
             },
             `${id} in round ${round}`,
           ).toEqual({
-            isNew: !stays && now !== undefined,
-            isPruned: !stays && old !== undefined,
-            restartsPods: stays && templateOf(old) !== templateOf(now),
-            fields: stays && new Map(leaves(now, "")),
+            isNew: !existsBeforeAndAfter && now !== undefined,
+            isPruned: !existsBeforeAndAfter && old !== undefined,
+            restartsPods: existsBeforeAndAfter && templateOf(old) !== templateOf(now),
+            fields: existsBeforeAndAfter && new Map(leaves(now, "")),
           });
         }
       }

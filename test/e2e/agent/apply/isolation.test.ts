@@ -11,7 +11,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { elasticObject } from "../../../support/rollout/elastic-objects.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -70,7 +70,7 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
     const { namespace } = stack;
     await stack.commit(
       manifestFiles(
-        ...others("1"),
+        ...healthyObjects("1"),
         ...FAILING.map(({ before }) => before).filter((each) => each !== undefined),
       ),
     );
@@ -82,25 +82,28 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
       NAMES.filter((_name, index) => index % 10 === 0),
     );
 
-    await stack.commit(manifestFiles(...others("2"), ...FAILING.map(({ after }) => after)));
+    await stack.commit(manifestFiles(...healthyObjects("2"), ...FAILING.map(({ after }) => after)));
     await passUntil(stack, "each failure is reported", () =>
       FAILING.every(({ after, expectedState }) =>
-        expectedState.test(stateOf(stack, idIn(namespace, after))),
+        expectedState.test(describeFailure(stack, idIn(namespace, after))),
       ),
     );
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     const stored = await dataByName(namespace);
     expect(NAMES.filter((name) => stored.get(name) !== VERSION_2)).toEqual([]);
 
     // A failing object is reverted to its last applied version.
     const editedNames = ["settings-7", "settings-17", "settings-37", "denied", "waiting"];
     await edit(stack, editedNames);
-    await passes(stack, 3);
-    const later = await dataByName(namespace);
-    expect(NAMES.filter((name) => later.get(name) !== VERSION_2)).toEqual([]);
-    expect([later.get("denied"), later.get("waiting")]).toEqual([VERSION_1, VERSION_1]);
+    await runPasses(stack, 3);
+    const dataAfterRevert = await dataByName(namespace);
+    expect(NAMES.filter((name) => dataAfterRevert.get(name) !== VERSION_2)).toEqual([]);
+    expect([dataAfterRevert.get("denied"), dataAfterRevert.get("waiting")]).toEqual([
+      VERSION_1,
+      VERSION_1,
+    ]);
     for (const { what, after, expectedState } of FAILING) {
-      expect.soft(stateOf(stack, idIn(namespace, after)), what).toMatch(expectedState);
+      expect.soft(describeFailure(stack, idIn(namespace, after)), what).toMatch(expectedState);
     }
     expect(stack.stack.status.inSync).toBe(false);
     const reverted = stack.stack.status.drift.filter((each) => each.action === "reverted");
@@ -111,7 +114,7 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
 const VERSION_1 = '{"version":"1"}';
 const VERSION_2 = '{"version":"2"}';
 
-function others(version: string): readonly JsonObject[] {
+function healthyObjects(version: string): readonly JsonObject[] {
   return NAMES.map((name) => settings(name, { version }));
 }
 
@@ -136,7 +139,7 @@ async function dataByName(namespace: string): Promise<ReadonlyMap<string, string
 }
 
 /** Summarizes how an object fails. */
-function stateOf(stack: TestStack, id: string): string {
+function describeFailure(stack: TestStack, id: string): string {
   const refusal = stack.stack.status.refusals.find((each) => each.id === id);
   if (refusal !== undefined) return `refused ${refusal.code}: ${refusal.message}`;
   const object = stack.object(id);

@@ -8,21 +8,25 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const AFTER = settings(
+const DEPENDENT = settings(
   "after",
   { a: "1" },
   { annotations: { "lockstep.dev/after": "Job.batch/migrate" } },
 );
 
-function migrate(tag: string, more: JsonObject = {}, annotations: JsonObject = {}): JsonObject {
+function migrate(
+  tag: string,
+  specOverrides: JsonObject = {},
+  annotations: JsonObject = {},
+): JsonObject {
   return {
     apiVersion: "batch/v1",
     kind: "Job",
@@ -33,12 +37,12 @@ function migrate(tag: string, more: JsonObject = {}, annotations: JsonObject = {
         metadata: { annotations },
         spec: { restartPolicy: "Never", containers: [{ name: "run", image: `run:${tag}` }] },
       },
-      ...more,
+      ...specOverrides,
     },
   };
 }
 
-const RECREATED = { annotations: { "lockstep.dev/recreate": "allowed" } };
+const ALLOW_RECREATE = { annotations: { "lockstep.dev/recreate": "allowed" } };
 
 async function writesOfJob(stack: TestStack, mark: number): Promise<readonly string[]> {
   const entries: readonly AuditEntry[] = await auditSince(mark, {
@@ -49,7 +53,7 @@ async function writesOfJob(stack: TestStack, mark: number): Promise<readonly str
   return entries.filter(({ code }) => code < 300).map(({ verb, code }) => `${verb} ${code}`);
 }
 
-function hasEnded(stack: TestStack): boolean {
+function hasRecordedJobEnd(stack: TestStack): boolean {
   return [...stack.stack.planning.history.entries.values()].some(
     ({ ended }) => ended !== undefined,
   );
@@ -73,15 +77,15 @@ describeReal("Jobs", () => {
     );
     const stack = await openTestStack();
     const mark = await auditMark();
-    await stack.commit(manifestFiles(job, AFTER));
+    await stack.commit(manifestFiles(job, DEPENDENT));
     await passUntil(stack, "the Job runs", () => phaseOf(stack, job) === "ApplyingChanges");
-    expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeUndefined();
+    expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeUndefined();
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
-    expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeDefined();
+    expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeDefined();
 
     await untilGone(stack, job);
     await passUntil(stack, "the agent has seen the change", () => phaseOf(stack, job) === "Done");
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect([phaseOf(stack, job), stack.stack.status.inSync, stack.stack.status.drift]).toEqual([
       "Done",
       true,
@@ -89,16 +93,16 @@ describeReal("Jobs", () => {
     ]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
 
-    const later = await openTestStack({ like: stack });
-    await later.commit(
+    const restarted = await openTestStack({ like: stack });
+    await restarted.commit(
       manifestFiles(
         job,
-        AFTER,
+        DEPENDENT,
         settings("third", {}, { annotations: { "lockstep.dev/after": "Job.batch/migrate" } }),
       ),
     );
-    expect(await later.sync()).toMatchObject({ inSync: true });
-    expect(phaseOf(later, job)).toBe("Done");
+    expect(await restarted.sync()).toMatchObject({ inSync: true });
+    expect(phaseOf(restarted, job)).toBe("Done");
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
   });
 
@@ -110,23 +114,23 @@ describeReal("Jobs", () => {
     );
     const stack = await openTestStack();
     const mark = await auditMark();
-    await stack.commit(manifestFiles(job, AFTER));
+    await stack.commit(manifestFiles(job, DEPENDENT));
     await stack.pass();
     await untilGone(stack, job);
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect([phaseOf(stack, job), stack.stack.status.drift]).toEqual(["Done", []]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
-    expect(await admin().find(targetIn(stack.namespace, AFTER))).toBeDefined();
+    expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeDefined();
   });
 
   test("a failed Job holds its dependents, and does not run again after its deletion", async () => {
     const job = migrate("fail-1");
     const stack = await openTestStack();
     const mark = await auditMark();
-    await stack.commit(manifestFiles(job, AFTER));
+    await stack.commit(manifestFiles(job, DEPENDENT));
     const status = await stack.sync();
-    expect([status.inSync, phaseOf(stack, job), phaseOf(stack, AFTER)]).toEqual([
+    expect([status.inSync, phaseOf(stack, job), phaseOf(stack, DEPENDENT)]).toEqual([
       false,
       "Stalled",
       "DelayingChanges",
@@ -135,26 +139,29 @@ describeReal("Jobs", () => {
       const live = await admin().get(targetIn(stack.namespace, job));
       return conditionStatus(live, "Failed") === "True";
     });
-    await passUntil(stack, "the agent has seen the change", () => hasEnded(stack));
+    await passUntil(stack, "the agent has seen the change", () => hasRecordedJobEnd(stack));
     await admin().delete(targetIn(stack.namespace, job));
     await untilGone(stack, job);
     await stack.sync();
-    expect([phaseOf(stack, job), phaseOf(stack, AFTER)]).toEqual(["Stalled", "DelayingChanges"]);
+    expect([phaseOf(stack, job), phaseOf(stack, DEPENDENT)]).toEqual([
+      "Stalled",
+      "DelayingChanges",
+    ]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
   });
 
   test("a Job is kept and reported if a policy rejects its replacement", async () => {
     const stack = await openTestStack();
-    const old = marked(migrate("1"), RECREATED);
+    const old = withMetadata(migrate("1"), ALLOW_RECREATE);
     await stack.commit(manifestFiles(old));
     await stack.sync();
     const before = await admin().get(targetIn(stack.namespace, old));
-    const denied = marked(migrate("denied"), RECREATED);
+    const denied = withMetadata(migrate("denied"), ALLOW_RECREATE);
     await denyNewJobs(stack.namespace, { ...denied, metadata: { name: "trial" } });
     const mark = await auditMark();
     await stack.commit(manifestFiles(denied));
     const { refusals } = await stack.sync();
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(refusals.map(({ message }) => message)).toEqual([
       expect.stringContaining("it was not recreated, because the replacement would be rejected"),
     ]);
@@ -164,9 +171,9 @@ describeReal("Jobs", () => {
 
   test("a changed Job is rejected with advice, and recreated without leftover pods once that is allowed", async () => {
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(migrate("1"), AFTER));
+    await stack.commit(manifestFiles(migrate("1"), DEPENDENT));
     await stack.sync();
-    await stack.commit(manifestFiles(migrate("2"), AFTER));
+    await stack.commit(manifestFiles(migrate("2"), DEPENDENT));
     const refused = await stack.sync();
     expect(refused.refusals.map(({ message }) => message)).toEqual([
       expect.stringContaining(
@@ -175,7 +182,7 @@ describeReal("Jobs", () => {
     ]);
 
     const mark = await auditMark();
-    await stack.commit(manifestFiles(marked(migrate("2"), RECREATED), AFTER));
+    await stack.commit(manifestFiles(withMetadata(migrate("2"), ALLOW_RECREATE), DEPENDENT));
     expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [] });
     expect(await writesOfJob(stack, mark)).toEqual(["delete 200", "patch 201"]);
     const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace });

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "vitest";
-import { describeReal, type TestUser, takeUser } from "../../../support/cluster/real-cluster.ts";
+import { describeReal, type TestUser, reserveUser } from "../../../support/cluster/real-cluster.ts";
 import { CHOSEN_SEEDS, runStates, stateRanges } from "../../../support/random-states/state-runs.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 
@@ -8,11 +8,11 @@ const SLOTS = 6;
 
 describeReal("Preview", () => {
   const users: TestUser[] = [];
-  const planned = new Map<string, number>();
+  const plannedCounts = new Map<string, number>();
 
   beforeAll(async () => {
     for (let slot = 0; slot < SLOTS; slot += 1) {
-      users.push(await takeUser());
+      users.push(await reserveUser());
     }
   });
 
@@ -21,17 +21,19 @@ describeReal("Preview", () => {
     "the plan of a random state lists exactly the writes of the next pass (seeds %s)",
     { timeout: 300_000 },
     async (_seeds, range) => {
-      const played = await runStates(range, users);
-      for (const [requests, count] of played.planned) {
-        planned.set(requests, (planned.get(requests) ?? 0) + count);
+      const results = await runStates(range, users);
+      for (const [requests, count] of results.plannedCounts) {
+        plannedCounts.set(requests, (plannedCounts.get(requests) ?? 0) + count);
       }
-      expect(played.faults).toEqual([]);
+      expect(results.failures).toEqual([]);
     },
   );
 
   test.skipIf(CHOSEN_SEEDS !== undefined)("the random states cover every kind of write", () => {
-    const least = suiteSize({ sample: 1, soak: 10 });
-    const often = [...planned].filter(([, count]) => count >= least).map(([requests]) => requests);
-    expect(often.toSorted()).toEqual(["apply", "create", "delete", "transfer, apply"]);
+    const minCount = suiteSize({ sample: 1, soak: 10 });
+    const coveredRequests = [...plannedCounts]
+      .filter(([, count]) => count >= minCount)
+      .map(([requests]) => requests);
+    expect(coveredRequests.toSorted()).toEqual(["apply", "create", "delete", "transfer, apply"]);
   });
 });

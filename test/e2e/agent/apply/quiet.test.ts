@@ -5,14 +5,14 @@ import {
   type AuditEntry,
   auditMark,
   auditSince,
-  briefEntry,
+  summarizeEntry,
 } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
-import { gadgetCrd, oddManifests } from "../../../support/manifests/odd-manifests.ts";
+import { gadgetCrd, normalizedManifests } from "../../../support/manifests/odd-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /** The API version of each kind in the stack. */
@@ -32,7 +32,7 @@ const KINDS: Readonly<Record<string, string>> = {
   Pod: "v1",
 };
 
-async function openOddStack(): Promise<{
+async function openNormalizedStack(): Promise<{
   readonly stack: TestStack;
   readonly targets: readonly Target[];
 }> {
@@ -40,7 +40,7 @@ async function openOddStack(): Promise<{
   const { name: suffix, namespace } = stack;
   const group = `${suffix}.test.lockstep.dev`;
   const crd = gadgetCrd(group);
-  await stack.commit({ ...manifestFiles(crd), "odd.yaml": oddManifests(suffix, group) });
+  await stack.commit({ ...manifestFiles(crd), "odd.yaml": normalizedManifests(suffix, group) });
   const targets = Object.entries(KINDS).map(([kind, apiVersion]) =>
     kind.startsWith("Cluster")
       ? { apiVersion, kind, name: `odd-${suffix}` }
@@ -76,15 +76,20 @@ async function requestsSince(stack: TestStack, mark: number): Promise<readonly A
  */
 async function settle(stack: TestStack): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
-  const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
+  const stateConfigMap = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    namespace,
+    name: `lockstep-${name}`,
+  };
   await eventually("a pass sends no request", async () => {
     const mark = await auditMark();
     await stack.pass();
     if ((await requestsSince(stack, mark)).length > 0) return false;
-    const reported = textAt(await admin().get(parent), "data", "status.json") ?? "";
+    const reported = textAt(await admin().get(stateConfigMap), "data", "status.json") ?? "";
     // The write count is left out, because it is stored only when something else changes.
-    const { writes: _, ...present } = stack.stack.status;
-    expect(JSON.parse(reported)).toMatchObject({ stacks: [present] });
+    const { writes: _, ...currentStatus } = stack.stack.status;
+    expect(JSON.parse(reported)).toMatchObject({ stacks: [currentStatus] });
     return true;
   });
 }
@@ -100,27 +105,27 @@ async function versionsOf(targets: readonly Target[]): Promise<readonly string[]
 
 describeReal("A stack that is in sync", () => {
   test("manifests that the server normalizes cause no further requests, and a restart dry-runs only the Secret", async () => {
-    const { stack, targets } = await openOddStack();
+    const { stack, targets } = await openNormalizedStack();
     await settle(stack);
     const before = await versionsOf(targets);
     const mark = await auditMark();
-    await passes(stack, 20);
-    expect((await requestsSince(stack, mark)).map(briefEntry)).toEqual([]);
+    await runPasses(stack, 20);
+    expect((await requestsSince(stack, mark)).map(summarizeEntry)).toEqual([]);
     expect(await versionsOf(targets)).toEqual(before);
 
     const restarted = await openTestStack({ like: stack });
     const start = await auditMark();
     expect((await restarted.pass()).inSync).toBe(true);
-    const asked = await requestsSince(restarted, start);
-    const dryRuns = asked.filter(({ isDryRun }) => isDryRun);
+    const requests = await requestsSince(restarted, start);
+    const dryRuns = requests.filter(({ isDryRun }) => isDryRun);
     expect(dryRuns.map(({ resource }) => resource)).toEqual(["secrets"]);
-    const others = asked.filter(
+    const others = requests.filter(
       ({ isDryRun, verb }) => !isDryRun && !["get", "list"].includes(verb),
     );
-    expect(others.map(briefEntry)).toEqual([]);
+    expect(others.map(summarizeEntry)).toEqual([]);
     await settle(restarted);
-    const later = await auditMark();
-    await passes(restarted, 5);
-    expect((await requestsSince(restarted, later)).map(briefEntry)).toEqual([]);
+    const quietMark = await auditMark();
+    await runPasses(restarted, 5);
+    expect((await requestsSince(restarted, quietMark)).map(summarizeEntry)).toEqual([]);
   });
 });

@@ -2,14 +2,22 @@ import { expect, test } from "vitest";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, marked, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { ALLOWED, rolling, writesOf } from "../../../support/manifests/unchangeable.ts";
+import {
+  manifestFiles,
+  withMetadata,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import {
+  RECREATE_ALLOWED,
+  twoPodDeployment,
+  listAgentWrites,
+} from "../../../support/manifests/unchangeable.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** A foreign addition to the metadata. */
-const EVIL = { labels: { evil: "yes" } };
+const FOREIGN_LABELS = { labels: { evil: "yes" } };
 
 describeReal("Immutable objects with foreign changes", () => {
   test.each(
@@ -23,7 +31,7 @@ describeReal("Immutable objects with foreign changes", () => {
         },
         {
           when: "before the delete, when recreation is allowed",
-          marks: ALLOWED,
+          marks: RECREATE_ALLOWED,
           writes: ["patch 200", "patch 200", "delete 200", "patch 201"],
           inSync: true,
         },
@@ -32,13 +40,13 @@ describeReal("Immutable objects with foreign changes", () => {
     ),
   )("a foreign addition is reverted and attributed $when", async (row) => {
     const stack = await openTestStack();
-    const before = marked(rolling("web", "1.0.0"), row.marks);
+    const before = withMetadata(twoPodDeployment("web", "1.0.0"), row.marks);
     const labels = { app: "web", part: "front" };
-    const after = marked(rolling("web", "1.0.0", { labels }), row.marks);
+    const after = withMetadata(twoPodDeployment("web", "1.0.0", { labels }), row.marks);
     await stack.commit(manifestFiles(before));
     await stack.sync();
     const target = targetIn(stack.namespace, before);
-    await admin().patch(target, { merge: { metadata: EVIL } }, { as: "evil" });
+    await admin().patch(target, { merge: { metadata: FOREIGN_LABELS } }, { as: "evil" });
     const mark = await auditMark();
     await stack.commit(manifestFiles(after));
     const { drift, inSync } = await stack.sync();
@@ -46,19 +54,19 @@ describeReal("Immutable objects with foreign changes", () => {
     expect(drift).toMatchObject([
       { class: "added", path: "/metadata/labels/evil", manager: "evil", action: "reverted" },
     ]);
-    expect(await writesOf(stack, mark, after)).toEqual(row.writes);
+    expect(await listAgentWrites(stack, mark, after)).toEqual(row.writes);
   });
 
   test("an object that this stack never applied is not recreated, and waits until a user deletes it", async () => {
     const stack = await openTestStack();
-    const theirs = rolling("web", "1.0.0");
-    const wanted = marked(
-      rolling("web", "1.0.0", { labels: { app: "web", part: "front" } }),
-      ALLOWED,
+    const existingManifest = twoPodDeployment("web", "1.0.0");
+    const wanted = withMetadata(
+      twoPodDeployment("web", "1.0.0", { labels: { app: "web", part: "front" } }),
+      RECREATE_ALLOWED,
     );
-    const target = targetIn(stack.namespace, theirs);
+    const target = targetIn(stack.namespace, existingManifest);
     const metadata = { name: "web", namespace: stack.namespace };
-    const made = await admin().create({ ...theirs, metadata }, { as: "somebody" });
+    const existing = await admin().create({ ...existingManifest, metadata }, { as: "somebody" });
     const mark = await auditMark();
     await stack.commit(manifestFiles(wanted));
     const [planned] = (await stack.preview()).objects;
@@ -70,12 +78,12 @@ describeReal("Immutable objects with foreign changes", () => {
       ["immutable"],
     ]);
     expect(refusals[0]?.message).toContain("there is no record that this stack applied it");
-    expect(await writesOf(stack, mark, wanted)).toEqual([]);
+    expect(await listAgentWrites(stack, mark, wanted)).toEqual([]);
     const live = await admin().get(target);
-    expect([uidOf(live), live["spec"]]).toEqual([uidOf(made), made["spec"]]);
+    expect([uidOf(live), live["spec"]]).toEqual([uidOf(existing), existing["spec"]]);
 
     await admin().delete(target, { propagationPolicy: "Foreground" });
     await passUntil(stack, "the object is recreated", (status) => status.inSync);
-    expect(uidOf(await admin().get(target))).not.toBe(uidOf(made));
+    expect(uidOf(await admin().get(target))).not.toBe(uidOf(existing));
   });
 });

@@ -1,27 +1,32 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { auditMark, auditSince, briefEntry, isPodEnd } from "../../../support/cluster/audit-log.ts";
+import {
+  auditMark,
+  auditSince,
+  summarizeEntry,
+  isFinalPodDelete,
+} from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   service,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
-  ALLOWED,
+  RECREATE_ALLOWED,
   claim,
   crd,
-  immutable,
-  rolling,
+  objectWithBody,
+  twoPodDeployment,
   statefulSet,
-  writesOf,
+  listAgentWrites,
 } from "../../../support/manifests/unchangeable.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const HELP = 'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object';
@@ -52,8 +57,8 @@ const ROWS: readonly Row[] = [
   {
     what: "a Deployment with another selector",
     field: "spec.selector",
-    before: rolling("web", "1.0.0"),
-    after: rolling("web", "1.0.0", { labels: { app: "web", part: "front" } }),
+    before: twoPodDeployment("web", "1.0.0"),
+    after: twoPodDeployment("web", "1.0.0", { labels: { app: "web", part: "front" } }),
   },
   {
     what: "a StatefulSet with other claims",
@@ -73,8 +78,8 @@ const ROWS: readonly Row[] = [
   {
     what: "a RoleBinding with another role",
     field: "roleRef",
-    before: immutable("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("view") }),
-    after: immutable("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("edit") }),
+    before: objectWithBody("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("view") }),
+    after: objectWithBody("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("edit") }),
   },
   {
     what: "an immutable ConfigMap",
@@ -85,14 +90,14 @@ const ROWS: readonly Row[] = [
   {
     what: "an immutable Secret",
     field: "data",
-    before: immutable("Secret", "v1", { immutable: true, data: { key: "b2xk" } }),
-    after: immutable("Secret", "v1", { immutable: true, data: { key: "bmV3" } }),
+    before: objectWithBody("Secret", "v1", { immutable: true, data: { key: "b2xk" } }),
+    after: objectWithBody("Secret", "v1", { immutable: true, data: { key: "bmV3" } }),
   },
   {
     what: "a Pod with an added container",
     field: "spec.containers",
-    before: immutable("Pod", "v1", { spec: { containers: [container("a")] } }),
-    after: immutable("Pod", "v1", { spec: { containers: [container("a"), container("b")] } }),
+    before: objectWithBody("Pod", "v1", { spec: { containers: [container("a")] } }),
+    after: objectWithBody("Pod", "v1", { spec: { containers: [container("a"), container("b")] } }),
   },
 ];
 
@@ -125,41 +130,44 @@ describeReal("Immutable fields", () => {
       ]);
       expect(status?.cause?.message).toContain(field);
       expect(status?.cause?.message).toContain(HELP);
-      await passes(stack, 2);
-      expect(await writesOf(stack, refusedAt, after)).toEqual([]);
+      await runPasses(stack, 2);
+      expect(await listAgentWrites(stack, refusedAt, after)).toEqual([]);
       expect(uidOf(await admin().get(target))).toBe(uidOf(old));
 
-      await stack.commit(manifestFiles(marked(after, ALLOWED)));
+      await stack.commit(manifestFiles(withMetadata(after, RECREATE_ALLOWED)));
       const mark = await auditMark();
       const plan = await stack.preview();
       expect(plan.objects.map(({ action }) => action)).toEqual(["recreate"]);
-      expect(await writesOf(stack, mark, after)).toEqual([]);
+      expect(await listAgentWrites(stack, mark, after)).toEqual([]);
       // The agent's own delete is not drift.
       expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [], drift: [] });
-      expect(await writesOf(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
+      expect(await listAgentWrites(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
       expect(uidOf(await admin().get(target))).not.toBe(uidOf(old));
-      await passes(stack, 2);
-      expect(await writesOf(stack, mark, after)).toHaveLength(2);
+      await runPasses(stack, 2);
+      expect(await listAgentWrites(stack, mark, after)).toHaveLength(2);
     },
   );
 
   test("a cluster-scoped StorageClass is recreated in the same way", async () => {
     const stack = await openTestStack();
-    const after = disks(stack.namespace, "fast");
-    await stack.commit(manifestFiles(disks(stack.namespace, "slow")));
+    const after = storageClass(stack.namespace, "fast");
+    await stack.commit(manifestFiles(storageClass(stack.namespace, "slow")));
     await stack.sync();
     const mark = await auditMark();
     await stack.commit(manifestFiles(after));
     expect(await stack.sync()).toMatchObject({ inSync: true });
-    expect(await writesOf(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
+    expect(await listAgentWrites(stack, mark, after)).toEqual(["delete 200", "patch 201"]);
   });
 
   test("a dry run precedes the delete with preconditions, and the create waits until the old pods are gone", async () => {
     const stack = await openTestStack();
     const pods = { "test.lockstep.dev/stops-after": "1s" };
-    const before = marked(rolling("web", "1.0.0", { pods }), ALLOWED);
+    const before = withMetadata(twoPodDeployment("web", "1.0.0", { pods }), RECREATE_ALLOWED);
     const labels = { app: "web", part: "front" };
-    const after = marked(rolling("web", "1.0.0", { pods, labels }), ALLOWED);
+    const after = withMetadata(
+      twoPodDeployment("web", "1.0.0", { pods, labels }),
+      RECREATE_ALLOWED,
+    );
     await stack.commit(manifestFiles(before));
     await stack.sync();
     const old = await admin().get(targetIn(stack.namespace, before));
@@ -168,25 +176,27 @@ describeReal("Immutable fields", () => {
     await stack.commit(manifestFiles(after));
     expect(await stack.sync()).toMatchObject({ inSync: true });
     const entries = await auditSince(mark, { namespace: stack.namespace });
-    const own = entries.filter(
+    const agentRequests = entries.filter(
       ({ user, resource, verb }) =>
         user === stack.user.name && resource === "deployments" && verb !== "watch",
     );
-    const reported = own
+    const writes = agentRequests
       .filter(({ verb, code }) => !["get", "list"].includes(verb) && code < 300)
-      .map(briefEntry);
-    expect(reported).toEqual([
+      .map(summarizeEntry);
+    expect(writes).toEqual([
       "create deployments dry-run 201",
       "delete deployments/web 200",
       "patch deployments/web dry-run 201",
       "patch deployments/web 201",
     ]);
-    const deleted = own.find(({ verb }) => verb === "delete");
+    const deleted = agentRequests.find(({ verb }) => verb === "delete");
     expect(deleted?.body).toMatchObject({
       propagationPolicy: "Foreground",
       preconditions: { uid: uidOf(old), resourceVersion: resourceVersionOf(old) },
     });
-    const ends = entries.flatMap((each, index) => (isPodEnd(each) ? [index] : []));
+    const podDeletionIndexes = entries.flatMap((each, index) =>
+      isFinalPodDelete(each) ? [index] : [],
+    );
     const created = entries.findIndex(
       (each) =>
         each.user === stack.user.name &&
@@ -195,8 +205,8 @@ describeReal("Immutable fields", () => {
         !each.isDryRun &&
         each.resource === "deployments",
     );
-    expect(ends.length).toBeGreaterThanOrEqual(2);
-    expect(ends.every((index) => index < created)).toBe(true);
+    expect(podDeletionIndexes.length).toBeGreaterThanOrEqual(2);
+    expect(podDeletionIndexes.every((index) => index < created)).toBe(true);
   });
 
   test("claims, volumes and CRDs are never recreated, even with the annotation", async () => {
@@ -206,24 +216,26 @@ describeReal("Immutable fields", () => {
       claim("data", "ReadWriteOnce"),
       crd(namespace, "Namespaced"),
       volume(namespace, "/a"),
-      kept("1"),
+      unprunableConfigMap("1"),
       withClaims("a"),
     ];
     const after = [
       claim("data", "ReadWriteMany"),
       crd(namespace, "Cluster"),
       volume(namespace, "/b"),
-      kept("2"),
+      unprunableConfigMap("2"),
       withClaims("b"),
     ];
-    await stack.commit(manifestFiles(...before.map((each) => marked(each, ALLOWED))));
+    await stack.commit(
+      manifestFiles(...before.map((each) => withMetadata(each, RECREATE_ALLOWED))),
+    );
     await stack.pass();
     await passUntil(stack, "all objects are applied", ({ objects }) =>
       objects.every(({ appliedRevision }) => appliedRevision !== ""),
     );
     const mark = await auditMark();
-    await stack.commit(manifestFiles(...after.map((each) => marked(each, ALLOWED))));
-    await passes(stack, 3);
+    await stack.commit(manifestFiles(...after.map((each) => withMetadata(each, RECREATE_ALLOWED))));
+    await runPasses(stack, 3);
     const { objects } = stack.stack.status;
     expect(objects.map(({ phase }) => phase)).toEqual(objects.map(() => "Stalled"));
     for (const { cause } of objects) {
@@ -234,20 +246,20 @@ describeReal("Immutable fields", () => {
   });
 });
 
-function disks(name: string, speed: string): JsonObject {
+function storageClass(name: string, speed: string): JsonObject {
   return {
     apiVersion: "storage.k8s.io/v1",
     kind: "StorageClass",
-    metadata: { name, ...ALLOWED },
+    metadata: { name, ...RECREATE_ALLOWED },
     provisioner: "example.com/disks",
     parameters: { speed },
   };
 }
 
 /** An immutable ConfigMap that is annotated not to be pruned. */
-function kept(value: string): JsonObject {
+function unprunableConfigMap(value: string): JsonObject {
   const annotations = { "lockstep.dev/prune": "disabled" };
-  return { ...marked(settings("kept", { value }), { annotations }), immutable: true };
+  return { ...withMetadata(settings("kept", { value }), { annotations }), immutable: true };
 }
 
 /** A StatefulSet whose claims are deleted with it. */

@@ -33,7 +33,7 @@ function server(apiVersion: string, spec: JsonObject): JsonObject {
   return { apiVersion, kind: "Server", metadata: { name: "main" }, spec };
 }
 
-const TEXT = { type: "string" };
+const STRING_SCHEMA = { type: "string" };
 
 /** An annotation that holds an object until the ConfigMap `go` exists. */
 const HELD = { annotations: { "lockstep.dev/after": "ConfigMap/go@exists" } };
@@ -43,7 +43,7 @@ describeReal("Problems reported against other tools", () => {
   test.concurrent("a variable moves from value to valueFrom after a take-over", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     await admin().create(withEnv({ value: "a" }, { namespace: stack.namespace }), { as: "helm" });
     await syncOnly(stack, withEnv({ value: "a" }));
     const changed = withEnv({ valueFrom: { configMapKeyRef: { name: "kept", key: "mode" } } });
@@ -55,7 +55,7 @@ describeReal("Problems reported against other tools", () => {
   test.concurrent("pods start after the LimitRange of their namespace", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const range = {
       apiVersion: "v1",
       kind: "LimitRange",
@@ -73,7 +73,7 @@ describeReal("Problems reported against other tools", () => {
   test.concurrent("pods start after the bindings of their ServiceAccount", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const binding = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "RoleBinding",
@@ -92,11 +92,11 @@ describeReal("Problems reported against other tools", () => {
   test.concurrent("a resource moves to an API version with a new default", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const group = freshGroup();
     const crd = definition(group, {
-      v1: { port: TEXT },
-      v2: { port: TEXT, policy: { ...TEXT, default: "deny" } },
+      v1: { port: STRING_SCHEMA },
+      v2: { port: STRING_SCHEMA, policy: { ...STRING_SCHEMA, default: "deny" } },
     });
     await syncOnly(stack, crd, server(`${group}/v1`, { port: "a" }));
     await syncOnly(stack, crd, server(`${group}/v2`, { port: "a" }));
@@ -108,15 +108,19 @@ describeReal("Problems reported against other tools", () => {
 
   // https://github.com/fluxcd/kustomize-controller/issues/1194
   test.concurrent("one commit adds a field to a CRD and uses it", async ({ onTestFinished }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const group = freshGroup();
     await syncOnly(
       stack,
-      definition(group, { v1: { port: TEXT } }),
+      definition(group, { v1: { port: STRING_SCHEMA } }),
       server(`${group}/v1`, { port: "a" }),
     );
     const changed = server(`${group}/v1`, { port: "a", host: "b" });
-    await syncOnly(stack, definition(group, { v1: { port: TEXT, host: TEXT } }), changed);
+    await syncOnly(
+      stack,
+      definition(group, { v1: { port: STRING_SCHEMA, host: STRING_SCHEMA } }),
+      changed,
+    );
     expect(await findLive(stack, changed)).toMatchObject(changed);
   });
 });

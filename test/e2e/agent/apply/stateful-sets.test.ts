@@ -3,9 +3,13 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { marked } from "../../../support/manifests/kube-manifests.ts";
-import { ALLOWED, statefulSet } from "../../../support/manifests/unchangeable.ts";
-import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
+import { withMetadata } from "../../../support/manifests/kube-manifests.ts";
+import { RECREATE_ALLOWED, statefulSet } from "../../../support/manifests/unchangeable.ts";
+import {
+  openTestStack,
+  type TestStack,
+  type RegisterCleanup,
+} from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
 function withClaims({ namespace }: TestStack, storage: string): JsonObject {
@@ -15,7 +19,7 @@ function withClaims({ namespace }: TestStack, storage: string): JsonObject {
     resources: { requests: { storage } },
   };
   const volumeClaimTemplates = [{ metadata: { name: "data" }, spec }];
-  return marked(statefulSet("db", { replicas: 2, volumeClaimTemplates }), ALLOWED);
+  return withMetadata(statefulSet("db", { replicas: 2, volumeClaimTemplates }), RECREATE_ALLOWED);
 }
 
 function withImage(tag: string, spec: JsonObject = {}): JsonObject {
@@ -26,8 +30,11 @@ function withImage(tag: string, spec: JsonObject = {}): JsonObject {
   return statefulSet("db", { replicas: 2, template, ...spec });
 }
 
-async function openWithVolumes(whenDone: WhenDone, canExpand: boolean): Promise<TestStack> {
-  const stack = await openTestStack({ whenDone });
+async function openWithVolumes(
+  registerCleanup: RegisterCleanup,
+  canExpand: boolean,
+): Promise<TestStack> {
+  const stack = await openTestStack({ registerCleanup });
   const name = stack.namespace;
   await admin().create({
     apiVersion: "storage.k8s.io/v1",
@@ -111,7 +118,7 @@ describeReal("StatefulSets that need a manual step", () => {
   test.concurrent("a broken pod that remains after a rollback is reported with the command that deletes it", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     await syncOnly(stack, withImage("1.0.0"));
     await commitOnly(stack, withImage("broken-2"));
     await stack.sync();
@@ -127,7 +134,7 @@ describeReal("StatefulSets that need a manual step", () => {
   test.concurrent("the plan warns of data loss when pruning a StatefulSet would delete its claims", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } };
     await syncOnly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
     await commitOnly(stack);

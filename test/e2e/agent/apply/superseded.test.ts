@@ -7,7 +7,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -16,23 +16,23 @@ import { blockersOf, writesSince } from "../../../support/stack/follow-stack.ts"
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /** Ways in which a commit fails, and how each shows in the status. */
-const BAD: readonly {
+const BAD_COMMITS: readonly {
   readonly what: string;
   readonly tag: string;
   readonly isNeverReady?: boolean;
   readonly forbidden?: JsonObject;
-  readonly isSeen: (stack: TestStack) => boolean;
+  readonly isReported: (stack: TestStack) => boolean;
 }[] = [
   {
     what: "an image that cannot be pulled",
     tag: "broken-2.0.0",
-    isSeen: (stack) => stack.object(idOf(stack, "db"))?.phase === "Stalled",
+    isReported: (stack) => stack.object(idOf(stack, "db"))?.phase === "Stalled",
   },
   {
     what: "pods that never get ready",
     tag: "2.0.0",
     isNeverReady: true,
-    isSeen: (stack) => {
+    isReported: (stack) => {
       const db = stack.object(idOf(stack, "db"));
       return db?.phase === "ApplyingChanges" && db.version.running.includes("2.0.0");
     },
@@ -41,25 +41,25 @@ const BAD: readonly {
     what: "a rejected write that awaits its retry",
     tag: "1.0.0",
     forbidden: { forbidden: "1" },
-    isSeen: (stack) => stack.stack.status.refusals.length === 1,
+    isReported: (stack) => stack.stack.status.refusals.length === 1,
   },
 ];
 
 describeReal("a push during a bad rollout", () => {
   test.each(
-    sampleRows(BAD, ({ forbidden }) => forbidden !== undefined).map(
+    sampleRows(BAD_COMMITS, ({ forbidden }) => forbidden !== undefined).map(
       (row) => [row.what, row] as const,
     ),
   )(
     "%s: the next commit is applied, and the bad one is not written after it",
-    async (_, { tag, isNeverReady = false, forbidden = {}, isSeen }) => {
+    async (_, { tag, isNeverReady = false, forbidden = {}, isReported }) => {
       const stack = await openTestStack();
       await denyForbiddenSettings(stack.namespace);
       await stack.commit(files("1.0.0", { data: {} }));
       stack.start();
       await stack.until("the stack is in sync", ({ inSync }) => inSync);
       await stack.commit(files("2.0.0", { tag, isNeverReady, data: forbidden }));
-      await stack.until("the failure is reported", () => isSeen(stack));
+      await stack.until("the failure is reported", () => isReported(stack));
       const waiting = idOf(stack, "api");
       await stack.until("api waits", () => blockersOf(stack, waiting).length > 0);
 
@@ -86,13 +86,13 @@ describeReal("a push during a bad rollout", () => {
     await stack.commit(files("2.0.0", { tag: "broken-2.0.0", data: {} }));
     await stack.until("db stalls", () => stack.object(idOf(stack, "db"))?.phase === "Stalled");
     const mark = await auditMark();
-    const back = await stack.commit(files("1.0.0", { data: {} }));
+    const restoredCommit = await stack.commit(files("1.0.0", { data: {} }));
     await stack.until(
       "the restored commit is in sync",
-      (status) => status.inSync && status.revision === back,
+      (status) => status.inSync && status.revision === restoredCommit,
     );
     const written = await writesSince(stack, mark);
-    expect(new Set(written.map(revisionOf))).toEqual(new Set([back]));
+    expect(new Set(written.map(revisionOf))).toEqual(new Set([restoredCommit]));
     await eventually("db runs its earlier version", () => {
       const running = stack.object(idOf(stack, "db"))?.version.running;
       return running?.join() === "1.0.0";
@@ -110,7 +110,7 @@ function files(
   const after = "Deployment.apps/db, ConfigMap/notes";
   return manifestFiles(
     workload("db", tag, annotations),
-    marked(workload("api", version, {}), { annotations: { "lockstep.dev/after": after } }),
+    withMetadata(workload("api", version, {}), { annotations: { "lockstep.dev/after": after } }),
     settings("notes", { version, ...bad.data }),
   );
 }

@@ -10,20 +10,20 @@ import {
 } from "../../../support/manifests/hook-manifests.ts";
 import {
   deployment,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { HookStack } from "../../../support/stack/hook-stack.ts";
 
 const PRE = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE);
 const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
-const HELD = { inSync: false };
+const NOT_IN_SYNC = { inSync: false };
 /** The writes when the hook runs again. `+` is a create, `~` an update and `-` a delete. */
 const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
@@ -61,7 +61,7 @@ describeReal("hook order", () => {
     const web = deployment("web", { spec: { minReadySeconds: 1 } });
     const announce = hookJob("announce", post);
     await stack.commit(hookJob("migrate", pre, PAUSED), web, announce);
-    await passes(stack.agent, 3);
+    await runPasses(stack.agent, 3);
     expect(await stack.writes()).toEqual(["+jobs/migrate"]);
     await stack.patch(MIGRATE, RESUMED);
     await passUntil(
@@ -87,7 +87,7 @@ describeReal("hook order", () => {
       await stack.agent.pass();
       return conditionStatus((await stack.find(pod)) ?? {}, "Ready") === "True";
     });
-    await passes(stack.agent, 2);
+    await runPasses(stack.agent, 2);
     expect(await stack.writes()).toEqual(["+pods/check"]);
     await admin().patch(
       targetIn(stack.agent.namespace, pod),
@@ -125,7 +125,7 @@ describeReal("hook runs", () => {
     await stack.commit(
       MIGRATE,
       app(1),
-      marked(deployment("web", { pod }), { annotations: { "lockstep.dev/restart": "on" } }),
+      withMetadata(deployment("web", { pod }), { annotations: { "lockstep.dev/restart": "on" } }),
     );
     await stack.sync();
     await stack.agent.commit({ "README.md": "text" });
@@ -157,16 +157,16 @@ describeReal("hook failures", () => {
       hookJob("migrate", argoHook("PreSync", "HookFailed"), { tag: "fail-1" }),
       app(2),
     );
-    expect(await stack.sync(HELD)).toEqual(["+jobs/migrate", "-jobs/migrate"]);
+    expect(await stack.sync(NOT_IN_SYNC)).toEqual(["+jobs/migrate", "-jobs/migrate"]);
     await stack.restart();
-    expect(await stack.sync(HELD)).toEqual([]);
+    expect(await stack.sync(NOT_IN_SYNC)).toEqual([]);
     await stack.patchState({ metadata: { annotations: { "lockstep.dev/retry-hooks": "1" } } });
     await passUntil(
       stack.agent,
       "the retry starts",
       ({ objects }) => objects[0]?.phase !== "Stalled",
     );
-    expect(await stack.sync(HELD)).toEqual(["+jobs/migrate", "-jobs/migrate"]);
+    expect(await stack.sync(NOT_IN_SYNC)).toEqual(["+jobs/migrate", "-jobs/migrate"]);
     await stack.commit(MIGRATE, app(2));
     expect(await stack.sync()).toEqual(["+jobs/migrate", "~configmaps/app", "-secrets/login"]);
   });

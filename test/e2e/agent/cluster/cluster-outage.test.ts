@@ -35,8 +35,8 @@ describeReal("ClusterPort across API server restarts", () => {
     const cluster = connect(plane.address.kubeconfig);
     await admin.create(configMap("default", "stays"));
     await admin.create(configMap("default", "goes"));
-    const following = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
-    await eventually("synced", () => namesIn(following).join() === "goes,stays");
+    const watch = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
+    await eventually("synced", () => namesIn(watch).join() === "goes,stays");
 
     await plane.stopApiServer();
     const refused = await errorOf(cluster.read(configMapRef("default", "stays")));
@@ -47,15 +47,15 @@ describeReal("ClusterPort across API server restarts", () => {
       `unreachable: ${plane.address.url}: the API server cannot`,
     );
     await lateCluster.close();
-    await eventually("the watch is unreadable", () => following.state().kind === "unreadable");
-    expect(namesIn(following)).toEqual(["goes", "stays"]);
+    await eventually("the watch is unreadable", () => watch.state().kind === "unreadable");
+    expect(namesIn(watch)).toEqual(["goes", "stays"]);
 
     await plane.startApiServer();
     await admin.delete({ apiVersion: "v1", kind: "ConfigMap", namespace: "default", name: "goes" });
     await admin.create(configMap("default", "new"));
     await plane.compactEtcd();
-    await eventually("the watch has caught up", () => namesIn(following).join() === "new,stays");
-    expect(following.state()).toMatchObject({ kind: "synced", reason: "" });
+    await eventually("the watch has caught up", () => namesIn(watch).join() === "new,stays");
+    expect(watch.state()).toMatchObject({ kind: "synced", reason: "" });
     await cluster.close();
   });
 

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { CONFIG_MAPS, configMap, configMapRef } from "../../../support/cluster/config-maps.ts";
 import { connectTestCluster } from "../../../support/cluster/connect-test-cluster.ts";
 import {
   admin,
   describeReal,
   freshNamespace,
-  takeUser,
+  reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
 
 describeReal("ClusterPort on a real API server", () => {
@@ -53,8 +53,8 @@ describeReal("ClusterPort on a real API server", () => {
       await cluster.findKind({ group: "nowhere.example", kind: "Nothing" });
       await cluster.findKind({ group: "apps", kind: "Deployment" });
       await cluster.findKind({ group: "nowhere.example", kind: "Nothing" });
-      const asked = (await auditSince(mark, { user: user.name })).map((each) => each.uri);
-      expect(asked.toSorted()).toEqual(["/api", "/api", "/apis", "/apis"]);
+      const requests = (await auditSince(mark, { user: user.name })).map((each) => each.uri);
+      expect(requests.toSorted()).toEqual(["/api", "/api", "/apis", "/apis"]);
     });
   });
 
@@ -79,8 +79,8 @@ describeReal("ClusterPort on a real API server", () => {
         "absent",
         "not-served",
       ]);
-      const many = await cluster.readMany(refs);
-      expect([...many].map(([key, each]) => `${key} ${each.kind}`)).toEqual([
+      const observationsByKey = await cluster.readMany(refs);
+      expect([...observationsByKey].map(([key, each]) => `${key} ${each.kind}`)).toEqual([
         `ConfigMap/${namespace}/here present`,
         `ConfigMap/${namespace}/gone absent`,
         "ConfigMap/no-such-namespace/here absent",
@@ -89,17 +89,19 @@ describeReal("ClusterPort on a real API server", () => {
     });
 
     test("a forbidden object is unreadable, never absent", async () => {
-      const user = await takeUser({ isAdmin: false });
+      const user = await reserveUser({ isAdmin: false });
       const { cluster } = await connectTestCluster({ user });
       const ref = configMapRef("default", "anything");
       expect(await cluster.read(ref)).toEqual({
         kind: "unreadable",
         reason: `ConfigMap/default/anything: configmaps "anything" is forbidden: User "${user.name}" cannot get resource "configmaps" in API group "" in the namespace "default"`,
       });
-      const many = await cluster.readMany(
+      const observationsByKey = await cluster.readMany(
         Array.from({ length: 25 }, (_, n) => configMapRef("default", `a-${n}`)),
       );
-      expect(new Set([...many.values()].map((each) => each.kind))).toEqual(new Set(["unreadable"]));
+      expect(new Set([...observationsByKey.values()].map((each) => each.kind))).toEqual(
+        new Set(["unreadable"]),
+      );
     });
 
     test("100 reads of which two exist cost one list of names and two reads", async () => {
@@ -109,11 +111,15 @@ describeReal("ClusterPort on a real API server", () => {
       await admin().create(configMap(namespace, "a-70"));
       const mark = await auditMark();
       const refs = Array.from({ length: 100 }, (_, n) => configMapRef(namespace, `a-${n}`));
-      const many = await cluster.readMany(refs);
-      const present = [...many].filter(([, each]) => each.kind === "present").map(([key]) => key);
-      expect(present).toEqual([7, 70].map((n) => objectKey(configMapRef(namespace, `a-${n}`).id)));
-      const asked = (await auditSince(mark, { user: user.name, namespace })).map(briefEntry);
-      expect(asked.toSorted()).toEqual([
+      const observationsByKey = await cluster.readMany(refs);
+      const existingKeys = [...observationsByKey]
+        .filter(([, each]) => each.kind === "present")
+        .map(([key]) => key);
+      expect(existingKeys).toEqual(
+        [7, 70].map((n) => objectKey(configMapRef(namespace, `a-${n}`).id)),
+      );
+      const requests = (await auditSince(mark, { user: user.name, namespace })).map(summarizeEntry);
+      expect(requests.toSorted()).toEqual([
         "get configmaps/a-7 200",
         "get configmaps/a-70 200",
         "list configmaps 200",
@@ -130,8 +136,8 @@ describeReal("ClusterPort on a real API server", () => {
       expect(items.map(briefObject).toSorted()).toEqual(
         names.map((name) => `v1 ConfigMap ${name}`).toSorted(),
       );
-      const asked = await auditSince(mark, { user: user.name, namespace });
-      expect(asked.map(briefEntry)).toEqual(["list configmaps 200", "list configmaps 200"]);
+      const requests = await auditSince(mark, { user: user.name, namespace });
+      expect(requests.map(summarizeEntry)).toEqual(["list configmaps 200", "list configmaps 200"]);
     });
   });
 });

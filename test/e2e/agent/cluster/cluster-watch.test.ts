@@ -7,7 +7,7 @@ import {
   admin,
   describeReal,
   freshNamespace,
-  takeUser,
+  reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 
@@ -18,32 +18,29 @@ describeReal("ClusterPort on a real API server", () => {
       const namespace = await freshNamespace();
       await admin().create(configMap(namespace, "first"));
       let calls = 0;
-      const following = cluster.watch(
-        { ...CONFIG_MAPS, namespace, labelSelector: "app=test" },
-        () => {
-          calls += 1;
-        },
-      );
-      expect([following.state().kind, calls]).toEqual(["syncing", 0]);
-      await eventually("synced", () => following.state().kind === "synced");
-      expect(namesIn(following)).toEqual(["first"]);
-      const version = following.state().version;
+      const watch = cluster.watch({ ...CONFIG_MAPS, namespace, labelSelector: "app=test" }, () => {
+        calls += 1;
+      });
+      expect([watch.state().kind, calls]).toEqual(["syncing", 0]);
+      await eventually("synced", () => watch.state().kind === "synced");
+      expect(namesIn(watch)).toEqual(["first"]);
+      const version = watch.state().version;
 
       const second = await admin().create(configMap(namespace, "second"));
-      await eventually("second is there", () => namesIn(following).length === 2);
-      expect(following.state().version).toBeGreaterThan(version);
-      expect(BigInt(following.state().resourceVersion)).toBeGreaterThanOrEqual(
+      await eventually("second is there", () => namesIn(watch).length === 2);
+      expect(watch.state().version).toBeGreaterThan(version);
+      expect(BigInt(watch.state().resourceVersion)).toBeGreaterThanOrEqual(
         BigInt(resourceVersionOf(second)),
       );
       await admin().delete({ apiVersion: "v1", kind: "ConfigMap", namespace, name: "first" });
-      await eventually("first is gone", () => namesIn(following).join() === "second");
+      await eventually("first is gone", () => namesIn(watch).join() === "second");
       await admin().patch(
         { apiVersion: "v1", kind: "ConfigMap", namespace, name: "second" },
         { merge: { metadata: { labels: { app: null } } } },
       );
-      await eventually("second left the selection", () => namesIn(following).length === 0);
+      await eventually("second left the selection", () => namesIn(watch).length === 0);
       expect(calls).toBeGreaterThanOrEqual(4);
-      following.stop();
+      watch.stop();
       expect(errors).toEqual([]);
     });
 
@@ -51,12 +48,12 @@ describeReal("ClusterPort on a real API server", () => {
       const { cluster, errors } = await connectTestCluster();
       const namespace = await freshNamespace();
       const label = "applyset.kubernetes.io/part-of";
-      const heard: string[] = [];
+      const notifications: string[] = [];
       const stacks = Array.from({ length: 30 }, (_, index) =>
         cluster.watch(
           { ...CONFIG_MAPS, namespace, labelSelector: `${label}=set-${index}` },
           (key) => {
-            if (key !== undefined) heard.push(`${index}: ${namesIn(stacks[index]).join()}`);
+            if (key !== undefined) notifications.push(`${index}: ${namesIn(stacks[index]).join()}`);
           },
         ),
       );
@@ -68,8 +65,8 @@ describeReal("ClusterPort on a real API server", () => {
           { merge: { metadata: { labels: { [label]: set } } } },
         );
       }
-      await eventually("it left the second stack", () => heard.includes("2: "));
-      expect(heard.toSorted()).toEqual(["1: ", "1: a", "2: ", "2: a"]);
+      await eventually("it left the second stack", () => notifications.includes("2: "));
+      expect(notifications.toSorted()).toEqual(["1: ", "1: a", "2: ", "2: a"]);
       expect([cluster.requestCounts().watches, errors]).toEqual([1, []]);
     });
 
@@ -79,9 +76,9 @@ describeReal("ClusterPort on a real API server", () => {
       await Promise.all(
         ["one", "two"].map(async (name) => admin().create(configMap(namespace, name))),
       );
-      const following = cluster.watch({ ...CONFIG_MAPS, namespace, name: "two" }, () => {});
-      await eventually("synced", () => following.state().kind === "synced");
-      expect(namesIn(following)).toEqual(["two"]);
+      const watch = cluster.watch({ ...CONFIG_MAPS, namespace, name: "two" }, () => {});
+      await eventually("synced", () => watch.state().kind === "synced");
+      expect(namesIn(watch)).toEqual(["two"]);
     });
 
     test("starts when its CRD is created, and empties when the CRD is deleted", async () => {
@@ -89,17 +86,17 @@ describeReal("ClusterPort on a real API server", () => {
       const namespace = await freshNamespace();
       const group = `${namespace}.example.com`;
       const apiVersion = `${group}/v1`;
-      const following = cluster.watch(
+      const watch = cluster.watch(
         { ...CONFIG_MAPS, apiVersion, kind: "Late", namespace },
         () => {},
       );
-      await eventually("not served", () => following.state().kind === "not-served");
-      expect(following.state().reason).toBe(`the cluster does not serve Late in ${apiVersion}`);
+      await eventually("not served", () => watch.state().kind === "not-served");
+      expect(watch.state().reason).toBe(`the cluster does not serve Late in ${apiVersion}`);
 
       await admin().create(lateCrd(group));
-      await eventually("served", () => following.state().kind === "synced", { timeoutMs: 15_000 });
+      await eventually("served", () => watch.state().kind === "synced", { timeoutMs: 15_000 });
       await admin().create({ apiVersion, kind: "Late", metadata: { name: "a", namespace } });
-      await eventually("a is there", () => namesIn(following).join() === "a");
+      await eventually("a is there", () => namesIn(watch).join() === "a");
       expect((await cluster.findKind({ group, kind: "Late" }))?.facts).toEqual({
         hasStatusSubresource: false,
         declaresObservedGeneration: false,
@@ -111,21 +108,21 @@ describeReal("ClusterPort on a real API server", () => {
         kind: "CustomResourceDefinition",
         name: `lates.${group}`,
       });
-      await eventually("no longer served", () => following.state().kind === "not-served", {
+      await eventually("no longer served", () => watch.state().kind === "not-served", {
         timeoutMs: 30_000,
       });
-      expect(namesIn(following)).toEqual([]);
+      expect(namesIn(watch)).toEqual([]);
       expect(errors).toEqual([]);
     });
 
     test("reports that it is forbidden, retries, and works once it is allowed", async () => {
-      const user = await takeUser({ isAdmin: false });
+      const user = await reserveUser({ isAdmin: false });
       const { cluster } = await connectTestCluster({ user });
       const namespace = await freshNamespace();
       await admin().create(configMap(namespace, "a"));
-      const following = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
-      await eventually("unreadable", () => following.state().kind === "unreadable");
-      expect(following.state().reason).toContain("forbidden");
+      const watch = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
+      await eventually("unreadable", () => watch.state().kind === "unreadable");
+      expect(watch.state().reason).toContain("forbidden");
       await admin().create({
         apiVersion: "rbac.authorization.k8s.io/v1",
         kind: "RoleBinding",
@@ -133,24 +130,24 @@ describeReal("ClusterPort on a real API server", () => {
         roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" },
         subjects: [{ apiGroup: "rbac.authorization.k8s.io", kind: "User", name: user.name }],
       });
-      await eventually("synced", () => following.state().kind === "synced");
-      expect(namesIn(following)).toContain("a");
+      await eventually("synced", () => watch.state().kind === "synced");
+      expect(namesIn(watch)).toContain("a");
     });
 
     test("closes its connection when it is stopped", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       let calls = 0;
-      const following = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {
+      const watch = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {
         calls += 1;
       });
-      await eventually("synced", () => following.state().kind === "synced");
-      following.stop();
-      const seen = calls;
+      await eventually("synced", () => watch.state().kind === "synced");
+      watch.stop();
+      const callsAtStop = calls;
       await admin().create(configMap(namespace, "later"));
       const other = cluster.watch({ ...CONFIG_MAPS, namespace }, () => {});
       await eventually("another watch has the new object", () => namesIn(other).includes("later"));
-      expect([calls, namesIn(following).includes("later")]).toEqual([seen, false]);
+      expect([calls, namesIn(watch).includes("later")]).toEqual([callsAtStop, false]);
     });
   });
 });

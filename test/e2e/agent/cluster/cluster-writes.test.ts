@@ -6,7 +6,7 @@ import {
   configMap,
   configMapRef,
   errorOf,
-  guarded,
+  withPreconditions,
   managersOf,
 } from "../../../support/cluster/config-maps.ts";
 import { connectTestCluster } from "../../../support/cluster/connect-test-cluster.ts";
@@ -26,7 +26,7 @@ describeReal("ClusterPort on a real API server", () => {
       });
       const changed = await cluster.apply({
         ref,
-        body: guarded(configMap(namespace, "settings", { a: "2" }), created.object),
+        body: withPreconditions(configMap(namespace, "settings", { a: "2" }), created.object),
         isDryRun: false,
       });
       expect([created.isCreated, changed.isCreated]).toEqual([true, false]);
@@ -60,8 +60,8 @@ describeReal("ClusterPort on a real API server", () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       const ref = configMapRef(namespace, "raced");
-      const seen = await admin().create(configMap(namespace, "raced"));
-      const body = guarded(configMap(namespace, "raced", { a: "ours" }), seen);
+      const snapshot = await admin().create(configMap(namespace, "raced"));
+      const body = withPreconditions(configMap(namespace, "raced", { a: "ours" }), snapshot);
       const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "raced" };
       if (stale === "resourceVersion") {
         await admin().patch(target, { merge: { data: { a: "theirs" } } });
@@ -80,13 +80,17 @@ describeReal("ClusterPort on a real API server", () => {
       const ref = configMapRef(namespace, "owned");
       await admin().apply(configMap(namespace, "owned", { a: "1" }), { as: "lockstep" });
       const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "owned" };
-      const seen = await admin().patch(target, { merge: { data: { b: "2" } } }, { as: "somebody" });
-      const ours = listAt(seen, "metadata", "managedFields").filter(
+      const snapshot = await admin().patch(
+        target,
+        { merge: { data: { b: "2" } } },
+        { as: "somebody" },
+      );
+      const lockstepEntries = listAt(snapshot, "metadata", "managedFields").filter(
         (entry) => textAt(entry, "manager") === "lockstep",
       );
       const patch = [
-        { op: "replace", path: "/metadata/managedFields", value: ours },
-        { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(seen) },
+        { op: "replace", path: "/metadata/managedFields", value: lockstepEntries },
+        { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(snapshot) },
       ] as const;
       const later = await admin().patch(target, { merge: { data: { c: "3" } } }, { as: "third" });
       expect((await errorOf(cluster.patchOwnership({ ref, patch }))).code).toBe("conflict");
@@ -122,11 +126,11 @@ describeReal("ClusterPort on a real API server", () => {
       await cluster.recordEvent({ ...held, note: "ü".repeat(2_000) });
       await cluster.recordEvent(held);
       const events = await admin().list({ apiVersion: "v1", kind: "Event", namespace });
-      const briefs = events.map(
+      const summaries = events.map(
         (event) =>
           `${textAt(event, "reason")} ${numberAt(event, "count")} ${textAt(event, "message")?.length} ${textAt(event, "involvedObject", "name")}`,
       );
-      expect(briefs.toSorted()).toEqual(["Held 1 511 web", "Held 3 12 web"]);
+      expect(summaries.toSorted()).toEqual(["Held 1 511 web", "Held 3 12 web"]);
     });
   });
 });

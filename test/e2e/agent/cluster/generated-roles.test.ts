@@ -2,19 +2,19 @@ import { expect, test } from "vitest";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
-import { makeFamily, openFirst } from "../../../support/agent/stack-family.ts";
+import { makeStackPair, openFirst } from "../../../support/agent/stack-family.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   service,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 function versioned(name: string, tag: string, metadata: JsonObject = {}): JsonObject {
@@ -36,7 +36,7 @@ async function remove(stack: TestStack, object: JsonObject): Promise<void> {
   await stack.commit({ [file]: null });
 }
 
-function stateOf({ agentNamespace: namespace, name }: TestStack) {
+function stateConfigMapOf({ agentNamespace: namespace, name }: TestStack) {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
 }
 
@@ -45,7 +45,7 @@ describeReal("the generated roles", () => {
     { what: "without a ConfigMap", hasSettings: false },
     { what: "with a ConfigMap in another namespace", hasSettings: true },
   ])("a stack $what rolls back", async ({ hasSettings }, { onTestFinished }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const others = hasSettings ? [settings("a", {}, { namespace: await freshNamespace() })] : [];
     await sync(stack, versioned("web", "1.0.0"), ...others);
     await sync(stack, versioned("web", "2.0.0"));
@@ -56,24 +56,24 @@ describeReal("the generated roles", () => {
   });
 
   test("a rollback waits for a dependent in a stack that another replica leads", async () => {
-    const family = await makeFamily();
+    const family = await makeStackPair();
     const first = await openFirst(family);
     const second = await openTestStack({
       name: family.names[1],
       agentNamespace: first.agentNamespace,
       repository: family.repositories.get(family.names[1]),
-      family: { names: [], open: new StackRegistry() },
+      family: { names: [], registry: new StackRegistry() },
     });
     const annotations = { "lockstep.dev/after": `Deployment.apps/${first.namespace}/db@lockstep` };
     await sync(first, versioned("db", "2.0.0"));
-    await sync(second, marked(versioned("api", "2.0.0"), { annotations }), service("api"));
+    await sync(second, withMetadata(versioned("api", "2.0.0"), { annotations }), service("api"));
 
     await first.commit(manifestFiles(versioned("db", "1.0.0")));
-    await passes(first, 2);
+    await runPasses(first, 2);
     expect(blockersOf(first, idIn(first.namespace, deployment("db")))).toEqual([
       "Deployment/api VersionAhead wants 1.0.0 has 2.0.0",
     ]);
-    await sync(second, marked(versioned("api", "1.0.0"), { annotations }));
+    await sync(second, withMetadata(versioned("api", "1.0.0"), { annotations }));
     await passUntil(first, "it rolls back", ({ inSync }) => inSync);
   });
 
@@ -84,7 +84,7 @@ describeReal("the generated roles", () => {
     await remove(stack, service("web"));
     await passUntil(stack, "it is pruned", ({ inSync, orphans }) => inSync && orphans.length === 0);
     await sync(stack, settings("b", {}, { namespace }));
-    const state = await admin().get(stateOf(stack));
+    const state = await admin().get(stateConfigMapOf(stack));
     expect(annotationOf(state, "applyset.kubernetes.io/contains-group-kinds")).toBe("ConfigMap");
     expect(stack.stack.status.lints).toEqual([]);
   });
@@ -97,7 +97,7 @@ describeReal("the generated roles", () => {
       ],
     });
     await sync(stack, service("web"), settings("a", {}));
-    await admin().patch(stateOf(stack), { merge: { data: { "status.json": null } } });
+    await admin().patch(stateConfigMapOf(stack), { merge: { data: { "status.json": null } } });
     await remove(stack, service("web"));
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
     expect(await admin().find(targetIn(stack.namespace, service("web")))).toBeUndefined();

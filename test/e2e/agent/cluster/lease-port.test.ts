@@ -7,7 +7,7 @@ import {
   admin,
   describeReal,
   freshNamespace,
-  takeUser,
+  reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
@@ -15,23 +15,23 @@ import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 describeReal("LeasePort on a real API server", () => {
   test("renewals keep a Lease, and another replica acquires it after 13 s without a renewal", async () => {
     const namespace = await freshNamespace();
-    const clock = new MovedClock();
+    const clock = new ManualClock();
     const first = await connectTestCluster({ namespace, holder: "first", clock });
     const second = await connectTestCluster({ namespace, holder: "second", clock });
 
-    expect(brief(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
-    expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
+    expect(describeState(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
+    expect(describeState(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
     clock.move(9_000);
-    expect(brief(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
+    expect(describeState(await first.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
     clock.move(9_000);
     // Expiry counts from when a change was observed, regardless of the holder's clock.
-    expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
+    expect(describeState(await second.lease.hold("shop"), clock)).toBe("taken by first for 13 s");
     clock.move(12_900);
-    expect(brief(await second.lease.hold("shop"), clock)).toBe("taken by first for 0.1 s");
+    expect(describeState(await second.lease.hold("shop"), clock)).toBe("taken by first for 0.1 s");
     clock.move(200);
-    expect(brief(await second.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
-    expect(brief(await first.lease.hold("shop"), clock)).toBe("taken by second for 13 s");
-    expect(briefLease(await readLease(namespace))).toBe("second 15 s 1 transition(s)");
+    expect(describeState(await second.lease.hold("shop"), clock)).toBe("held, renew within 8 s");
+    expect(describeState(await first.lease.hold("shop"), clock)).toBe("taken by second for 13 s");
+    expect(describeLease(await readLease(namespace))).toBe("second 15 s 1 transition(s)");
   });
 
   test("a released Lease is free at once, and only its holder can release it", async () => {
@@ -42,7 +42,7 @@ describeReal("LeasePort on a real API server", () => {
     await second.lease.release("shop");
     expect((await second.lease.hold("shop")).kind).toBe("taken");
     await first.lease.release("shop");
-    expect(briefLease(await readLease(namespace))).toBe(" 1 s 0 transition(s)");
+    expect(describeLease(await readLease(namespace))).toBe(" 1 s 0 transition(s)");
     expect((await second.lease.hold("shop")).kind).toBe("held");
     await first.lease.release("nothing");
   });
@@ -53,7 +53,7 @@ describeReal("LeasePort on a real API server", () => {
     const second = await connectTestCluster({ namespace, holder: "second" });
     await first.lease.hold("shop");
     await second.lease.remove("shop");
-    expect(briefLease(await readLease(namespace))).toBe("first 15 s 0 transition(s)");
+    expect(describeLease(await readLease(namespace))).toBe("first 15 s 0 transition(s)");
     await first.lease.release("shop");
     await second.lease.remove("shop");
     await expect(readLease(namespace)).rejects.toThrow("404");
@@ -76,7 +76,7 @@ describeReal("LeasePort on a real API server", () => {
 
   test("heartbeats need only get, create and patch, and recreate their Lease if it is deleted", async () => {
     const namespace = await freshNamespace();
-    const user = await takeUser({ isAdmin: false });
+    const user = await reserveUser({ isAdmin: false });
     const rbac = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       metadata: { name: "leases", namespace },
@@ -96,20 +96,20 @@ describeReal("LeasePort on a real API server", () => {
       subjects: [{ kind: "User", name: user.name }],
     });
     const { lease } = await connectTestCluster({ namespace, holder: "first", user });
-    const beat = { group: "shop", sequence: 1, readable: 2, webhooks: 3 };
-    async function write(id: string, value?: typeof beat): Promise<object> {
+    const heartbeat = { group: "shop", sequence: 1, readable: 2, webhooks: 3 };
+    async function write(id: string, value?: typeof heartbeat): Promise<object> {
       return Object.fromEntries(await lease.writeHeartbeats(new Map([[id, value]])));
     }
-    await eventually("the role takes effect", async () => write("a", beat));
-    expect(await write("b", beat)).toEqual({ a: beat, b: beat });
-    expect(await write("a")).toEqual({ b: beat });
+    await eventually("the role takes effect", async () => write("a", heartbeat));
+    expect(await write("b", heartbeat)).toEqual({ a: heartbeat, b: heartbeat });
+    expect(await write("a")).toEqual({ b: heartbeat });
     await admin().delete({
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
       namespace,
       name: "lockstep.replicas",
     });
-    expect(await write("a", beat)).toEqual({ a: beat });
+    expect(await write("a", heartbeat)).toEqual({ a: heartbeat });
   });
 
   test("hold reports that the Lease was lost or deleted since the last renewal", async () => {
@@ -133,7 +133,7 @@ describeReal("LeasePort on a real API server", () => {
 });
 
 /** A clock that starts at the real time and advances only by `move`. */
-class MovedClock implements ClockPort {
+class ManualClock implements ClockPort {
   #movedMs = 0;
   readonly #startMs = Date.now();
 
@@ -154,7 +154,7 @@ class MovedClock implements ClockPort {
   }
 }
 
-function brief(state: LeaseState, clock: ClockPort): string {
+function describeState(state: LeaseState, clock: ClockPort): string {
   return state.kind === "held"
     ? `held, renew within ${(state.renewBeforeMs - clock.now()) / 1_000} s`
     : `taken by ${state.holder} for ${(state.expiresAtMs - clock.now()) / 1_000} s`;
@@ -165,7 +165,7 @@ async function readLease(namespace: string): Promise<JsonObject> {
   return admin().get({ apiVersion, kind: "Lease", namespace, name: "shop" });
 }
 
-function briefLease(lease: JsonObject): string {
+function describeLease(lease: JsonObject): string {
   const holder = textAt(lease, "spec", "holderIdentity") ?? "";
   const seconds = numberAt(lease, "spec", "leaseDurationSeconds");
   return `${holder} ${seconds} s ${numberAt(lease, "spec", "leaseTransitions")} transition(s)`;

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { listAt, numberAt, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
-import { KubeClient, KubeRefusal } from "../../../support/cluster/kube-client.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
+import { KubeClient, KubeError } from "../../../support/cluster/kube-client.ts";
 import {
   admin,
   describeReal,
   freshNamespace,
   realCluster,
-  takeUser,
+  reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
@@ -60,7 +60,7 @@ describeReal("The test control plane", () => {
 
   test("a write is in the audit log by the time its response arrives", async () => {
     const namespace = await freshNamespace();
-    const user = await takeUser();
+    const user = await reserveUser();
     const client = new KubeClient({ ...realCluster(), token: user.token }, "agent/1");
     const mark = await auditMark();
     const settings = {
@@ -72,7 +72,7 @@ describeReal("The test control plane", () => {
     await client.apply({ ...settings, data: { a: "2" } }, { as: "agent", force: true });
     const entries = await auditSince(mark, { user: user.name, namespace });
 
-    expect(entries.map(briefEntry)).toEqual([
+    expect(entries.map(summarizeEntry)).toEqual([
       "patch configmaps/settings dry-run 201",
       "patch configmaps/settings 201",
     ]);
@@ -82,14 +82,14 @@ describeReal("The test control plane", () => {
 
   test("a user without rights is refused, and kubectl works with its kubeconfig", async () => {
     const namespace = await freshNamespace();
-    const user = await takeUser({ isAdmin: false });
+    const user = await reserveUser({ isAdmin: false });
     const client = new KubeClient({ ...realCluster(), token: user.token });
     const listing = client.list({ apiVersion: "v1", kind: "Secret", namespace });
-    await expect(listing).rejects.toThrow(KubeRefusal);
+    await expect(listing).rejects.toThrow(KubeError);
     await client.close();
 
-    const answer = await kubectl(["auth", "whoami", "-o", "json"], { kubeconfig: user.kubeconfig });
-    expect(JSON.parse(answer.stdout)).toMatchObject({
+    const result = await kubectl(["auth", "whoami", "-o", "json"], { kubeconfig: user.kubeconfig });
+    expect(JSON.parse(result.stdout)).toMatchObject({
       status: { userInfo: { username: user.name } },
     });
   });

@@ -11,7 +11,7 @@ import { writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /** Wait options that outlast a dead agent's Lease (15 s). */
-const LEASE = { timeoutMs: 60_000 };
+const LEASE_WAIT = { timeoutMs: 60_000 };
 const COLOURS = settings("colours", { sky: "blue" });
 const SHAPES = settings("shapes", { sun: "round" });
 
@@ -19,15 +19,15 @@ describeReal("An agent with an outdated commit", () => {
   test("a paused agent does not undo a newer commit, even while its repository is unreachable", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(COLOURS, SHAPES));
-    const sleeper = await startAgent(stack);
-    await untilSky(stack, "blue", () => sleeper.said());
-    sleeper.pause();
+    const pausedAgent = await startAgent(stack);
+    await untilSky(stack, "blue", () => pausedAgent.output());
+    pausedAgent.pause();
 
     const other = await startAgent(stack);
     const [shapes = ""] = Object.keys(manifestFiles(SHAPES));
     const files = manifestFiles(settings("colours", { sky: "grey" }));
     await stack.commit({ ...files, [shapes]: null });
-    await untilSky(stack, "grey", () => other.said());
+    await untilSky(stack, "grey", () => other.output());
     await eventually("the dropped object is pruned", async () => {
       return (await admin().find(targetIn(stack.namespace, SHAPES))) === undefined;
     });
@@ -36,33 +36,33 @@ describeReal("An agent with an outdated commit", () => {
 
     await rename(stack.repository, `${stack.repository}.away`);
     const mark = await auditMark();
-    sleeper.wake();
+    pausedAgent.resume();
     await eventually(
-      `the resumed agent leads the stack and cannot reach its repository; its output: ${sleeper.said()}`,
+      `the resumed agent leads the stack and cannot reach its repository; its output: ${pausedAgent.output()}`,
       async () => (await statusOf(stack)).includes(stack.repository),
-      LEASE,
+      LEASE_WAIT,
     );
     expect(await writesSince(stack, mark)).toEqual([]);
     await rename(`${stack.repository}.away`, stack.repository);
     await stack.commit(manifestFiles(settings("colours", { sky: "red" })));
-    await untilSky(stack, "red", () => sleeper.said());
+    await untilSky(stack, "red", () => pausedAgent.output());
   }, 150_000);
 });
 
-async function untilSky(stack: TestStack, sky: string, said: () => string): Promise<void> {
+async function untilSky(stack: TestStack, sky: string, readOutput: () => string): Promise<void> {
   await eventually(
-    `the sky is ${sky}; agent output: ${said()}`,
+    `the sky is ${sky}; agent output: ${readOutput()}`,
     async () => {
       const live = await admin().find(targetIn(stack.namespace, COLOURS));
       return textAt(live, "data", "sky") === sky;
     },
-    LEASE,
+    LEASE_WAIT,
   );
 }
 
 /** The status that the Lease holder stored in the state ConfigMap. */
 async function statusOf({ agentNamespace, name }: TestStack): Promise<string> {
-  const parent = { apiVersion: "v1", kind: "ConfigMap", name: `lockstep-${name}` };
-  const live = await admin().find({ ...parent, namespace: agentNamespace });
+  const stateConfigMap = { apiVersion: "v1", kind: "ConfigMap", name: `lockstep-${name}` };
+  const live = await admin().find({ ...stateConfigMap, namespace: agentNamespace });
   return textAt(live, "data", "status.json") ?? "";
 }

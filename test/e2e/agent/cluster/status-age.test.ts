@@ -15,10 +15,10 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
  * lines.
  */
 async function statusLinesOf(like: TestStack, clock = movableClock()): Promise<readonly string[]> {
-  const asking = await openTestStack({ like, clock });
+  const reader = await openTestStack({ like, clock });
   const mark = await auditMark();
-  const status = await readStatusWithLiveness(asking.stack);
-  expect(await auditSince(mark, { user: asking.user.name, isWrite: true })).toEqual([]);
+  const status = await readStatusWithLiveness(reader.stack);
+  expect(await auditSince(mark, { user: reader.user.name, isWrite: true })).toEqual([]);
   const stacks = status === undefined ? [] : [status];
   const text = renderStatus({ stacks }, { nowMs: clock.now(), palette: PLAIN });
   return text.split("\n").filter((line) => !line.startsWith("    ") && !line.startsWith("  tier"));
@@ -45,8 +45,8 @@ describeReal("The age of a status", () => {
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     stack.start();
     const current = await eventually("the stack is in sync", async () => {
-      const said = await statusLinesOf(stack);
-      return said[0]?.includes("in sync") === true ? said : undefined;
+      const lines = await statusLinesOf(stack);
+      return lines[0]?.includes("in sync") === true ? lines : undefined;
     });
     expect(current).toEqual([expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\)$/), ""]);
     // Simulates a killed agent: the Lease still has a holder, and an hour has passed.

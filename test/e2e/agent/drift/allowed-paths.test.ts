@@ -6,14 +6,14 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../../support/documents/check-schema.ts";
-import { synced } from "../../../support/drift/unmanaged-path-fixture.ts";
+import { passUntilInSync } from "../../../support/drift/unmanaged-path-fixture.ts";
 import {
   idIn,
   manifestFiles,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -27,7 +27,7 @@ describeReal("Ignored and allowed differences", () => {
     const sea = settings("sea", { sky: "blue", depth: "9" });
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(sea));
-    await synced(stack);
+    await passUntilInSync(stack);
     const target = targetIn(stack.namespace, sea);
     await admin().patch(target, { merge: { data: { sky: "red" } } }, { as: "painter-1" });
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { as: "tuner" });
@@ -53,7 +53,7 @@ describeReal("Ignored and allowed differences", () => {
       ).split("\n");
       expect(reported[0]).toMatch(/: 2 differences from [0-9a-f]{7}, 0 unresolved$/);
       for (const line of expected) expect(reported.join("\n")).toContain(line);
-      const { drift } = await synced(stack);
+      const { drift } = await passUntilInSync(stack);
       expect(drift.map(({ path, action, rule }) => [path, action, rule])).toEqual([
         ["/data/sky", "ignored", "ignore /data/sky of painter*"],
         ["/data/depth", "ignored", "ownership.allow tuner on /data/depth"],
@@ -66,24 +66,24 @@ describeReal("Ignored and allowed differences", () => {
   test("an allowed value survives unrelated writes, until Git changes that value", async () => {
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(settings("sea", { depth: "9", waves: "1" })));
-    await synced(stack);
+    await passUntilInSync(stack);
     const target = targetIn(stack.namespace, settings("sea", {}));
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { as: "tuner" });
     await admin().patch(target, { merge: { data: { waves: "2" } } }, { as: "anna" });
     await untilSeen(stack, target);
-    await synced(stack);
+    await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "11", waves: "1" });
 
     await stack.commit(manifestFiles(settings("sea", { depth: "9", waves: "3" })));
-    await synced(stack);
+    await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "11", waves: "3" });
     const restarted = await openTestStack({ like: stack, config: RULES });
     const mark = await auditMark();
-    await passes(restarted, 3);
+    await runPasses(restarted, 3);
     expect(await writesSince(restarted, mark)).toEqual([]);
 
     await stack.commit(manifestFiles(settings("sea", { depth: "10", waves: "3" })));
-    await synced(stack);
+    await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "10", waves: "3" });
   });
 });

@@ -19,7 +19,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const COLOURS = settings("colours", { sky: "blue", sea: "green", sun: "red" });
 
 /** Syncs a stack, then continues with an agent in observe mode. */
-async function openWatched(): Promise<TestStack> {
+async function openObserving(): Promise<TestStack> {
   const synced = await openTestStack();
   await synced.commit(manifestFiles(COLOURS));
   expect((await synced.sync()).inSync).toBe(true);
@@ -43,7 +43,7 @@ async function driftOf(stack: TestStack): Promise<readonly string[]> {
 
 describeReal("Attribution of removals", () => {
   test("a removal is attributed only if the same edit adds a field, and not after a restart", async () => {
-    const stack = await openWatched();
+    const stack = await openObserving();
     const target = targetIn(stack.namespace, COLOURS);
     await edit(stack, "sed -i '/^  sky: /d; s/^data:$/data:\\n  moon: white/'");
     await edit(stack, "sed -i '/^  sea: /d'");
@@ -63,7 +63,7 @@ describeReal("Attribution of removals", () => {
   });
 
   test("forged manager names are reported unchanged, an Update named lockstep is foreign, and drift and blame write nothing", async () => {
-    const stack = await openWatched();
+    const stack = await openObserving();
     const target = targetIn(stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "dark" } } }, { as: "lockstep" });
     await admin().patch(
@@ -75,7 +75,7 @@ describeReal("Attribution of removals", () => {
     const mark = await auditMark();
 
     const { differences } = await findDifferences(stack.stack);
-    const answer = await blameObject(stack.stack, {
+    const result = await blameObject(stack.stack, {
       group: "",
       kind: "ConfigMap",
       namespace: "",
@@ -87,9 +87,9 @@ describeReal("Attribution of removals", () => {
         /^lockstep changed data\.sky from "blue" to "dark": recorded: .*names can be forged$/,
       ),
     ]);
-    const blame = answer.kind === "found" ? answer.blame : undefined;
+    const blame = result.kind === "found" ? result.blame : undefined;
     expect(blame?.id).toBe(idIn(stack.namespace, COLOURS));
-    const reported = (blame?.fields ?? []).flatMap(({ where, owners }) =>
+    const ownerLines = (blame?.fields ?? []).flatMap(({ where, owners }) =>
       owners.map(
         (each) => `${where} ${each.manager} ${each.operation} ${each.standing} ${each.at}`,
       ),
@@ -100,7 +100,7 @@ describeReal("Attribution of removals", () => {
       ["data.moon", "kube-controller-manager Update", "allowed"],
       ["data.sun", "lockstep Apply", "own"],
     ] as const) {
-      expect(reported).toContain(
+      expect(ownerLines).toContain(
         `${where} ${who} ${standing} ${textAt(entryOf(live, who), "time")}`,
       );
     }

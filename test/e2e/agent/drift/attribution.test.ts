@@ -5,7 +5,7 @@ import type {
 } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { drawHistory } from "../../../support/ownership/draw-history.ts";
+import { generateHistory } from "../../../support/ownership/draw-history.ts";
 import { checkAttribution, type FieldRecord } from "../../../support/ownership/field-record.ts";
 import { runHistory } from "../../../support/ownership/history-runner.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
@@ -24,7 +24,7 @@ function seeds(): readonly number[] {
   return Array.from({ length: Number(last) - start + 1 }, (_, index) => start + index);
 }
 
-const HISTORIES = seeds().map(drawHistory);
+const HISTORIES = seeds().map(generateHistory);
 
 describeReal("Attribution", () => {
   test(`no wrong manager is named in ${HISTORIES.length} random histories`, {
@@ -50,11 +50,11 @@ describeReal("Attribution", () => {
       watching,
       ...HISTORIES.map(({ manifest }) => targetIn(synced.namespace, manifest)),
     );
-    const late = await openTestStack({ like: synced, config: ["mode: observe"] });
+    const lateAgent = await openTestStack({ like: synced, config: ["mode: observe"] });
 
-    for (const stack of [watching, late]) {
+    for (const stack of [watching, lateAgent]) {
       const { drift } = await stack.pass();
-      expect(faultsIn(drift, records)).toEqual([]);
+      expect(attributionErrors(drift, records)).toEqual([]);
       // Most drift must be attributed, because attributing nothing would pass the check above.
       const counts = countsOf(drift);
       expect(counts.get("changed recorded")).toBeGreaterThan(counts.get("changed unknown") ?? 0);
@@ -68,7 +68,7 @@ describeReal("Attribution", () => {
   });
 });
 
-function faultsIn(
+function attributionErrors(
   drift: StackStatus["drift"],
   records: ReadonlyMap<string, FieldRecord>,
 ): readonly string[] {

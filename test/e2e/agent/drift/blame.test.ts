@@ -9,7 +9,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../../support/documents/check-schema.ts";
 import {
   scale,
-  synced,
+  passUntilInSync,
   syncWithAutoscaler,
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
@@ -18,22 +18,22 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 /** The lines that `blame` prints for an object, without ages. */
-async function blamed(stack: TestStack, manifest: JsonObject): Promise<readonly string[]> {
+async function blameLines(stack: TestStack, manifest: JsonObject): Promise<readonly string[]> {
   const { name } = targetIn(stack.namespace, manifest);
   const id = { ...idParts(manifest), namespace: stack.namespace, name };
-  const answer = await blameObject(stack.stack, id);
-  if (answer.kind !== "found") throw new Error(`blame answers ${answer.kind}`);
-  checkSchema("blame", renderJson(answer.blame));
-  const text = renderBlame(answer.blame, { nowMs: Date.now(), palette: PLAIN });
+  const result = await blameObject(stack.stack, id);
+  if (result.kind !== "found") throw new Error(`blame answers ${result.kind}`);
+  checkSchema("blame", renderJson(result.blame));
+  const text = renderBlame(result.blame, { nowMs: Date.now(), palette: PLAIN });
   return text.split("\n").map((line) => line.trim().replaceAll(/ +/g, " "));
 }
 
 function idParts({ apiVersion = "", kind = "" }: JsonObject): { group: string; kind: string } {
-  const [group = "", version] = asText(apiVersion).split("/");
-  return { group: version === undefined ? "" : group, kind: asText(kind) };
+  const [group = "", version] = asString(apiVersion).split("/");
+  return { group: version === undefined ? "" : group, kind: asString(kind) };
 }
 
-function asText(value: Json): string {
+function asString(value: Json): string {
   return typeof value === "string" ? value : "";
 }
 
@@ -46,12 +46,12 @@ describeReal("Blame", () => {
   test("an unmanaged path shows why it is unmanaged, regardless of its owner", async () => {
     const stack = await openTestStack({ config: ['ignore: [{ path: "/metadata/labels/tier" }]'] });
     await syncWithAutoscaler(stack);
-    await synced(stack);
+    await passUntilInSync(stack);
     const target = targetIn(stack.namespace, web());
     await scale(target, 5);
     await admin().patch(target, { merge: { metadata: { labels: { tier: "z" } } } }, { as: "anna" });
     await untilSeen(stack, target);
-    const lines = await blamed(stack, web());
+    const lines = await blameLines(stack, web());
     const hpa = `HorizontalPodAutoscaler.autoscaling/${stack.namespace}/web`;
     // The server records no owner when an unowned field is scaled.
     expect(lines).toContain(`(no owner) spec.replicas = 5 (released: ${hpa} sets it; Git says 2)`);
@@ -63,11 +63,11 @@ describeReal("Blame", () => {
   test("a pending change in Git is not blamed on the owner of the applied value", async () => {
     const stack = await openTestStack();
     const applied = await stack.commit(manifestFiles(settings("sea", { sky: "blue", deep: "9" })));
-    await synced(stack);
+    await passUntilInSync(stack);
     const target = targetIn(stack.namespace, settings("sea", {}));
     await edit(stack, target, { deep: "11" });
     await stack.commit(manifestFiles(settings("sea", { sky: "red", deep: "10" })), "Not synced");
-    const [head, ...lines] = await blamed(stack, settings("sea", {}));
+    const [head, ...lines] = await blameLines(stack, settings("sea", {}));
     expect(head).toMatch(new RegExp(`applied at ${applied.slice(0, 7)}$`));
     expect(lines.find((line) => line.includes("data.sky"))).toMatch(
       /^lockstep Apply \S+ data\.sky = "blue"$/,
@@ -81,11 +81,11 @@ describeReal("Blame", () => {
   test("if the applied commit is unavailable, blame uses the newest one and reports that", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
-    await synced(stack);
+    await passUntilInSync(stack);
     const newest = await stack.commit(manifestFiles(settings("sea", { sky: "red" })), "Not synced");
     const lost = { metadata: { annotations: { "lockstep.dev/revision": "f".repeat(40) } } };
     await admin().patch(targetIn(stack.namespace, settings("sea", {})), { merge: lost });
-    const [head, ...lines] = await blamed(stack, settings("sea", {}));
+    const [head, ...lines] = await blameLines(stack, settings("sea", {}));
     expect(head).toMatch(
       new RegExp(`applied at fffffff, compared with Git at ${newest.slice(0, 7)}$`),
     );

@@ -10,7 +10,7 @@ import {
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -27,12 +27,20 @@ interface Forgery {
   readonly manager?: string;
 }
 
-function ofMap(what: string, fields: JsonObject, more: Partial<Forgery> = {}): Forgery {
-  return { what, kind: "ConfigMap", fields, ...more };
+function configMapForgery(
+  what: string,
+  fields: JsonObject,
+  overrides: Partial<Forgery> = {},
+): Forgery {
+  return { what, kind: "ConfigMap", fields, ...overrides };
 }
 
-function ofWeb(what: string, fields: JsonObject, more: Partial<Forgery> = {}): Forgery {
-  return { what, kind: "Deployment", fields, ...more };
+function deploymentForgery(
+  what: string,
+  fields: JsonObject,
+  overrides: Partial<Forgery> = {},
+): Forgery {
+  return { what, kind: "Deployment", fields, ...overrides };
 }
 
 /** An object in two commits. The second drops the key `two` or the label `tier`. */
@@ -46,32 +54,32 @@ function manifestsOf({ kind }: Forgery, name: string): { first: JsonObject; seco
 }
 
 const FORGERIES: readonly Forgery[] = [
-  ofMap("fields that the server never tracks", {
+  configMapForgery("fields that the server never tracks", {
     "f:apiVersion": {},
     "f:kind": {},
     "f:metadata": { "f:name": {}, "f:uid": {}, "f:managedFields": {}, "f:resourceVersion": {} },
     "f:status": {},
   }),
-  ofMap("a path element with an unknown prefix", {
+  configMapForgery("a path element with an unknown prefix", {
     "f:data": { "f:one": {}, "x:other": { "f:a": {} } },
   }),
-  ofMap("numbers that JavaScript cannot represent", {
+  configMapForgery("numbers that JavaScript cannot represent", {
     "f:data": {
       'k:{"name":12345678901234567890}': { ".": {} },
       "v:1e300": {},
       "i:99999999999": {},
     },
   }),
-  ofMap("the whole map", { "f:data": {} }),
-  ofMap("the object root, metadata and labels", {
+  configMapForgery("the whole map", { "f:data": {} }),
+  configMapForgery("the object root, metadata and labels", {
     ".": {},
     "f:metadata": { ".": {}, "f:labels": { ".": {} } },
   }),
-  ofMap("all of our fields", {
+  configMapForgery("all of our fields", {
     "f:data": { ".": {}, "f:one": {}, "f:two": {} },
     "f:metadata": { "f:labels": { "f:lockstep.dev/stack": {} } },
   }),
-  ofMap(
+  configMapForgery(
     "only one of our paths, in our name",
     { "f:data": { "f:one": {} } },
     {
@@ -79,20 +87,20 @@ const FORGERIES: readonly Forgery[] = [
       operation: "Apply",
     },
   ),
-  ofMap(
+  configMapForgery(
     "the marker of a released object",
     {
       "f:metadata": { "f:annotations": { "f:lockstep.dev/released": {} } },
     },
     { manager: "lockstep-released" },
   ),
-  ofWeb("the whole spec", { "f:spec": {} }),
-  ofWeb("the whole spec, by an apply", { "f:spec": {} }, { operation: "Apply" }),
-  ofWeb("the whole container list", containers({})),
-  ofWeb("an item without its fields", containers({ 'k:{"name":"web"}': {} })),
-  ofWeb("an item that is not there", containers({ 'k:{"name":"none"}': { ".": {} } })),
-  ofWeb("an item without a name", containers({ "k:{}": { ".": {}, "f:image": {} } })),
-  ofWeb("the whole metadata", { "f:metadata": {} }),
+  deploymentForgery("the whole spec", { "f:spec": {} }),
+  deploymentForgery("the whole spec, by an apply", { "f:spec": {} }, { operation: "Apply" }),
+  deploymentForgery("the whole container list", containers({})),
+  deploymentForgery("an item without its fields", containers({ 'k:{"name":"web"}': {} })),
+  deploymentForgery("an item that is not there", containers({ 'k:{"name":"none"}': { ".": {} } })),
+  deploymentForgery("an item without a name", containers({ "k:{}": { ".": {}, "f:image": {} } })),
+  deploymentForgery("the whole metadata", { "f:metadata": {} }),
 ];
 
 async function forge(target: Target, forgery: Forgery): Promise<void> {
@@ -144,7 +152,7 @@ describeReal("Forged entries of managedFields", () => {
     expect((await stack.sync()).inSync).toBe(true);
     await untilSeen(stack, ...targets);
     const mark = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
 
     expect(await writesSince(stack, mark)).toEqual([]);
     for (const { target, forgery } of rows) {

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
+import { manifestFiles, withMetadata } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText } from "../../../support/ownership/managed-fields.ts";
 import {
   elasticId,
@@ -12,7 +12,7 @@ import {
   elasticTarget,
 } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -30,7 +30,7 @@ const OLD_KIBANA = elasticObject(
 );
 
 /** The pending change: a new version, count and label, and no theme. */
-const NEW_KIBANA = marked(
+const NEW_KIBANA = withMetadata(
   elasticObject(
     "Kibana",
     { name: "ui", labels: { team: "blue" } },
@@ -39,14 +39,14 @@ const NEW_KIBANA = marked(
   { labels: { stage: "next" } },
 );
 
-interface Held {
+interface HeldFixture {
   readonly stack: TestStack;
   readonly logs: Target;
   readonly ui: Target;
 }
 
 /** A stack whose Kibana waits for the upgrade of its Elasticsearch. */
-async function openHeld(): Promise<Held> {
+async function openHeld(): Promise<HeldFixture> {
   const stack = await openTestStack();
   const { namespace } = stack;
   const logs = elasticTarget("Elasticsearch", namespace, "logs");
@@ -97,8 +97,8 @@ describeReal("Drift on a held object", () => {
 
     await untilSeen(stack, ui);
     const mark = await auditMark();
-    await passes(stack, 5);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
+    await runPasses(stack, 5);
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
 
     await rollOut(logs);
     await passUntil(stack, "Kibana is released", ({ objects }) =>

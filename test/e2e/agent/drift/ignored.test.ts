@@ -5,7 +5,7 @@ import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
 import {
   briefDrift,
-  synced,
+  passUntilInSync,
   web,
   withBundle,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
@@ -14,7 +14,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { mutatingWebhook } from "../../../support/manifests/webhook-manifests.ts";
@@ -23,7 +23,7 @@ import { writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-function note(key: string): JsonObject {
+function annotationPatch(key: string): JsonObject {
   return { metadata: { annotations: { [key]: "1" } } };
 }
 
@@ -35,33 +35,33 @@ describeReal("Ignored paths", () => {
     });
     await stack.commit(manifestFiles(web({ image: "web:1.0.0" })));
     const target = targetIn(stack.namespace, web());
-    await synced(stack);
-    const owned = 'spec.template.spec.containers[{"name":"web"}].image';
-    await synced(stack);
-    expect(ownersOf(await admin().get(target), owned)).toEqual([]);
+    await passUntilInSync(stack);
+    const imagePath = 'spec.template.spec.containers[{"name":"web"}].image';
+    await passUntilInSync(stack);
+    expect(ownersOf(await admin().get(target), imagePath)).toEqual([]);
 
     const where = `--namespace=${stack.namespace}`;
     await runKubectl(["set", "image", "deployment/web", "web=web:1.5.0", where]);
     await untilSeen(stack, target);
     await stack.commit(manifestFiles(web({ image: "web:1.0.0", tier: "b" })));
-    const changed = await synced(stack);
+    const changed = await passUntilInSync(stack);
     expect(changed.drift.map(briefDrift)).toEqual([
       `changed ${path} = "web:1.5.0" by kubectl-set: ignored`,
     ]);
     expect(changed.drift[0]?.desired).toBe("web:1.0.0");
 
     await untilSeen(stack, target);
-    await synced(stack);
+    await passUntilInSync(stack);
     const mark = await auditMark();
     await stack.commit(manifestFiles(web({ image: "web:9.0.0", tier: "b" })));
-    const status = await synced(stack);
+    const status = await passUntilInSync(stack);
     expect(await writesSince(stack, mark)).toEqual([]);
     expect(status.drift.map(({ desired, action }) => [desired, action])).toEqual([
       ["web:9.0.0", "ignored"],
     ]);
     const live = await admin().get(target);
     expect(valueAt(live, "spec", "template", "spec", "containers", 0, "image")).toBe("web:1.5.0");
-    expect(ownersOf(live, owned)).toEqual(["kubectl-set Update"]);
+    expect(ownersOf(live, imagePath)).toEqual(["kubectl-set Update"]);
   });
 
   test("a rule with a manager ignores only that manager's fields", async () => {
@@ -70,9 +70,9 @@ describeReal("Ignored paths", () => {
     });
     await stack.commit(manifestFiles(web()));
     const target = targetIn(stack.namespace, web());
-    await synced(stack);
-    await admin().patch(target, { merge: note("tuned") }, { as: "tuner-1" });
-    await admin().patch(target, { merge: note("noted") }, { as: "somebody" });
+    await passUntilInSync(stack);
+    await admin().patch(target, { merge: annotationPatch("tuned") }, { as: "tuner-1" });
+    await admin().patch(target, { merge: annotationPatch("noted") }, { as: "somebody" });
     await untilSeen(stack, target);
     const status = await stack.sync();
     expect(status.drift.map(briefDrift).toSorted()).toEqual([
@@ -94,9 +94,9 @@ describeReal("Ignored paths", () => {
     });
     await stack.commit(manifestFiles(manifest));
     const target = targetIn(stack.namespace, manifest);
-    await synced(stack);
-    const place = "/spec/template/spec/containers/0/args";
-    const json = [{ op: "replace", path: place, value: ["x", "b"] }];
+    await passUntilInSync(stack);
+    const argsPath = "/spec/template/spec/containers/0/args";
+    const json = [{ op: "replace", path: argsPath, value: ["x", "b"] }];
     await admin().patch(target, { json }, { as: "somebody" });
     await untilSeen(stack, target);
     const status = await stack.sync();
@@ -110,21 +110,24 @@ describeReal("Ignored paths", () => {
 
   test("a CA bundle that cert-manager injects over a placeholder survives later commits", async () => {
     const stack = await openTestStack();
-    const ask = { annotations: { "cert-manager.io/inject-ca-from": "shop/web" } };
-    const bare = mutatingWebhook(`web-${stack.name}`);
-    const asking = marked(withBundle(bare, "UExBQ0VIT0xERVI="), ask);
-    const target = targetOf(asking);
+    const injectAnnotation = { annotations: { "cert-manager.io/inject-ca-from": "shop/web" } };
+    const webhook = mutatingWebhook(`web-${stack.name}`);
+    const annotatedWebhook = withMetadata(
+      withBundle(webhook, "UExBQ0VIT0xERVI="),
+      injectAnnotation,
+    );
+    const target = targetOf(annotatedWebhook);
     onTestFinished(async () => admin().delete(target));
-    await admin().create({ ...asking, metadata: { name: target.name } }, { as: "helm" });
-    await stack.commit(manifestFiles(asking));
-    await synced(stack);
+    await admin().create({ ...annotatedWebhook, metadata: { name: target.name } }, { as: "helm" });
+    await stack.commit(manifestFiles(annotatedWebhook));
+    await passUntilInSync(stack);
     const bundle = Buffer.from(realCluster().ca).toString("base64");
-    const injected = { ...withBundle(bare, bundle), metadata: { name: target.name } };
+    const injected = { ...withBundle(webhook, bundle), metadata: { name: target.name } };
     await admin().apply(injected, { as: "cert-manager-cainjector", force: true });
     await untilSeen(stack, target);
-    await synced(stack);
-    await stack.commit(manifestFiles(marked(asking, { labels: { tier: "b" } })));
-    const status = await synced(stack);
+    await passUntilInSync(stack);
+    await stack.commit(manifestFiles(withMetadata(annotatedWebhook, { labels: { tier: "b" } })));
+    const status = await passUntilInSync(stack);
     const live = await admin().get(target);
     expect(valueAt(live, "webhooks", 0, "clientConfig", "caBundle")).toBe(bundle);
     expect(valueAt(live, "metadata", "labels", "tier")).toBe("b");

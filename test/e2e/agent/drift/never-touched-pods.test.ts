@@ -5,7 +5,7 @@ import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -18,7 +18,7 @@ const WEB = {
 
 /** Binds the pod and adds a debug container, each through its subresource. */
 async function schedule(target: Target): Promise<void> {
-  const answer = await admin().request({
+  const response = await admin().request({
     method: "POST",
     path: `/api/v1/namespaces/${target.namespace ?? ""}/pods/web/binding`,
     body: {
@@ -28,7 +28,7 @@ async function schedule(target: Target): Promise<void> {
       target: { apiVersion: "v1", kind: "Node", name: "some-node" },
     },
   });
-  expect([201, 409]).toContain(answer.status);
+  expect([201, 409]).toContain(response.status);
   const debug = { name: "debugger", image: "debug:1" };
   const strategic = { spec: { ephemeralContainers: [debug] } };
   await admin().patch(
@@ -67,7 +67,7 @@ describeReal("Protected fields of a Pod", () => {
       const names = entriesOf(before).filter((name) => !name.includes("status"));
       expect(names).toEqual(peer === undefined ? [] : [`${peer} Apply`, `${owner} Update`]);
 
-      await passes(stack, 4);
+      await runPasses(stack, 4);
 
       const after = await admin().get(target);
       expect(after["spec"]).toEqual(before["spec"]);
@@ -76,7 +76,7 @@ describeReal("Protected fields of a Pod", () => {
       expect(stack.stack.status.refusals).toEqual([]);
       expect(object?.action).toBe("keep");
       const mark = await auditMark();
-      await passes(stack, 3);
+      await runPasses(stack, 3);
       expect(await writesSince(stack, mark)).toEqual([]);
       expect(entriesOf(after)).toContain("lockstep Apply");
     },

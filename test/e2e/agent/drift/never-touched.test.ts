@@ -20,17 +20,17 @@ import {
 import {
   PROTECTED_FIELDS,
   type ProtectedField,
-  patchAsX,
-  scaleAsX,
+  patchAsForeignManager,
+  scaleAsForeignManager,
   withoutReplicas,
-  X,
+  FOREIGN_MANAGER,
 } from "../../../support/ownership/protected-fields.ts";
 import { TOOL_FIELDS } from "../../../support/ownership/tool-fields.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-function isNeighbour({ path }: DriftStatus): boolean {
+function isForeignLabel({ path }: DriftStatus): boolean {
   return path === "/metadata/labels/neighbour";
 }
 
@@ -43,21 +43,21 @@ const CLUSTER_SCOPED: readonly string[] = [
 const ROWS = [...PROTECTED_FIELDS, ...TOOL_FIELDS];
 
 /** A protected field, and the object that carries it. */
-interface Carrier {
+interface ProtectedObject {
   readonly field: ProtectedField;
   readonly manifest: JsonObject;
   readonly target: Target;
 }
 
 /** Applies one object for each field, then sets the fields as another manager. */
-async function applyCarriers(
+async function applyProtectedObjects(
   stack: TestStack,
   fields: readonly ProtectedField[],
-): Promise<readonly Carrier[]> {
+): Promise<readonly ProtectedObject[]> {
   const { namespace } = stack;
-  const carriers: Carrier[] = [];
+  const protectedObjects: ProtectedObject[] = [];
   for (const [index, field] of fields.entries()) {
-    await field.serve?.();
+    await field.installCrd?.();
     const manifest = field.manifest(`web-${index}-${stack.name}`);
     const bare = targetOf(manifest);
     const target = CLUSTER_SCOPED.includes(bare.kind) ? bare : { ...bare, namespace };
@@ -65,24 +65,24 @@ async function applyCarriers(
     const existing = await field.existing?.(target.name, namespace);
     if (existing !== undefined) {
       const metadata = { ...objectAt(existing, "metadata"), namespace };
-      await admin().create({ ...existing, metadata }, { as: X });
+      await admin().create({ ...existing, metadata }, { as: FOREIGN_MANAGER });
     }
-    carriers.push({ field, manifest, target });
+    protectedObjects.push({ field, manifest, target });
   }
-  await stack.commit(manifestFiles(...carriers.map(({ manifest }) => manifest)));
+  await stack.commit(manifestFiles(...protectedObjects.map(({ manifest }) => manifest)));
   await passUntil(stack, "every object is applied", ({ objects }) =>
     objects.every(({ appliedRevision }) => appliedRevision !== ""),
   );
-  for (const { field, target } of carriers) await field.protect?.(target);
-  return carriers;
+  for (const { field, target } of protectedObjects) await field.setField?.(target);
+  return protectedObjects;
 }
 
 function expectPreserved(field: ProtectedField, before: JsonObject, after: JsonObject): void {
-  const { what, entries = [], ownedByX = [] } = field;
+  const { what, entries = [], foreignOwnedPaths = [] } = field;
   expect.soft(field.valueOf(before), what).toBeDefined();
   expect.soft(entriesOf(before), what).toEqual(expect.arrayContaining([...entries]));
-  const owners = ownedByX.flatMap((path) => ownersOf(before, path));
-  expect.soft(owners, what).toEqual(ownedByX.map(() => `${X} Update`));
+  const owners = foreignOwnedPaths.flatMap((path) => ownersOf(before, path));
+  expect.soft(owners, what).toEqual(foreignOwnedPaths.map(() => `${FOREIGN_MANAGER} Update`));
 
   expect.soft(comparableText(after), what).toBe(comparableText(before));
   expect.soft(field.valueOf(after), what).toEqual(field.valueOf(before));
@@ -101,8 +101,8 @@ describeReal("Protected fields", () => {
     async ({ isNeverReady }) => {
       const stack = await openTestStack();
       const fields = ROWS.filter((row) => (row.isNeverReady === true) === isNeverReady);
-      const carriers = await applyCarriers(stack, fields);
-      const targets = carriers.map(({ target }) => target);
+      const protectedObjects = await applyProtectedObjects(stack, fields);
+      const targets = protectedObjects.map(({ target }) => target);
       await untilSeen(stack, ...targets);
       await passUntil(
         stack,
@@ -114,16 +114,16 @@ describeReal("Protected fields", () => {
       const before = await Promise.all(targets.map(async (target) => admin().get(target)));
 
       for (const target of targets) {
-        await patchAsX(target, { metadata: { labels: { neighbour: "x" } } });
+        await patchAsForeignManager(target, { metadata: { labels: { neighbour: "x" } } });
       }
       await untilSeen(stack, ...targets);
       // Objects that never become ready get one pass, because a sync would wait for readiness.
       const { drift } = isNeverReady ? await stack.pass() : await stack.sync();
 
-      expect(drift.filter(isNeighbour).map(({ action }) => action)).toEqual(
+      expect(drift.filter(isForeignLabel).map(({ action }) => action)).toEqual(
         targets.map(() => "reverted"),
       );
-      for (const [index, { field, target }] of carriers.entries()) {
+      for (const [index, { field, target }] of protectedObjects.entries()) {
         expectPreserved(field, before[index] ?? {}, await admin().get(target));
       }
     },
@@ -135,15 +135,15 @@ describeReal("Protected fields", () => {
     const target: Target = { ...targetOf(manifest), namespace: stack.namespace };
     await stack.commit(manifestFiles(manifest));
     await stack.sync();
-    await scaleAsX(target, 3);
+    await scaleAsForeignManager(target, 3);
     await untilSeen(stack, target);
     await stack.commit(manifestFiles(withoutReplicas(manifest)));
     await stack.sync();
 
     const before = await admin().get(target);
-    const entry = `${X} Update scale`;
+    const entry = `${FOREIGN_MANAGER} Update scale`;
     expect(entriesOf(before)).toContain(entry);
-    await patchAsX(target, { metadata: { labels: { neighbour: "x" } } });
+    await patchAsForeignManager(target, { metadata: { labels: { neighbour: "x" } } });
     await untilSeen(stack, target);
     await stack.sync();
 
@@ -175,7 +175,7 @@ describeReal("Protected fields", () => {
 
     const before = await admin().get(target);
     expect(valueAt(before, "spec", "template", "spec", "containers", 1, "name")).toBe("proxy");
-    await patchAsX(target, { metadata: { labels: { neighbour: "x" } } });
+    await patchAsForeignManager(target, { metadata: { labels: { neighbour: "x" } } });
     await untilSeen(stack, target);
     const status = await stack.sync();
 

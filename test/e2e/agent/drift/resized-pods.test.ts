@@ -4,7 +4,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -46,7 +46,7 @@ describeReal("A resized Pod", () => {
       "changed /spec/containers/[name=web]/resources/requests/cpu kubectl-patch Update recorded failed",
     ]);
     const mark = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
     expect(
       status.refusals.map(({ code, message }) => [code, message.includes("Forbidden")]),

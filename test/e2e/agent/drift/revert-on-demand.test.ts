@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
@@ -13,7 +13,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import {
   openTestStack,
@@ -37,19 +37,19 @@ async function skyOf({ namespace }: TestStack): Promise<JsonObject> {
   return admin().get(targetIn(namespace, SKY));
 }
 
-async function paint(stack: TestStack, as: string, data: JsonObject): Promise<void> {
+async function editSky(stack: TestStack, as: string, data: JsonObject): Promise<void> {
   await admin().patch(targetIn(stack.namespace, SKY), { merge: { data } }, { as });
 }
 
 /** Requests a revert by annotation, and waits for the watch to deliver the change. */
-async function ask(stack: TestStack, what: string): Promise<void> {
+async function requestRevert(stack: TestStack, what: string): Promise<void> {
   const target = targetIn(stack.namespace, SKY);
   await annotate(target, `${REVERT}=${what}`);
   await untilSeen(stack, target);
 }
 
 /** Runs passes until the annotation is removed. */
-async function untilAnswered(stack: TestStack): Promise<JsonObject> {
+async function untilAcknowledged(stack: TestStack): Promise<JsonObject> {
   await passUntil(stack, "the request is acknowledged", ({ objects }) =>
     objects.every(({ conditions }) => conditions.every(({ type }) => type !== "RevertRequested")),
   );
@@ -62,14 +62,14 @@ describeReal("A revert on demand", () => {
   test("in observe mode, reverts all drift once and then only observes again", async () => {
     const stack = await openObserved();
     await stack.pass();
-    await paint(stack, "anna", { day: "red", cloud: "white" });
+    await editSky(stack, "anna", { day: "red", cloud: "white" });
     const mark = await auditMark();
-    await ask(stack, "all");
-    const live = await untilAnswered(stack);
+    await requestRevert(stack, "all");
+    const live = await untilAcknowledged(stack);
 
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
     expect(entriesOf(live)).toEqual(["lockstep Apply"]);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([
       "patch configmaps/sky 200",
       "patch configmaps/sky 200",
       "patch configmaps/sky 200",
@@ -81,10 +81,10 @@ describeReal("A revert on demand", () => {
     ]);
 
     const later = await auditMark();
-    await paint(stack, "anna", { day: "red" });
+    await editSky(stack, "anna", { day: "red" });
     await untilSeen(stack, targetIn(stack.namespace, SKY));
-    await passes(stack, 3);
-    expect((await writesSince(stack, later)).map(briefEntry)).toEqual([]);
+    await runPasses(stack, 3);
+    expect((await writesSince(stack, later)).map(summarizeEntry)).toEqual([]);
     expect(textAt(await skyOf(stack), "data", "day")).toBe("red");
   });
 
@@ -114,10 +114,10 @@ describeReal("A revert on demand", () => {
     expect(valueAt(live, "spec", "minReadySeconds")).toBe(1);
     expect(valueAt(live, "metadata", "labels", "by")).toBeUndefined();
     expect(valueAt(live, "spec", "template", "spec", "containers", 0)).toMatchObject(container);
-    const place = 'spec.template.spec.containers[{"name":"web"}].image';
-    expect(ownersOf(live, place)).toEqual(["ben Update"]);
+    const imagePath = 'spec.template.spec.containers[{"name":"web"}].image';
+    expect(ownersOf(live, imagePath)).toEqual(["ben Update"]);
     expect(entriesOf(live).filter((each) => each.startsWith("anna"))).toEqual([]);
-    await passes(observer, 2);
+    await runPasses(observer, 2);
     const id = idIn(stack.namespace, web);
     const open = observer.stack.status.drift.filter((each) => each.id === id);
     expect(
@@ -127,7 +127,7 @@ describeReal("A revert on demand", () => {
 
   test("an agent that is killed before it removes the annotation reverts again and loses nothing", async () => {
     let patches = 0;
-    function dieAtAnswer(cluster: ClusterPort): ClusterPort {
+    function killBeforeAcknowledgement(cluster: ClusterPort): ClusterPort {
       return interpose(cluster, {
         beforePatch: async () => {
           patches += 1;
@@ -137,17 +137,17 @@ describeReal("A revert on demand", () => {
         },
       });
     }
-    const stack = await openObserved({ wrapCluster: dieAtAnswer });
+    const stack = await openObserved({ wrapCluster: killBeforeAcknowledgement });
     await stack.pass();
-    await paint(stack, "anna", { cloud: "white" });
-    await ask(stack, "all");
+    await editSky(stack, "anna", { cloud: "white" });
+    await requestRevert(stack, "all");
     await expect(stack.pass()).rejects.toThrow("killed");
     expect((await skyOf(stack))["data"]).toEqual({ day: "blue", night: "black" });
     expect(annotationOf(await skyOf(stack), REVERT)).toBe("all");
 
-    await paint(stack, "anna", { cloud: "grey" });
+    await editSky(stack, "anna", { cloud: "grey" });
     const restarted = await openTestStack({ like: stack, config: ["mode: observe"] });
-    const live = await untilAnswered(restarted);
+    const live = await untilAcknowledged(restarted);
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 
@@ -166,10 +166,10 @@ describeReal("A revert on demand", () => {
     });
     await stack.pass();
     // A changed value needs no transfer, so the first patch removes the annotation.
-    await paint(stack, "anna", { day: "red" });
-    writers.push(async () => paint(stack, "ben", { night: "white" }));
-    await ask(stack, "all");
-    const live = await untilAnswered(stack);
+    await editSky(stack, "anna", { day: "red" });
+    writers.push(async () => editSky(stack, "ben", { night: "white" }));
+    await requestRevert(stack, "all");
+    const live = await untilAcknowledged(stack);
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
   });
 });

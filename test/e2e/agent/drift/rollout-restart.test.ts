@@ -7,12 +7,12 @@ import { readReportBranch } from "../../../support/git/report-branch-content.ts"
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const WEB = deployment("web");
-const MARK = "kubectl.kubernetes.io/restartedAt";
+const RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
 const PATH = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
 
 async function openRestarted(config: readonly string[]): Promise<{
@@ -24,28 +24,28 @@ async function openRestarted(config: readonly string[]): Promise<{
   await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
   const target = targetIn(stack.namespace, WEB);
   await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
-  expect(ownersOf(await admin().get(target), `spec.template.metadata.annotations.${MARK}`)).toEqual(
-    ["kubectl-rollout Update"],
-  );
+  expect(
+    ownersOf(await admin().get(target), `spec.template.metadata.annotations.${RESTARTED_AT}`),
+  ).toEqual(["kubectl-rollout Update"]);
   await untilSeen(stack, target);
   return { stack, target };
 }
 
-async function markOf(target: Target): Promise<string | undefined> {
+async function restartedAtOf(target: Target): Promise<string | undefined> {
   const live = await admin().get(target);
-  return textAt(live, "spec", "template", "metadata", "annotations", MARK);
+  return textAt(live, "spec", "template", "metadata", "annotations", RESTARTED_AT);
 }
 
 describeReal("kubectl rollout restart", () => {
   test("a manual restart survives syncs and a later commit, with one new ReplicaSet", async () => {
     const { stack, target } = await openRestarted([]);
-    const written = await markOf(target);
+    const written = await restartedAtOf(target);
     const mark = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
     await stack.commit(manifestFiles(deployment("web", { metadata: { labels: { tier: "b" } } })));
     const status = await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
-    expect([written, await markOf(target)]).toEqual([expect.any(String), written]);
+    expect([written, await restartedAtOf(target)]).toEqual([expect.any(String), written]);
     const replicaSets = { apiVersion: "apps/v1", kind: "ReplicaSet", namespace: stack.namespace };
     expect(await admin().list(replicaSets)).toHaveLength(2);
     expect(status.drift).toEqual([]);
@@ -59,8 +59,10 @@ describeReal("kubectl rollout restart", () => {
       ({ inSync, drift }) => inSync && drift.length > 0,
     );
     const live = await admin().get(target);
-    expect(await markOf(target)).toBeUndefined();
-    expect(valueAt(live, "spec", "template", "metadata", "annotations", MARK)).toBeUndefined();
+    expect(await restartedAtOf(target)).toBeUndefined();
+    expect(
+      valueAt(live, "spec", "template", "metadata", "annotations", RESTARTED_AT),
+    ).toBeUndefined();
     expect(
       status.drift.map(({ path, manager, action, rollsPods }) => [
         path,
@@ -71,9 +73,9 @@ describeReal("kubectl rollout restart", () => {
     ).toEqual([[PATH, "kubectl-rollout", "reverted", true]]);
     const { markdown } = await readReportBranch(stack);
     expect(markdown).toContain("reverted, which restarted its pods, `added`");
-    const quiet = await auditMark();
+    const quietMark = await auditMark();
     await untilSeen(stack, target);
-    await passes(stack, 3);
-    expect(await writesSince(stack, quiet)).toEqual([]);
+    await runPasses(stack, 3);
+    expect(await writesSince(stack, quietMark)).toEqual([]);
   });
 });

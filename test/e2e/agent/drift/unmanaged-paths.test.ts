@@ -5,7 +5,7 @@ import {
   admin,
   describeReal,
   freshNamespace,
-  takeUser,
+  reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
 import {
   autoscaler,
@@ -14,15 +14,15 @@ import {
   replicaSetsOf,
   replicasOf,
   scale,
-  synced,
+  passUntilInSync,
   syncWithAutoscaler,
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { guestObject, serveGuest } from "../../../support/manifests/guest-kinds.ts";
+import { thirdPartyObject, installThirdPartyCrd } from "../../../support/manifests/guest-kinds.ts";
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -32,25 +32,25 @@ describeReal("Unmanaged paths", () => {
     const target = targetIn(stack.namespace, web());
     await syncWithAutoscaler(stack);
     expect(await replicasOf(target)).toBe(2);
-    await synced(stack);
+    await passUntilInSync(stack);
     expect(ownersOf(await admin().get(target), "spec.replicas")).toEqual([]);
     const [first] = await replicaSetsOf(target);
 
     await scale(target, 5);
     await untilSeen(stack, target);
     const mark = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await auditSince(mark, { user: stack.user.name, namespace: stack.namespace })).toEqual(
       [],
     );
     await stack.commit(manifestFiles(web({ tier: "b" }), autoscaler()));
-    await synced(stack);
+    await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(5);
     expect((await replicaSetsOf(target)).map((each) => valueAt(each, "metadata", "uid"))).toEqual([
       valueAt(first, "metadata", "uid"),
     ]);
     await stack.commit(manifestFiles(web({ tier: "b", image: "web:2.0.0" }), autoscaler()));
-    const status = await synced(stack);
+    const status = await passUntilInSync(stack);
 
     const live = await admin().get(target);
     expect(valueAt(live, "spec", "replicas")).toBe(5);
@@ -68,7 +68,7 @@ describeReal("Unmanaged paths", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(web()));
     const target = targetIn(stack.namespace, web());
-    await synced(stack);
+    await passUntilInSync(stack);
     const before = await admin().get(target);
     expect(ownersOf(before, "spec.replicas")).toEqual(["lockstep Apply"]);
 
@@ -92,7 +92,7 @@ describeReal("Unmanaged paths", () => {
 
     await scale(target, 5);
     await stack.commit(manifestFiles(web({ tier: "b" })));
-    await synced(stack);
+    await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(5);
     expect(await replicaSetsOf(target)).toHaveLength(1);
 
@@ -108,7 +108,7 @@ describeReal("Unmanaged paths", () => {
     expect(ownersOf(after, "spec.replicas")).toEqual(["lockstep Apply"]);
     await untilSeen(stack, target);
     const quiet = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await writesSince(stack, quiet)).toEqual([]);
   });
 
@@ -116,7 +116,7 @@ describeReal("Unmanaged paths", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(web()));
     const target = targetIn(stack.namespace, web());
-    await synced(stack);
+    await passUntilInSync(stack);
     await runKubectl(["scale", "deployment/web", "--replicas=5", `--namespace=${stack.namespace}`]);
     await untilSeen(stack, target);
     const status = await stack.sync();
@@ -128,9 +128,9 @@ describeReal("Unmanaged paths", () => {
   });
 
   test("a KEDA ScaledObject with only a target name takes over a Deployment's replicas", async () => {
-    await serveGuest("ScaledObject");
+    await installThirdPartyCrd("ScaledObject");
     const stack = await openTestStack();
-    const scaled = guestObject("ScaledObject", "web", { scaleTargetRef: { name: "web" } });
+    const scaled = thirdPartyObject("ScaledObject", "web", { scaleTargetRef: { name: "web" } });
     await stack.commit(manifestFiles(web(), scaled));
     const target = targetIn(stack.namespace, web());
     await passUntil(
@@ -139,7 +139,7 @@ describeReal("Unmanaged paths", () => {
       ({ objects, lints }) =>
         lints.length > 0 && objects.every(({ appliedRevision }) => appliedRevision !== ""),
     );
-    await passes(stack, 1);
+    await runPasses(stack, 1);
     await scale(target, 5);
     await untilSeen(stack, target);
     await stack.commit(manifestFiles(web({ tier: "b" }), scaled));
@@ -156,23 +156,23 @@ describeReal("Unmanaged paths", () => {
 
   test("if autoscalers cannot be listed, only manual scaling is reverted, with a warning", async () => {
     const namespace = await freshNamespace();
-    const user = await takeUser({ isAdmin: false });
+    const user = await reserveUser({ isAdmin: false });
     await grantAllButAutoscalers(user.name);
     const stack = await openTestStack({ namespace, user });
     await stack.commit(manifestFiles(web()));
     const target = targetIn(namespace, web());
-    const status = await synced(stack);
+    const status = await passUntilInSync(stack);
     expect(status.lints.map(({ where }) => where)).toEqual([
       `HorizontalPodAutoscaler.autoscaling/${namespace}`,
     ]);
     await runKubectl(["scale", "deployment/web", "--replicas=4", `--namespace=${namespace}`]);
     await untilSeen(stack, target);
-    await synced(stack);
+    await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(2);
     await scale(target, 5);
     await untilSeen(stack, target);
     await stack.commit(manifestFiles(web({ tier: "b" })));
-    await synced(stack);
+    await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(5);
   });
 });

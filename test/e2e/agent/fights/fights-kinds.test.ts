@@ -5,7 +5,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   briefFights,
   changeAndReconcile,
-  contestOf,
+  contestedMessage,
   MINUTE_MS,
   openFight,
   reconcile,
@@ -23,7 +23,7 @@ const ROLE: JsonObject = {
 };
 
 /** Changes outside an object's spec. */
-const SPECLESS: readonly {
+const NON_SPEC_CHANGES: readonly {
   readonly what: string;
   readonly manifest: JsonObject;
   readonly patch: (round: number) => JsonObject;
@@ -72,7 +72,7 @@ const SPECLESS: readonly {
 describeReal("Fights over any kind", () => {
   test.each(
     sampleRows(
-      SPECLESS,
+      NON_SPEC_CHANGES,
       ({ what }) => what === "an added ConfigMap key" || what === "a removed label",
     ),
   )(
@@ -83,8 +83,8 @@ describeReal("Fights over any kind", () => {
       const id = idIn(fixture.stack.namespace, row.manifest);
       const counts: number[] = [];
       for (let round = 0; round < 5; round += 1) {
-        const move = { as: "rival", patch: row.patch(round) };
-        counts.push((await changeAndReconcile(fixture, target, move)).writes.length);
+        const change = { as: "rival", patch: row.patch(round) };
+        counts.push((await changeAndReconcile(fixture, target, change)).writes.length);
       }
       expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
       // A removal leaves no entry in `managedFields`.
@@ -92,19 +92,19 @@ describeReal("Fights over any kind", () => {
       expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
         `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
       ]);
-      expect(contestOf(fixture.stack.stack.status, id)).toMatch(
+      expect(contestedMessage(fixture.stack.stack.status, id)).toMatch(
         isRemoval ? /^an unknown field manager changed / : /^rival changed /,
       );
 
       fixture.clock.move(MINUTE_MS);
       expect((await reconcile(fixture, target)).writes.length).toBeGreaterThan(0);
       fixture.clock.move(10 * MINUTE_MS);
-      const over = await reconcile(fixture, target);
-      expect([over.writes, over.status.inSync, contestOf(over.status, id)]).toEqual([
-        [],
-        true,
-        undefined,
-      ]);
+      const afterExpiry = await reconcile(fixture, target);
+      expect([
+        afterExpiry.writes,
+        afterExpiry.status.inSync,
+        contestedMessage(afterExpiry.status, id),
+      ]).toEqual([[], true, undefined]);
     },
   );
 
@@ -126,8 +126,8 @@ describeReal("Fights over any kind", () => {
     for (let round = 0; round < 4; round += 1) {
       await changeAndReconcile(fixture, targetIn(namespace, core), { as: "rival", patch });
     }
-    expect(contestOf(stack.status, coreId)).toMatch(/^rival changed /);
-    expect(contestOf(stack.status, otherId)).toBeUndefined();
+    expect(contestedMessage(stack.status, coreId)).toMatch(/^rival changed /);
+    expect(contestedMessage(stack.status, otherId)).toBeUndefined();
 
     const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, other), {
       as: "visitor",

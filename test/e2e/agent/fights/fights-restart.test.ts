@@ -6,7 +6,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   briefFights,
   changeAndReconcile,
-  contestOf,
+  contestedMessage,
   type FightFixture,
   MINUTE_MS,
   objectWrites,
@@ -15,13 +15,13 @@ import {
 } from "../../../support/drift/fight-fixture.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const CALM = settings("calm", { sea: "green" });
 
-async function paint(
+async function changeColour(
   fixture: FightFixture,
   target: Target,
   colour: string,
@@ -34,11 +34,16 @@ async function paint(
  */
 async function untilPersisted({ stack, clock }: FightFixture): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
-  const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
+  const stateConfigMap = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    namespace,
+    name: `lockstep-${name}`,
+  };
   clock.move(1_000);
   await eventually("the state ConfigMap records the fight", async () => {
     await stack.pass();
-    const reported = textAt(await admin().get(parent), "data", "status.json") ?? "";
+    const reported = textAt(await admin().get(stateConfigMap), "data", "status.json") ?? "";
     return reported.includes('"contested":true');
   });
 }
@@ -58,7 +63,7 @@ describeReal("Fights and restarts", () => {
     const target = targetIn(before.stack.namespace, COLOURS);
     const id = idIn(before.stack.namespace, COLOURS);
     for (let round = 1; round <= 6; round += 1) {
-      await paint(before, target, `grey-${round}`);
+      await changeColour(before, target, `grey-${round}`);
     }
     await untilPersisted(before);
 
@@ -69,16 +74,18 @@ describeReal("Fights and restarts", () => {
       "the first pass has finished",
       ({ objects }) => objects.length === 2,
     );
-    await passes(after.stack, 5);
+    await runPasses(after.stack, 5);
     expect(await objectWrites(after.stack, mark)).toEqual([]);
     expect(briefFights(after.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 5, contested",
     ]);
-    expect(contestOf(after.stack.stack.status, id)).toMatch(/^painter changed data\.sky 5 times/);
+    expect(contestedMessage(after.stack.stack.status, id)).toMatch(
+      /^painter changed data\.sky 5 times/,
+    );
 
     after.clock.move(MINUTE_MS);
     expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
-    expect((await paint(after, target, "grey-7")).writes).toEqual([]);
+    expect((await changeColour(after, target, "grey-7")).writes).toEqual([]);
     after.clock.move(MINUTE_MS);
     expect((await reconcile(after, target)).writes).toEqual([]);
     after.clock.move(MINUTE_MS);

@@ -10,79 +10,83 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   briefFights,
   changeAndReconcile,
-  contestOf,
+  contestedMessage,
   type FightFixture,
   MINUTE_MS,
   openFight,
-  type Round,
+  type PassWithWrites,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const ONE_WRITE = ["patch configmaps/colours 200"];
 
-interface Sky extends FightFixture {
+interface SkyFixture extends FightFixture {
   readonly target: Target;
   readonly id: string;
 }
 
-async function openSky(config: readonly string[] = []): Promise<Sky> {
+async function openSky(config: readonly string[] = []): Promise<SkyFixture> {
   const fixture = await openFight([COLOURS], { config });
   const { namespace } = fixture.stack;
   return { ...fixture, target: targetIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
 }
 
 /** Changes the colour as another manager. */
-async function paint(sky: Sky, colour: string, as = "painter"): Promise<Round> {
+async function changeColour(
+  sky: SkyFixture,
+  colour: string,
+  as = "painter",
+): Promise<PassWithWrites> {
   return changeAndReconcile(sky, sky.target, { as, patch: { data: { sky: colour } } });
 }
 
 /** Changes the colour five times, which uses up the revert budget. */
-async function spend(sky: Sky): Promise<void> {
+async function exhaustBudget(sky: SkyFixture): Promise<void> {
   for (let round = 1; round <= 5; round += 1) {
-    const { status, writes } = await paint(sky, `green-${round}`);
+    const { status, writes } = await changeColour(sky, `green-${round}`);
     expect(writes).toEqual(ONE_WRITE);
     expect(status.drift[0]).toMatchObject({ path: "/data/sky", action: "reverted" });
   }
 }
 
 /** Changes the contested field, and checks that it is reverted after this many minutes. */
-async function runSlowRound(
-  sky: Sky,
+async function expectDelayedRevert(
+  sky: SkyFixture,
   { colour, minutes }: { readonly colour: string; readonly minutes: number },
 ): Promise<void> {
   const { clock, id } = sky;
-  const held = await paint(sky, colour);
+  const held = await changeColour(sky, colour);
   expect(held.writes).toEqual([]);
   expect(held.status.inSync).toBe(false);
   expect(held.status.drift[0]).toMatchObject({ path: "/data/sky", action: "contested" });
   const dueMs = Date.parse(held.status.drift[0]?.nextRevertAt ?? "");
   expect(Math.ceil((dueMs - clock.now()) / MINUTE_MS)).toBe(minutes);
-  expect(contestOf(held.status, id)).toMatch(/^painter changed data\.sky \d times/);
+  expect(contestedMessage(held.status, id)).toMatch(/^painter changed data\.sky \d times/);
   expect(await skyOf(sky)).toBe(colour);
 
   clock.move(dueMs - clock.now() - 5_000);
   const early = await reconcile(sky, sky.target);
-  expect([early.writes, contestOf(early.status, id)]).toEqual([[], expect.any(String)]);
+  expect([early.writes, contestedMessage(early.status, id)]).toEqual([[], expect.any(String)]);
   clock.move(5_000);
   const due = await reconcile(sky, sky.target);
   expect(due.writes).toEqual(ONE_WRITE);
   expect(await skyOf(sky)).toBe("blue");
   const after = await reconcile(sky, sky.target);
   expect([after.writes, after.status.inSync]).toEqual([[], true]);
-  expect(contestOf(after.status, id)).toBeDefined();
+  expect(contestedMessage(after.status, id)).toBeDefined();
   expect(after.status.drift[0]).toMatchObject({ action: "contested" });
 }
 
-async function skyOf({ target }: Sky): Promise<string | undefined> {
+async function skyOf({ target }: SkyFixture): Promise<string | undefined> {
   return textAt(await admin().get(target), "data", "sky");
 }
 
 /** The stored Events with this reason, each as `count message`. */
-async function eventsOf({ stack }: Sky, reason: string): Promise<readonly string[]> {
+async function eventsOf({ stack }: SkyFixture, reason: string): Promise<readonly string[]> {
   const { namespace } = stack;
   const all = await admin().list({ apiVersion: "v1", kind: "Event", namespace });
   return all
@@ -94,9 +98,9 @@ describeReal("Fights", () => {
   test("five reverts are immediate, later ones wait 1, 2 and then 5 minutes, and the warning stays until the fight ends", async () => {
     const sky = await openSky();
     const { clock, id, stack } = sky;
-    await spend(sky);
+    await exhaustBudget(sky);
     for (const [index, minutes] of [1, 2, 5, 5].entries()) {
-      await runSlowRound(sky, { colour: `grey-${index}`, minutes });
+      await expectDelayedRevert(sky, { colour: `grey-${index}`, minutes });
     }
     expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
     expect(await eventsOf(sky, "Contested")).toEqual([
@@ -104,15 +108,18 @@ describeReal("Fights", () => {
     ]);
 
     clock.move(10 * MINUTE_MS);
-    const over = await reconcile(sky, sky.target);
-    expect([contestOf(over.status, id), over.status.inSync]).toEqual([undefined, true]);
-    expect(briefFights(over.status.fights)).toEqual(["/data/sky by painter: 9"]);
-    expect((await paint(sky, "red")).writes).toEqual(ONE_WRITE);
+    const afterExpiry = await reconcile(sky, sky.target);
+    expect([contestedMessage(afterExpiry.status, id), afterExpiry.status.inSync]).toEqual([
+      undefined,
+      true,
+    ]);
+    expect(briefFights(afterExpiry.status.fights)).toEqual(["/data/sky by painter: 9"]);
+    expect((await changeColour(sky, "red")).writes).toEqual(ONE_WRITE);
 
     for (const _ of ["report of the fight", "report of its end"]) {
       await readReportBranch(stack);
       clock.move(5 * MINUTE_MS);
-      await passes(stack, 2);
+      await runPasses(stack, 2);
     }
     const { report, markdown } = await readReportBranch(stack);
     expect(listAt(report, "fights")).toMatchObject([

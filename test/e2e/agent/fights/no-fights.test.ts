@@ -5,18 +5,18 @@ import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
   changeAndReconcile,
-  contestOf,
+  contestedMessage,
   type FightFixture,
   objectWrites,
   openFight,
 } from "../../../support/drift/fight-fixture.ts";
 import { deployment, idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 
 /** An allowed manager whose writes trigger the webhook. */
 const TUNER = "tuner";
-const TUNED = [
+const CONFIG = [
   `ownership: { allow: [{ manager: ${TUNER}, paths: ['/metadata/annotations'] }] }`,
   "fights: { budget: 2 }",
 ];
@@ -45,7 +45,7 @@ const REWRITES: readonly {
  * Writes annotations as the allowed manager, and checks that the agent reports no fight and writes
  * nothing.
  */
-async function tune(fixture: FightFixture, manifest: JsonObject): Promise<void> {
+async function writeAllowedAnnotations(fixture: FightFixture, manifest: JsonObject): Promise<void> {
   const { namespace } = fixture.stack;
   const id = idIn(namespace, manifest);
   for (let round = 0; round < WRITES; round += 1) {
@@ -56,7 +56,7 @@ async function tune(fixture: FightFixture, manifest: JsonObject): Promise<void> 
     });
     expect(writes).toEqual([]);
     expect([status.fights, status.drift]).toEqual([[], []]);
-    expect(contestOf(status, id)).toBeUndefined();
+    expect(contestedMessage(status, id)).toBeUndefined();
   }
   await passUntil(fixture.stack, "the stack is in sync", ({ inSync }) => inSync);
 }
@@ -66,15 +66,15 @@ describeReal("Not a fight", () => {
     "a webhook that $what causes no fight or loop",
     async ({ data, stored }) => {
       const namespace = await freshNamespace();
-      await install(namespace, stored);
+      await installRewritingWebhook(namespace, stored);
       const manifest = settings("web", data);
-      const fixture = await openFight([manifest], { namespace, config: TUNED });
+      const fixture = await openFight([manifest], { namespace, config: CONFIG });
       const { data: live } = await admin().get(targetIn(namespace, manifest));
       expect(live).toEqual(stored);
 
-      await tune(fixture, manifest);
+      await writeAllowedAnnotations(fixture, manifest);
       const mark = await auditMark();
-      await passes(fixture.stack, 20);
+      await runPasses(fixture.stack, 20);
       expect(await objectWrites(fixture.stack, mark)).toEqual([]);
     },
   );
@@ -83,19 +83,19 @@ describeReal("Not a fight", () => {
     "a webhook that is installed after the sync and $what causes no fight or loop",
     async ({ data, stored }) => {
       const manifest = settings("web", data);
-      const fixture = await openFight([manifest], { config: TUNED });
+      const fixture = await openFight([manifest], { config: CONFIG });
       const { namespace } = fixture.stack;
-      await install(namespace, stored);
-      await tune(fixture, manifest);
+      await installRewritingWebhook(namespace, stored);
+      await writeAllowedAnnotations(fixture, manifest);
       expect((await admin().get(targetIn(namespace, manifest)))["data"]).toEqual(stored);
     },
   );
 
   test("a real fight is reported without the field that a webhook rewrites", async () => {
     const namespace = await freshNamespace();
-    await install(namespace, { interval: "1m" });
+    await installRewritingWebhook(namespace, { interval: "1m" });
     const manifest = settings("web", { interval: "60s", mode: "fast" });
-    const fixture = await openFight([manifest], { namespace, config: TUNED });
+    const fixture = await openFight([manifest], { namespace, config: CONFIG });
     const target = targetIn(namespace, manifest);
     for (let round = 0; round < 3; round += 1) {
       const patch = { data: { mode: `slow-${round}` } };
@@ -108,7 +108,7 @@ describeReal("Not a fight", () => {
 
   test("writes that change no value are not a fight", async () => {
     const manifest = settings("web", { mode: "fast" });
-    const fixture = await openFight([manifest], { config: TUNED });
+    const fixture = await openFight([manifest], { config: CONFIG });
     const target = targetIn(fixture.stack.namespace, manifest);
     for (let round = 0; round < WRITES; round += 1) {
       const change = { as: `peer-${round % 3}`, patch: { data: { mode: "fast" } } };
@@ -119,7 +119,7 @@ describeReal("Not a fight", () => {
 
   test("server defaults and a constantly changing status cause no fight or write", async () => {
     const web = deployment("web");
-    const fixture = await openFight([web], { config: TUNED });
+    const fixture = await openFight([web], { config: CONFIG });
     const { namespace } = fixture.stack;
     const target = targetIn(namespace, web);
     for (let round = 0; round < WRITES; round += 1) {
@@ -132,12 +132,12 @@ describeReal("Not a fight", () => {
       expect(writes).toEqual([]);
       expect([status.fights, status.drift]).toEqual([[], []]);
     }
-    await tune(fixture, web);
+    await writeAllowedAnnotations(fixture, web);
     expect(textAt(await admin().get(target), "spec", "strategy", "type")).toBe("RollingUpdate");
   });
 });
 
-async function install(namespace: string, stored: JsonObject): Promise<void> {
+async function installRewritingWebhook(namespace: string, stored: JsonObject): Promise<void> {
   await installWebhook({
     namespace,
     apiGroup: "",

@@ -47,12 +47,12 @@ const ROWS: readonly {
  * The rows of the default run. Deployments are covered by the quota test below and by the stall
  * tests in ../order.
  */
-const SAMPLE = sampleRows(ROWS, ({ kind, reason }) =>
+const SAMPLED_ROWS = sampleRows(ROWS, ({ kind, reason }) =>
   ["DaemonSet CrashLoopBackOff", "StatefulSet Unschedulable"].includes(`${kind} ${reason}`),
 );
 
 describeReal("the first cause of a stall", () => {
-  test.each(SAMPLE.map((row) => [row.kind, row.what, row] as const))(
+  test.each(SAMPLED_ROWS.map((row) => [row.kind, row.what, row] as const))(
     "a %s whose new revision %s stalls, naming the new pod and the reason",
     async (kind, _, { tag, pod = {}, reason, message }) => {
       const stack = await openStackWithOldPod(kind);
@@ -62,8 +62,10 @@ describeReal("the first cause of a stall", () => {
       const cause = stack.object(idOf(stack, kind))?.cause;
       expect(cause?.reason).toBe(reason);
       expect(cause?.message).toMatch(message);
-      const [named] = (await podsOf(namespace, "db")).filter((each) => nameOf(each) === cause?.pod);
-      expect(named === undefined ? "no pod" : imageOf(named)).toBe(`db:${tag}`);
+      const [causePod] = (await podsOf(namespace, "db")).filter(
+        (each) => nameOf(each) === cause?.pod,
+      );
+      expect(causePod === undefined ? "no pod" : imageOf(causePod)).toBe(`db:${tag}`);
       await expectEvent(stack, kind, reason);
     },
   );
@@ -79,8 +81,8 @@ describeReal("the first cause of a stall", () => {
       spec: { hard: { pods: "1" } },
     });
     await eventually("the quota counts", async () => {
-      const used = await admin().get(quota);
-      return JSON.stringify(used["status"] ?? {}).includes('"used":{"pods":"1"}');
+      const liveQuota = await admin().get(quota);
+      return JSON.stringify(liveQuota["status"] ?? {}).includes('"used":{"pods":"1"}');
     });
     await stack.commit(manifestFiles(workload("Deployment", { tag: "2.0.0", pod: {} })));
     await passUntil(stack, "it stalls", () => phaseOf(stack, "Deployment") === "Stalled");
@@ -104,8 +106,8 @@ async function openStackWithOldPod(kind: string): Promise<TestStack> {
   const { namespace } = stack;
   await stack.commit(manifestFiles(workload(kind, { tag: "1.0.0", pod: {} })));
   await passUntil(stack, "it runs", (status) => status.inSync);
-  const [old] = await podsOf(namespace, "db");
-  const name = old === undefined ? "" : nameOf(old);
+  const [oldPod] = await podsOf(namespace, "db");
+  const name = oldPod === undefined ? "" : nameOf(oldPod);
   const waiting = { reason: "CrashLoopBackOff", message: "the old one" };
   const status = { name: "db", ready: true, restartCount: 1, image: "db:1.0.0", imageID: "" };
   await admin().patch(
@@ -126,11 +128,11 @@ function workload(
     spec: { containers: [{ name: "db", image: `db:${tag}` }], ...pod },
   };
   const selector = { matchLabels: { app: "db" } };
-  const more: Readonly<Record<string, JsonObject>> = {
+  const specByKind: Readonly<Record<string, JsonObject>> = {
     Deployment: { strategy: { rollingUpdate: { maxUnavailable: 0 } } },
     StatefulSet: { serviceName: "db" },
   };
-  const spec = { selector, template, ...more[kind] };
+  const spec = { selector, template, ...specByKind[kind] };
   return { apiVersion: "apps/v1", kind, metadata: { name: "db" }, spec };
 }
 

@@ -7,12 +7,12 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -25,7 +25,7 @@ describeReal("health rules of the config", () => {
       [`ready: status.phase == "Ready"`, `failed: status.phase == "Broken"`],
       clock,
     );
-    const app = marked(settings("app", { a: "1" }), {
+    const app = withMetadata(settings("app", { a: "1" }), {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
     await stack.commit(manifestFiles(object({}), app));
@@ -42,7 +42,7 @@ describeReal("health rules of the config", () => {
       reason: "Failed",
       message: `the health rule reports a failure: status.phase is "Broken"`,
     });
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([
       `Database/db Stalled wants ready has the health rule reports a failure: status.phase is "Broken"`,
     ]);
@@ -55,22 +55,22 @@ describeReal("health rules of the config", () => {
   test("without a rule or a status, a kind opens no gate and its health is unknown after a minute", async () => {
     const clock = movableClock();
     const { stack, database, object } = await openDatabase([], clock);
-    const app = marked(settings("app", { a: "1" }), {
+    const app = withMetadata(settings("app", { a: "1" }), {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
     const id = idIn(stack.namespace, object({}));
     await stack.commit(manifestFiles(object({}), app));
     await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
-    await passes(stack, 3);
-    const held = "Database/db NotReady wants ready has it has no status yet";
-    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([held]);
+    await runPasses(stack, 3);
+    const expectedBlocker = "Database/db NotReady wants ready has it has no status yet";
+    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([expectedBlocker]);
     expect(stack.object(id)?.phase).toBe("ApplyingChanges");
 
     clock.move(61_000);
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(stack.object(id)?.phase).toBe("Ready");
     expect(stack.object(id)?.conditions.map(({ type }) => type)).toEqual(["HealthUnknown"]);
-    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([held]);
+    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([expectedBlocker]);
     expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
 
     await writeStatus(database, { conditions: [{ type: "Ready", status: "True" }] });
@@ -85,7 +85,9 @@ describeReal("health rules of the config", () => {
     ]);
     const after = `Database.${groupOf(database)}/db`;
     function app(version: string): JsonObject {
-      return marked(settings("app", { version }), { annotations: { "lockstep.dev/after": after } });
+      return withMetadata(settings("app", { version }), {
+        annotations: { "lockstep.dev/after": after },
+      });
     }
     await stack.commit(manifestFiles(object({ image: { tag: "1.4.0" } }), app("1.4.0")));
     await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
@@ -94,7 +96,7 @@ describeReal("health rules of the config", () => {
 
     await stack.commit(manifestFiles(object({ image: { tag: "1.5.0" } }), app("1.5.0")));
     await passUntil(stack, "the database is changed", ({ writes }) => writes === 3);
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(blockersOf(stack, idIn(stack.namespace, app("1.5.0")))).toEqual([
       "Database/db VersionBehind wants 1.5.0 has 1.4.0",
     ]);
@@ -118,7 +120,7 @@ async function openDatabase(
   readonly object: (spec: JsonObject) => JsonObject;
 }> {
   const group = `h${randomBytes(4).toString("hex")}.test.lockstep.dev`;
-  const crd = definition(group);
+  const crd = databaseCrd(group);
   await admin().create(crd);
   onTestFinished(async () => {
     await admin().delete({
@@ -145,10 +147,10 @@ async function openDatabase(
   };
 }
 
-function definition(group: string): JsonObject {
-  const open = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
-  const openAPIV3Schema = { type: "object", properties: { spec: open, status: open } };
-  const served = { served: true, storage: true, subresources: { status: {} } };
+function databaseCrd(group: string): JsonObject {
+  const anyObject = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+  const openAPIV3Schema = { type: "object", properties: { spec: anyObject, status: anyObject } };
+  const versionFlags = { served: true, storage: true, subresources: { status: {} } };
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
@@ -157,7 +159,7 @@ function definition(group: string): JsonObject {
       group,
       scope: "Namespaced",
       names: { kind: "Database", plural: "databases" },
-      versions: [{ name: "v1", ...served, schema: { openAPIV3Schema } }],
+      versions: [{ name: "v1", ...versionFlags, schema: { openAPIV3Schema } }],
     },
   };
 }

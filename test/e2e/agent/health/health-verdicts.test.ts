@@ -4,10 +4,10 @@ import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, service } from "../../../support/manifests/kube-manifests.ts";
 import {
-  clusterWide,
-  definition,
-  ONE_OFF,
-  ONE_POD,
+  clusterScopedObject,
+  thingCrd,
+  JOB_POD_SPEC,
+  POD_SPEC,
   openHealthFixture,
 } from "../../../support/rollout/health-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -16,7 +16,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 describeReal("Health of objects with real controllers", () => {
   test("a volume is healthy until it is released, and a claim once it is bound", async () => {
     const fixture = await openHealthFixture();
-    const volume = clusterWide("v1", "PersistentVolume", {
+    const volume = clusterScopedObject("v1", "PersistentVolume", {
       capacity: { storage: "1Gi" },
       accessModes: ["ReadWriteOnce"],
       storageClassName: "by-hand",
@@ -24,37 +24,37 @@ describeReal("Health of objects with real controllers", () => {
     });
     await fixture.create(volume);
     await fixture.untilVerdict(volume, "ok");
-    const claimed = fixture.claim("taken", {
+    const boundClaim = fixture.claim("taken", {
       volumeName: textAt(volume, "metadata", "name") ?? "",
     });
     const unbound = fixture.claim("unbound", { storageClassName: "nobody-provides" });
-    await fixture.create(claimed, unbound);
-    await fixture.untilVerdict(claimed, "ok");
+    await fixture.create(boundClaim, unbound);
+    await fixture.untilVerdict(boundClaim, "ok");
     await fixture.untilVerdict(volume, "ok");
-    expect(await fixture.judge(unbound)).toBe("NotReady: phase Pending, not Bound");
-    await admin().delete(targetOf(claimed));
+    expect(await fixture.verdictOf(unbound)).toBe("NotReady: phase Pending, not Bound");
+    await admin().delete(targetOf(boundClaim));
     await fixture.untilVerdict(volume, "NotReady: phase Released, neither Available nor Bound");
   });
 
   test("an autoscaler is healthy if its workload exists, even at 0 replicas", async () => {
     const fixture = await openHealthFixture();
     const { namespace } = fixture;
-    const [web, none] = [fixture.autoscaler("web"), fixture.autoscaler("none")];
+    const [web, missingTarget] = [fixture.autoscaler("web"), fixture.autoscaler("none")];
     const idle = fixture.autoscaler("idle");
     await fixture.create(
       deployment("web", { metadata: { namespace } }),
       deployment("idle", { metadata: { namespace }, spec: { replicas: 0 } }),
       web,
       idle,
-      none,
+      missingTarget,
     );
-    expect(await fixture.judge(web)).toBe("NotReady: AbleToScale is missing");
+    expect(await fixture.verdictOf(web)).toBe("NotReady: AbleToScale is missing");
     await fixture.untilVerdict(web, "ok");
     // autoscaling/v1 stores the conditions in an annotation.
-    expect(await fixture.judge({ ...web, apiVersion: "autoscaling/v1" })).toBe("ok");
+    expect(await fixture.verdictOf({ ...web, apiVersion: "autoscaling/v1" })).toBe("ok");
     await fixture.untilVerdict(idle, "ok");
     await fixture.untilVerdict(
-      none,
+      missingTarget,
       `NotReady: AbleToScale is False: FailedGetScale: the HPA controller was unable to get the target's current scale: deployments.apps "none" not found`,
     );
   });
@@ -68,12 +68,12 @@ describeReal("Health of objects with real controllers", () => {
     });
     await fixture.create(deployment("web", { metadata: { namespace } }), budget);
     await fixture.untilVerdict(budget, "ok");
-    const allowed = await eventually("one pod is healthy", async () => {
+    const liveBudget = await eventually("one pod is healthy", async () => {
       const live = await admin().get(targetOf(budget));
       return textAt(live, "status", "conditions", 0, "reason") === "InsufficientPods" && live;
     });
-    expect(textAt(allowed, "status", "conditions", 0, "status")).toBe("False");
-    expect(await fixture.judge(budget)).toBe("ok");
+    expect(textAt(liveBudget, "status", "conditions", 0, "status")).toBe("False");
+    expect(await fixture.verdictOf(budget)).toBe("ok");
   });
 
   test("an APIService without its Service is not ready, nor is a webhook without its CA bundle", async () => {
@@ -81,7 +81,7 @@ describeReal("Health of objects with real controllers", () => {
     const { namespace, suffix } = fixture;
     const group = `g${suffix}.test.lockstep.dev`;
     const api: JsonObject = {
-      ...clusterWide("apiregistration.k8s.io/v1", "APIService", {
+      ...clusterScopedObject("apiregistration.k8s.io/v1", "APIService", {
         group,
         version: "v1",
         groupPriorityMinimum: 100,
@@ -97,15 +97,15 @@ describeReal("Health of objects with real controllers", () => {
       api,
       `NotReady: Available is False: ServiceNotFound: service/none in "${namespace}" is not present`,
     );
-    expect(await fixture.judge(webhook)).toBe(
+    expect(await fixture.verdictOf(webhook)).toBe(
       "NotReady: the CA bundle requested by annotation cert-manager.io/inject-ca-from is not injected yet",
     );
     await admin().patch(
       targetOf(webhook),
-      { json: [{ op: "add", path: "/webhooks/0/clientConfig/caBundle", value: fixture.bundle }] },
+      { json: [{ op: "add", path: "/webhooks/0/clientConfig/caBundle", value: fixture.caBundle }] },
       { as: "ca-injector" },
     );
-    expect(await fixture.judge(webhook)).toBe("ok");
+    expect(await fixture.verdictOf(webhook)).toBe("ok");
   });
 
   test("a terminating namespace is not ready, and a CRD with a name conflict has failed", async () => {
@@ -116,7 +116,7 @@ describeReal("Health of objects with real controllers", () => {
       kind: "Namespace",
       metadata: { name: `terminating-${suffix}` },
     };
-    const keeper: JsonObject = {
+    const finalizedConfigMap: JsonObject = {
       apiVersion: "v1",
       kind: "ConfigMap",
       metadata: {
@@ -127,17 +127,17 @@ describeReal("Health of objects with real controllers", () => {
     };
     await fixture.create(namespace);
     await fixture.untilVerdict(namespace, "ok");
-    await admin().create(keeper);
+    await admin().create(finalizedConfigMap);
     await admin().delete(targetOf(namespace));
     await fixture.untilVerdict(namespace, "TargetTerminating: it is being deleted");
     await admin().patch(
-      targetOf(keeper),
+      targetOf(finalizedConfigMap),
       { json: [{ op: "remove", path: "/metadata/finalizers" }] },
       { as: "test" },
     );
 
     const group = `c${suffix}.test.lockstep.dev`;
-    const [first, second] = [definition(group, "things"), definition(group, "others")];
+    const [first, second] = [thingCrd(group, "things"), thingCrd(group, "others")];
     await fixture.create(first);
     await fixture.untilVerdict(first, "ok");
     await fixture.create(second);
@@ -145,29 +145,29 @@ describeReal("Health of objects with real controllers", () => {
       second,
       `failed: NamesAccepted is False: ListKindConflict: "ThingList" is already in use`,
     );
-    expect(await fixture.judge(first)).toBe("ok");
+    expect(await fixture.verdictOf(first)).toBe("ok");
   });
 
   test("a Job is healthy only once it completes, and a CronJob at once", async () => {
     const fixture = await openHealthFixture();
-    const nowhere = { nodeSelector: { nowhere: "yes" } };
+    const unschedulable = { nodeSelector: { nowhere: "yes" } };
     const done = fixture.job("done", {});
     const suspended = fixture.job("suspended", { suspend: true });
-    const late = fixture.job("late", { activeDeadlineSeconds: 1 }, nowhere);
-    const waiting = fixture.job("waiting", {}, nowhere);
+    const timedOut = fixture.job("late", { activeDeadlineSeconds: 1 }, unschedulable);
+    const waiting = fixture.job("waiting", {}, unschedulable);
     const cron = fixture.object("batch/v1", "CronJob", {
       schedule: "0 0 1 1 *",
-      jobTemplate: { spec: { template: { spec: ONE_OFF } } },
+      jobTemplate: { spec: { template: { spec: JOB_POD_SPEC } } },
     });
-    await fixture.create(done, suspended, late, waiting, cron);
+    await fixture.create(done, suspended, timedOut, waiting, cron);
     await fixture.untilVerdict(done, "ok");
     await fixture.untilVerdict(suspended, "NotReady: it is suspended (spec.suspend)");
     await fixture.untilVerdict(
-      late,
+      timedOut,
       "failed: Failed is True: DeadlineExceeded: Job was active longer than specified deadline",
     );
     await fixture.untilVerdict(waiting, "NotReady: it has not completed");
-    expect(await fixture.judge(cron)).toBe("ok");
+    expect(await fixture.verdictOf(cron)).toBe("ok");
   });
 
   test("a load balancer needs an address, an Ingress does not, and a ReplicationController needs its pods", async () => {
@@ -177,20 +177,22 @@ describeReal("Health of objects with real controllers", () => {
     const ingress = fixture.object("networking.k8s.io/v1", "Ingress", {
       defaultBackend: { service: { name: "lb", port: { number: 80 } } },
     });
-    const replicas = fixture.object("v1", "ReplicationController", {
+    const replicationController = fixture.object("v1", "ReplicationController", {
       replicas: 2,
       selector: { app: "rc" },
-      template: { metadata: { labels: { app: "rc" } }, spec: ONE_POD },
+      template: { metadata: { labels: { app: "rc" } }, spec: POD_SPEC },
     });
-    await fixture.create(balancer, ingress, replicas);
-    expect(await fixture.judge(ingress)).toBe("ok");
-    expect(await fixture.judge(balancer)).toBe("NotReady: the load balancer has no address yet");
+    await fixture.create(balancer, ingress, replicationController);
+    expect(await fixture.verdictOf(ingress)).toBe("ok");
+    expect(await fixture.verdictOf(balancer)).toBe(
+      "NotReady: the load balancer has no address yet",
+    );
     await admin().patch(
       targetOf(balancer),
       { merge: { status: { loadBalancer: { ingress: [{ ip: "192.0.2.7" }] } } } },
       { as: "cloud", subresource: "status" },
     );
-    expect(await fixture.judge(balancer)).toBe("ok");
-    await fixture.untilVerdict(replicas, "ok");
+    expect(await fixture.verdictOf(balancer)).toBe("ok");
+    await fixture.untilVerdict(replicationController, "ok");
   });
 });

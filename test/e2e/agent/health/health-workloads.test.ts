@@ -4,7 +4,7 @@ import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   type HealthFixture,
-  ONE_POD,
+  POD_SPEC,
   openHealthFixture,
 } from "../../../support/rollout/health-fixture.ts";
 
@@ -12,81 +12,81 @@ import {
 describeReal("Health of workloads that leave old pods in place", () => {
   test("a StatefulSet with a partition is rolling out until the partition is removed", async () => {
     const fixture = await openHealthFixture();
-    const set = statefulSet(fixture, { replicas: 3 });
-    await fixture.create(set);
-    await fixture.untilVerdict(set, "ok");
-    await patch(set, {
+    const workload = statefulSet(fixture, { replicas: 3 });
+    await fixture.create(workload);
+    await fixture.untilVerdict(workload, "ok");
+    await patch(workload, {
       ...nextTemplate(),
       updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 2 } },
     });
     await fixture.untilVerdict(
-      set,
+      workload,
       "RollingOut: 1 of 3 pods updated, 2 old pods remaining (partition 2)",
     );
-    await patch(set, { updateStrategy: { rollingUpdate: { partition: 0 } } });
-    await fixture.untilVerdict(set, "ok");
-    expect(await fixture.judge(set)).toBe("ok");
+    await patch(workload, { updateStrategy: { rollingUpdate: { partition: 0 } } });
+    await fixture.untilVerdict(workload, "ok");
+    expect(await fixture.verdictOf(workload)).toBe("ok");
   });
 
   test("a StatefulSet with OnDelete is rolling out until its old pods are deleted", async () => {
     const fixture = await openHealthFixture();
-    const set = statefulSet(fixture, { replicas: 2, updateStrategy: { type: "OnDelete" } });
-    await fixture.create(set);
-    await fixture.untilVerdict(set, "ok");
-    await patch(set, nextTemplate());
+    const workload = statefulSet(fixture, { replicas: 2, updateStrategy: { type: "OnDelete" } });
+    await fixture.create(workload);
+    await fixture.untilVerdict(workload, "ok");
+    await patch(workload, nextTemplate());
     await fixture.untilVerdict(
-      set,
+      workload,
       "RollingOut: 0 of 2 pods updated, 2 old pods remaining (update strategy OnDelete)",
     );
     await deletePods(fixture, "x-0");
     await fixture.untilVerdict(
-      set,
+      workload,
       "RollingOut: 1 of 2 pods updated, 1 old pod remaining (update strategy OnDelete)",
     );
     await deletePods(fixture, "x-1");
-    await fixture.untilVerdict(set, "ok");
-    expect(await fixture.judge(set)).toBe("ok");
+    await fixture.untilVerdict(workload, "ok");
+    expect(await fixture.verdictOf(workload)).toBe("ok");
   });
 
   test("a StatefulSet whose start ordinal changes is healthy once it has the new pods", async () => {
     const fixture = await openHealthFixture();
-    const set = statefulSet(fixture, { replicas: 2 });
-    await fixture.create(set);
-    await fixture.untilVerdict(set, "ok");
-    await patch(set, { ordinals: { start: 1 } });
-    await fixture.untilVerdict(set, "ok");
+    const workload = statefulSet(fixture, { replicas: 2 });
+    await fixture.create(workload);
+    await fixture.untilVerdict(workload, "ok");
+    await patch(workload, { ordinals: { start: 1 } });
+    await fixture.untilVerdict(workload, "ok");
     expect(await podNames(fixture)).toEqual(["x-1", "x-2"]);
   });
 
   test("a DaemonSet with OnDelete is rolling out until its old pods are deleted", async () => {
     const fixture = await openHealthFixture();
-    const set = fixture.object("apps/v1", "DaemonSet", {
-      ...selected(ONE_POD),
+    const workload = fixture.object("apps/v1", "DaemonSet", {
+      ...selectorAndTemplate(POD_SPEC),
       updateStrategy: { type: "OnDelete" },
     });
-    await fixture.create(set);
-    await fixture.untilVerdict(set, "ok");
-    await patch(set, nextTemplate());
+    await fixture.create(workload);
+    await fixture.untilVerdict(workload, "ok");
+    await patch(workload, nextTemplate());
     await fixture.untilVerdict(
-      set,
+      workload,
       "RollingOut: 0 of 1 pods updated, 1 old pod remaining (update strategy OnDelete)",
     );
     await deletePods(fixture, ...(await podNames(fixture)));
-    await fixture.untilVerdict(set, "ok");
-    expect(await fixture.judge(set)).toBe("ok");
+    await fixture.untilVerdict(workload, "ok");
+    expect(await fixture.verdictOf(workload)).toBe("ok");
   });
 
   test("a DaemonSet with maxSurge is rolling out while its old pod terminates", async () => {
     const fixture = await openHealthFixture();
-    const set = fixture.object("apps/v1", "DaemonSet", {
-      ...selected(ONE_POD, { "test.lockstep.dev/stops-after": "2s" }),
+    const workload = fixture.object("apps/v1", "DaemonSet", {
+      ...selectorAndTemplate(POD_SPEC, { "test.lockstep.dev/stops-after": "2s" }),
       updateStrategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
     });
-    await fixture.create(set);
-    await fixture.untilVerdict(set, "ok");
-    await patch(set, nextTemplate());
-    await fixture.untilVerdict(set, "RollingOut: 1 of 1 pods updated, 1 old pod remaining");
-    await fixture.untilVerdict(set, "ok");
+    await fixture.create(workload);
+    await fixture.untilVerdict(workload, "ok");
+    await patch(workload, nextTemplate());
+    await fixture.untilVerdict(workload, "RollingOut: 1 of 1 pods updated, 1 old pod remaining");
+    await fixture.untilVerdict(workload, "ok");
     expect(await podNames(fixture)).toHaveLength(1);
   });
 });
@@ -95,12 +95,12 @@ function statefulSet(fixture: HealthFixture, spec: JsonObject): JsonObject {
   return fixture.object("apps/v1", "StatefulSet", {
     serviceName: "x",
     podManagementPolicy: "Parallel",
-    ...selected(ONE_POD),
+    ...selectorAndTemplate(POD_SPEC),
     ...spec,
   });
 }
 
-function selected(spec: JsonObject, annotations: JsonObject = {}): JsonObject {
+function selectorAndTemplate(spec: JsonObject, annotations: JsonObject = {}): JsonObject {
   const labels = { app: "x" };
   return {
     selector: { matchLabels: labels },

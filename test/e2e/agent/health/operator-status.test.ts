@@ -3,12 +3,12 @@ import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { parseState } from "../../../support/rollout/health-states.ts";
 import {
-  after,
+  dependentConfigMap,
   findLive,
-  OPEN,
-  resource,
-  serve,
-  THING,
+  ANY_OBJECT_SCHEMA,
+  customResource,
+  installCrd,
+  THING_KIND,
   writeStatus,
 } from "../../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -17,7 +17,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 /** The healthy state of a Gateway API route, in the format of `CASES`. */
-const ROUTE = `| | parents: [{conditions: [{type: Accepted, status: "True", observedGeneration: 1}, {type: ResolvedRefs, status: "True"}]}]`;
+const HEALTHY_ROUTE = `| | parents: [{conditions: [{type: Accepted, status: "True", observedGeneration: 1}, {type: ResolvedRefs, status: "True"}]}]`;
 
 /**
  * Rows of kind, unhealthy state, text expected in the blocker, and healthy state. A state is
@@ -38,12 +38,17 @@ const CASES = [
     "Programmed is False",
     "| Accepted=True Programmed=True",
   ],
-  ["HTTPRoute.gateway.networking.k8s.io", "waiting | | parents: []", "no status yet", ROUTE],
+  [
+    "HTTPRoute.gateway.networking.k8s.io",
+    "waiting | | parents: []",
+    "no status yet",
+    HEALTHY_ROUTE,
+  ],
   [
     "GRPCRoute.gateway.networking.k8s.io",
     `failed | | parents: [{conditions: [{type: Accepted, status: "False", reason: UnsupportedValue}]}]`,
     "UnsupportedValue",
-    ROUTE,
+    HEALTHY_ROUTE,
   ],
   [
     "Rollout.argoproj.io",
@@ -99,18 +104,18 @@ const CASES = [
     "Conflict",
     "| | phase: Ready",
   ],
-  [THING, "failed | | observedGeneration: 1, state: error", "error", "| | state: ready"],
-  [THING, "failed | | phase: Failed", "Failed", "| | phase: Ready"],
+  [THING_KIND, "failed | | observedGeneration: 1, state: error", "error", "| | state: ready"],
+  [THING_KIND, "failed | | phase: Failed", "Failed", "| | phase: Ready"],
   [
-    THING,
+    THING_KIND,
     "waiting | Ready=True | observedGeneration: 0",
     "observed 0",
     "| | observedGeneration: 1",
   ],
-  [THING, "waiting | | phase: Calm", `ready: 'status.phase == "Calm"'`, "| | phase: Ready"],
-  [THING, "waiting | | phase: Ready, conditions: 3", "unexpected type", "| Ready=True"],
+  [THING_KIND, "waiting | | phase: Calm", `ready: 'status.phase == "Calm"'`, "| | phase: Ready"],
+  [THING_KIND, "waiting | | phase: Ready, conditions: 3", "unexpected type", "| Ready=True"],
   [
-    THING,
+    THING_KIND,
     "waiting | | phase: Ready, conditions: [{type: Degraded, status: true}]",
     "unexpected type",
     "| Ready=True",
@@ -134,19 +139,19 @@ describeReal("the status that operators write", () => {
     const kinds = new Set(
       CASES.map(([kind]) => kind).filter((kind) => !kind.endsWith(".elastic.co")),
     );
-    await Promise.all([...kinds].map(async (kind) => serve(kind, OPEN)));
+    await Promise.all([...kinds].map(async (kind) => installCrd(kind, ANY_OBJECT_SCHEMA)));
     const clock = movableClock();
     const stack = await openTestStack({ clock });
-    const cases = CASES.map(([kind, unhealthy, quote, healthy], index) => {
+    const cases = CASES.map(([kind, unhealthy, blockerText, healthy], index) => {
       const { label, object } = parseState(kind, unhealthy);
-      const target = resource(kind, `case-${index}`, object["spec"] ?? {});
+      const target = customResource(kind, `case-${index}`, object["spec"] ?? {});
       return {
         label,
         unhealthy,
-        quote,
+        quote: blockerText,
         healthy,
         target,
-        dependent: after(`case-${index}`, `${kind}/case-${index}`),
+        dependent: dependentConfigMap(`case-${index}`, `${kind}/case-${index}`),
       };
     });
     await stack.commit(
@@ -161,9 +166,9 @@ describeReal("the status that operators write", () => {
       await stack.pass();
       // A reported failure counts after ten seconds.
       clock.move(2_000);
-      for (const { label, quote, target, dependent } of cases) {
+      for (const { label, quote: blockerText, target, dependent } of cases) {
         expect(blockersOf(stack, idIn(stack.namespace, dependent))).toEqual([
-          expect.stringContaining(quote),
+          expect.stringContaining(blockerText),
         ]);
         expect(stack.object(idIn(stack.namespace, target))?.phase).toBe(
           label === "failed" ? "Stalled" : "ApplyingChanges",
@@ -182,21 +187,26 @@ describeReal("the status that operators write", () => {
   });
 
   test("a declared version is awaited only if the CRD has status.version, but a version range always is", async () => {
-    const [silent, reporting] = [
+    const [unversionedKind, versionedKind] = [
       "Monitor.health.test.lockstep.dev",
       "Reporter.health.test.lockstep.dev",
     ];
-    const conditions = { type: "array", items: OPEN };
-    await serve(silent, { type: "object", properties: { conditions } });
-    await serve(reporting, {
+    const conditions = { type: "array", items: ANY_OBJECT_SCHEMA };
+    await installCrd(unversionedKind, { type: "object", properties: { conditions } });
+    await installCrd(versionedKind, {
       type: "object",
       properties: { conditions, version: { type: "string" } },
     });
     const stack = await openTestStack();
-    const targets = [silent, reporting].map((kind) => resource(kind, "main", { version: "3.1.0" }));
-    const free = after("free", `${silent}/main`);
-    const held = [after("range", `${silent}/main@>=3.0.0`), after("awaiting", `${reporting}/main`)];
-    await stack.commit(manifestFiles(...targets, free, ...held));
+    const targets = [unversionedKind, versionedKind].map((kind) =>
+      customResource(kind, "main", { version: "3.1.0" }),
+    );
+    const ungatedDependent = dependentConfigMap("free", `${unversionedKind}/main`);
+    const heldDependents = [
+      dependentConfigMap("range", `${unversionedKind}/main@>=3.0.0`),
+      dependentConfigMap("awaiting", `${versionedKind}/main`),
+    ];
+    await stack.commit(manifestFiles(...targets, ungatedDependent, ...heldDependents));
     await passUntil(stack, "the targets exist", ({ writes }) => writes >= 2);
     await Promise.all(
       targets.map(async (target) => writeStatus(stack, target, "| Available=True")),
@@ -206,7 +216,7 @@ describeReal("the status that operators write", () => {
       "only the version gates hold",
       ({ writes }) =>
         writes === 3 &&
-        held.every((each) =>
+        heldDependents.every((each) =>
           blockersOf(stack, idIn(stack.namespace, each)).join().includes("VersionUnknown"),
         ),
     );
@@ -214,15 +224,17 @@ describeReal("the status that operators write", () => {
       "Ready",
       "ApplyingChanges",
     ]);
-    expect(await findLive(stack, [free, ...held])).toMatchObject([{ metadata: { name: "free" } }]);
+    expect(await findLive(stack, [ungatedDependent, ...heldDependents])).toMatchObject([
+      { metadata: { name: "free" } },
+    ]);
   });
 
   test("a ServiceMonitor without a status becomes ready", async () => {
     const monitor = "ServiceMonitor.monitoring.coreos.com";
-    await serve(monitor, OPEN);
+    await installCrd(monitor, ANY_OBJECT_SCHEMA);
     const stack = await openTestStack();
-    const dependent = after("monitored", `${monitor}/web`);
-    await stack.commit(manifestFiles(resource(monitor, "web", {}), dependent));
+    const dependent = dependentConfigMap("monitored", `${monitor}/web`);
+    await stack.commit(manifestFiles(customResource(monitor, "web", {}), dependent));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
     expect(await findLive(stack, [dependent])).toHaveLength(1);
   });
@@ -231,7 +243,7 @@ describeReal("the status that operators write", () => {
     const stack = await openTestStack();
     // The API server serves the group of a CRD itself, so this APIService calls no other server.
     const group = "local.health.test.lockstep.dev";
-    await serve(`Thing.${group}`, OPEN);
+    await installCrd(`Thing.${group}`, ANY_OBJECT_SCHEMA);
     const name = `v1alpha1.${group}`;
     const spec = { group, version: "v1alpha1", groupPriorityMinimum: 1000, versionPriority: 100 };
     const api = {
@@ -240,7 +252,7 @@ describeReal("the status that operators write", () => {
       metadata: { name },
       spec,
     };
-    const dependent = after("client", `APIService.apiregistration.k8s.io/${name}`);
+    const dependent = dependentConfigMap("client", `APIService.apiregistration.k8s.io/${name}`);
     await stack.commit(manifestFiles(api, dependent));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
     expect(await findLive(stack, [dependent])).toHaveLength(1);

@@ -8,19 +8,24 @@ import {
 import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
-import { admin, describeReal, takeUser } from "../../../support/cluster/real-cluster.ts";
+import { admin, describeReal, reserveUser } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
-import { OPEN, operate, resource, serve } from "../../../support/rollout/operator-kinds.ts";
+import {
+  ANY_OBJECT_SCHEMA,
+  applyOwnedWorkload,
+  customResource,
+  installCrd,
+} from "../../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { realClock } from "../../../support/time/real-clock.ts";
 
@@ -42,21 +47,27 @@ function stoppedClock(): ClockPort & { advance(durationMs: number): void } {
   };
 }
 
-function follower(target: string, step: string): JsonObject {
-  return marked(settings("follower", { step }), { annotations: { "lockstep.dev/after": target } });
+function dependent(target: string, step: string): JsonObject {
+  return withMetadata(settings("follower", { step }), {
+    annotations: { "lockstep.dev/after": target },
+  });
 }
 
-async function live(stack: TestStack, object: JsonObject): Promise<JsonObject> {
+async function getLive(stack: TestStack, object: JsonObject): Promise<JsonObject> {
   return admin().get(targetIn(stack.namespace, object));
 }
 
-async function stepOfFollower(stack: TestStack): Promise<string | undefined> {
-  return textAt(await live(stack, settings("follower", {})), "data", "step");
+async function dependentStep(stack: TestStack): Promise<string | undefined> {
+  return textAt(await getLive(stack, settings("follower", {})), "data", "step");
 }
 
 /** Writes a status as the operator. `observedGeneration` defaults to the current generation. */
-async function report(stack: TestStack, object: JsonObject, status: JsonObject): Promise<void> {
-  const observedGeneration = numberAt(await live(stack, object), "metadata", "generation") ?? 0;
+async function writeOperatorStatus(
+  stack: TestStack,
+  object: JsonObject,
+  status: JsonObject,
+): Promise<void> {
+  const observedGeneration = numberAt(await getLive(stack, object), "metadata", "generation") ?? 0;
   await admin().patch(
     targetIn(stack.namespace, object),
     { merge: { status: { observedGeneration, ...status } } },
@@ -64,7 +75,11 @@ async function report(stack: TestStack, object: JsonObject, status: JsonObject):
   );
 }
 
-async function warn(owner: JsonObject, reason: string, message: string): Promise<void> {
+async function createWarningEvent(
+  owner: JsonObject,
+  reason: string,
+  message: string,
+): Promise<void> {
   const { kind, namespace, name } = idOf(owner);
   await admin().create({
     apiVersion: "v1",
@@ -78,7 +93,11 @@ async function warn(owner: JsonObject, reason: string, message: string): Promise
 }
 
 /** Runs passes until the object's status, as JSON, matches. */
-async function until(stack: TestStack, object: JsonObject, text: RegExp): Promise<ObjectStatus> {
+async function untilStatusMatches(
+  stack: TestStack,
+  object: JsonObject,
+  text: RegExp,
+): Promise<ObjectStatus> {
   const id = idIn(stack.namespace, object);
   return eventually(`${id} matches ${text.source}`, async () => {
     await stack.pass();
@@ -106,7 +125,7 @@ async function untilStalled(
 
 async function commitAndApply(stack: TestStack, objects: readonly JsonObject[]): Promise<void> {
   const revision = await stack.commit(manifestFiles(...objects));
-  await until(stack, objects[0] ?? {}, new RegExp(`"appliedRevision":"${revision}"`));
+  await untilStatusMatches(stack, objects[0] ?? {}, new RegExp(`"appliedRevision":"${revision}"`));
 }
 
 function kibana(config: string, image = ""): JsonObject {
@@ -119,12 +138,12 @@ function kibana(config: string, image = ""): JsonObject {
   };
 }
 
-function kibanaPods(config: string, image: string): JsonObject {
+function kibanaDeployment(config: string, image: string): JsonObject {
   const volumes = [{ name: "extra", configMap: { name: config } }];
   return deployment("solo-kb", { pod: { volumes, containers: [{ name: "kibana", image }] } });
 }
 
-function source(version: string): JsonObject {
+function templateDeployment(version: string): JsonObject {
   const containers = [{ name: "api", image: `api:${version}` }];
   return deployment("api", { spec: { replicas: 0 }, pod: { containers } });
 }
@@ -134,164 +153,203 @@ describeReal("a custom resource that runs pods", () => {
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });
     const [before, after] = [kibana("extra-1"), kibana("extra-2")];
-    const [old, target] = [settings("extra-1", { a: "b" }), `${KIBANA}/solo`];
-    await commitAndApply(stack, [before, old, follower(target, "one")]);
-    await operate(await live(stack, before), kibanaPods("extra-1", "kibana:9.4.0"));
+    const [oldConfigMap, target] = [settings("extra-1", { a: "b" }), `${KIBANA}/solo`];
+    await commitAndApply(stack, [before, oldConfigMap, dependent(target, "one")]);
+    await applyOwnedWorkload(
+      await getLive(stack, before),
+      kibanaDeployment("extra-1", "kibana:9.4.0"),
+    );
     await rollOut(targetIn(stack.namespace, before));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
 
-    const files = manifestFiles(after, settings("extra-2", { a: "b" }), follower(target, "two"));
+    const files = manifestFiles(after, settings("extra-2", { a: "b" }), dependent(target, "two"));
     const revision = await stack.commit({ ...files, "configmap-extra-1.yaml": null });
-    await until(stack, after, new RegExp(revision));
+    await untilStatusMatches(stack, after, new RegExp(revision));
     await rollOut(targetIn(stack.namespace, after));
-    await until(stack, after, /its operator has not updated its workloads yet/);
-    expect(await stepOfFollower(stack)).toBe("one");
+    await untilStatusMatches(stack, after, /its operator has not updated its workloads yet/);
+    expect(await dependentStep(stack)).toBe("one");
 
-    const owner = await live(stack, after);
-    await warn(owner, "Unhealthy", "cannot reach https://elastic:hunter2hunter2@es\nagain");
-    await operate(owner, kibanaPods("extra-2", "kibana:crash-9.4.0"));
-    await until(stack, after, /CrashLoopBackOff/);
+    const owner = await getLive(stack, after);
+    await createWarningEvent(
+      owner,
+      "Unhealthy",
+      "cannot reach https://elastic:hunter2hunter2@es\nagain",
+    );
+    await applyOwnedWorkload(owner, kibanaDeployment("extra-2", "kibana:crash-9.4.0"));
+    await untilStatusMatches(stack, after, /CrashLoopBackOff/);
     const { cause } = await untilStalled(stack, after, clock);
     expect(cause).toMatchObject({ reason: "CrashLoopBackOff" });
     expect(cause?.pod).toMatch(/^solo-kb-/);
     expect(cause?.message).toContain("Unhealthy: cannot reach https://(credentials)@es\\nagain");
     expect((await stack.pass()).inSync).toBe(false);
-    expect(await stepOfFollower(stack)).toBe("one");
-    expect(await admin().find(targetIn(stack.namespace, old))).toBeDefined();
+    expect(await dependentStep(stack)).toBe("one");
+    expect(await admin().find(targetIn(stack.namespace, oldConfigMap))).toBeDefined();
 
     // Old pods that still crash after the fix is applied must not stall the fix.
     const fixed = kibana("extra-2", "kibana:9.4.0");
     await commitAndApply(stack, [fixed]);
     await rollOut(targetIn(stack.namespace, fixed));
-    await until(stack, fixed, /"ApplyingChanges".*its operator has not updated its workloads yet/);
-    await operate(owner, kibanaPods("extra-2", "kibana:9.4.0"));
+    await untilStatusMatches(
+      stack,
+      fixed,
+      /"ApplyingChanges".*its operator has not updated its workloads yet/,
+    );
+    await applyOwnedWorkload(owner, kibanaDeployment("extra-2", "kibana:9.4.0"));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
-    expect(await stepOfFollower(stack)).toBe("two");
+    expect(await dependentStep(stack)).toBe("two");
   });
 
   test("an APIcast waits during a transient error and for a pending pod, and stalls on a lasting error", async () => {
-    await serve(APICAST, OPEN);
+    await installCrd(APICAST, ANY_OBJECT_SCHEMA);
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });
-    const gate = resource(APICAST, "gate", { replicas: 1 });
+    const gateway = customResource(APICAST, "gate", { replicas: 1 });
     const error = {
       conditions: [{ type: "Ready", status: "False", reason: "ReconcilliationError" }],
     };
-    await commitAndApply(stack, [gate, follower(`${APICAST}/gate`, "one")]);
-    await report(stack, gate, error);
-    expect((await until(stack, gate, /ReconcilliationError/)).phase).toBe("ApplyingChanges");
+    await commitAndApply(stack, [gateway, dependent(`${APICAST}/gate`, "one")]);
+    await writeOperatorStatus(stack, gateway, error);
+    expect((await untilStatusMatches(stack, gateway, /ReconcilliationError/)).phase).toBe(
+      "ApplyingChanges",
+    );
     expect(blockersOf(stack, `ConfigMap/${stack.namespace}/follower`)).toEqual([
       expect.stringContaining("APIcast/gate NotReady"),
     ]);
 
     const resources = { requests: { cpu: "5000" } };
     const containers = [{ name: "apicast", image: "apicast:3.15.0", resources }];
-    await operate(await live(stack, gate), deployment("apicast-gate", { pod: { containers } }));
-    await report(stack, gate, READY);
-    const pending = await until(stack, gate, /"Deployment [^"]*pod apicast-gate-\S+ Unschedulable/);
+    await applyOwnedWorkload(
+      await getLive(stack, gateway),
+      deployment("apicast-gate", { pod: { containers } }),
+    );
+    await writeOperatorStatus(stack, gateway, READY);
+    const pending = await untilStatusMatches(
+      stack,
+      gateway,
+      /"Deployment [^"]*pod apicast-gate-\S+ Unschedulable/,
+    );
     expect(pending.phase).toBe("ApplyingChanges");
-    expect(await admin().find(targetIn(stack.namespace, follower("", "")))).toBeUndefined();
+    expect(await admin().find(targetIn(stack.namespace, dependent("", "")))).toBeUndefined();
 
-    await report(stack, gate, error);
-    await until(stack, gate, /ReconcilliationError/);
+    await writeOperatorStatus(stack, gateway, error);
+    await untilStatusMatches(stack, gateway, /ReconcilliationError/);
     clock.advance(10_000);
-    const { cause } = await until(stack, gate, /"phase":"Stalled"/);
+    const { cause } = await untilStatusMatches(stack, gateway, /"phase":"Stalled"/);
     expect(cause?.message).toContain("ReconcilliationError");
   });
 
   test("is assessed through the custom resources that it owns, without a catalogue entry", async () => {
     const [app, part] = ["App.chain.test.lockstep.dev", "Part.chain.test.lockstep.dev"];
-    await Promise.all([serve(app, OPEN), serve(part, OPEN)]);
+    await Promise.all([installCrd(app, ANY_OBJECT_SCHEMA), installCrd(part, ANY_OBJECT_SCHEMA)]);
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });
-    const [top, link] = [resource(app, "shop", {}), resource(part, "shop-web", {})];
-    await commitAndApply(stack, [top, follower(`${app}/shop`, "one")]);
-    await operate(await live(stack, top), link);
+    const [parent, child] = [customResource(app, "shop", {}), customResource(part, "shop-web", {})];
+    await commitAndApply(stack, [parent, dependent(`${app}/shop`, "one")]);
+    await applyOwnedWorkload(await getLive(stack, parent), child);
     const broken = { containers: [{ name: "web", image: "web:broken-1" }] };
-    await operate(await live(stack, link), deployment("web", { pod: broken }));
-    await report(stack, top, READY);
-    await until(stack, top, /ImagePullBackOff/);
-    const { cause } = await untilStalled(stack, top, clock);
+    await applyOwnedWorkload(await getLive(stack, child), deployment("web", { pod: broken }));
+    await writeOperatorStatus(stack, parent, READY);
+    await untilStatusMatches(stack, parent, /ImagePullBackOff/);
+    const { cause } = await untilStalled(stack, parent, clock);
     expect(cause?.pod).toMatch(/^web-/);
-    expect(await admin().find(targetIn(stack.namespace, follower("", "")))).toBeUndefined();
+    expect(await admin().find(targetIn(stack.namespace, dependent("", "")))).toBeUndefined();
 
-    await operate(await live(stack, link), deployment("web"));
+    await applyOwnedWorkload(await getLive(stack, child), deployment("web"));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
   });
 
   test("is assessed by its status alone if its health rule ignores workloads", async () => {
     const kind = "Lab.chain.test.lockstep.dev";
-    await serve(kind, OPEN);
+    await installCrd(kind, ANY_OBJECT_SCHEMA);
     const stack = await openTestStack({
       config: [`health: [{ kind: ${kind}, workloads: ignored }]`],
     });
-    const lab = resource(kind, "lab", {});
-    await commitAndApply(stack, [lab, follower(`${kind}/lab`, "one")]);
+    const lab = customResource(kind, "lab", {});
+    await commitAndApply(stack, [lab, dependent(`${kind}/lab`, "one")]);
     const broken = { containers: [{ name: "web", image: "web:broken-1" }] };
-    await operate(await live(stack, lab), deployment("web", { pod: broken }));
-    await report(stack, lab, READY);
+    await applyOwnedWorkload(await getLive(stack, lab), deployment("web", { pod: broken }));
+    await writeOperatorStatus(stack, lab, READY);
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
-    expect(await stepOfFollower(stack)).toBe("one");
+    expect(await dependentStep(stack)).toBe("one");
   });
 
   test("a change to the Deployment in a Rollout's workloadRef holds the Rollout's dependents", async () => {
-    await serve(ROLLOUT, OPEN);
+    await installCrd(ROLLOUT, ANY_OBJECT_SCHEMA);
     const stack = await openTestStack();
     const workloadRef = { apiVersion: "apps/v1", kind: "Deployment", name: "api" };
-    const rollout = resource(ROLLOUT, "api", { replicas: 1, workloadRef });
-    async function run(hash: string, version: string, annotations: JsonObject = {}): Promise<void> {
+    const rollout = customResource(ROLLOUT, "api", { replicas: 1, workloadRef });
+    async function applyReplicaSet(
+      hash: string,
+      version: string,
+      annotations: JsonObject = {},
+    ): Promise<void> {
       const labels = { app: "api", "rollouts-pod-template-hash": hash };
-      const spec = objectAt(source(version), "spec", "template", "spec") ?? {};
-      await operate(await live(stack, rollout), {
+      const spec = objectAt(templateDeployment(version), "spec", "template", "spec") ?? {};
+      await applyOwnedWorkload(await getLive(stack, rollout), {
         apiVersion: "apps/v1",
         kind: "ReplicaSet",
         metadata: { name: `api-${hash}`, labels, annotations },
         spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
       });
     }
-    async function observe(status: JsonObject): Promise<void> {
-      const generation = numberAt(await live(stack, source("")), "metadata", "generation");
-      await report(stack, rollout, { workloadObservedGeneration: `${generation}`, ...status });
+    async function writeRolloutStatus(status: JsonObject): Promise<void> {
+      const generation = numberAt(
+        await getLive(stack, templateDeployment("")),
+        "metadata",
+        "generation",
+      );
+      await writeOperatorStatus(stack, rollout, {
+        workloadObservedGeneration: `${generation}`,
+        ...status,
+      });
     }
-    await commitAndApply(stack, [rollout, source("2.0.0"), follower(`${ROLLOUT}/api`, "one")]);
-    await until(stack, source(""), /"phase":"Ready"/);
-    await run("a", "2.0.0");
-    await observe({ phase: "Healthy" });
+    await commitAndApply(stack, [
+      rollout,
+      templateDeployment("2.0.0"),
+      dependent(`${ROLLOUT}/api`, "one"),
+    ]);
+    await untilStatusMatches(stack, templateDeployment(""), /"phase":"Ready"/);
+    await applyReplicaSet("a", "2.0.0");
+    await writeRolloutStatus({ phase: "Healthy" });
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
 
-    await commitAndApply(stack, [source("2.1.0"), follower(`${ROLLOUT}/api`, "two")]);
-    await until(stack, source(""), /"phase":"Ready"/);
-    await passes(stack, 2);
-    expect(await stepOfFollower(stack)).toBe("one");
+    await commitAndApply(stack, [templateDeployment("2.1.0"), dependent(`${ROLLOUT}/api`, "two")]);
+    await untilStatusMatches(stack, templateDeployment(""), /"phase":"Ready"/);
+    await runPasses(stack, 2);
+    expect(await dependentStep(stack)).toBe("one");
 
-    await run("b", "2.1.0");
-    await observe({ phase: "Paused", message: "CanaryPauseStep" });
-    await until(stack, rollout, /CanaryPauseStep; it waits for promotion/);
-    expect(await stepOfFollower(stack)).toBe("one");
+    await applyReplicaSet("b", "2.1.0");
+    await writeRolloutStatus({ phase: "Paused", message: "CanaryPauseStep" });
+    await untilStatusMatches(stack, rollout, /CanaryPauseStep; it waits for promotion/);
+    expect(await dependentStep(stack)).toBe("one");
 
-    await run("a", "2.0.0", { "scale-down-deadline": "2100-01-01T00:00:00Z" });
-    await observe({ phase: "Healthy", message: null });
+    await applyReplicaSet("a", "2.0.0", { "scale-down-deadline": "2100-01-01T00:00:00Z" });
+    await writeRolloutStatus({ phase: "Healthy", message: null });
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
-    expect(await stepOfFollower(stack)).toBe("two");
+    expect(await dependentStep(stack)).toBe("two");
   });
 
   test("stalls with the operator's reason: an Event, a failure at an old generation, or no status", async () => {
-    await serve(RABBITMQ, OPEN);
+    await installCrd(RABBITMQ, ANY_OBJECT_SCHEMA);
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });
-    const [invalid = {}, silent = {}] = ["invalid", "silent"].map((name) => ({
+    const [invalid = {}, withoutStatus = {}] = ["invalid", "silent"].map((name) => ({
       apiVersion: "elasticsearch.k8s.elastic.co/v1",
       kind: "Elasticsearch",
       metadata: { name },
       spec: { version: "9.4.0" },
     }));
-    await commitAndApply(stack, [resource(RABBITMQ, "bus", { replicas: 3 }), invalid, silent]);
-    const bus = resource(RABBITMQ, "bus", { replicas: 3, persistence: { storage: "1Gi" } });
+    await commitAndApply(stack, [
+      customResource(RABBITMQ, "bus", { replicas: 3 }),
+      invalid,
+      withoutStatus,
+    ]);
+    const bus = customResource(RABBITMQ, "bus", { replicas: 3, persistence: { storage: "1Gi" } });
     await commitAndApply(stack, [bus]);
-    await warn(await live(stack, invalid), "Validation", "it needs a master node");
-    await report(stack, invalid, { phase: "Invalid" });
+    await createWarningEvent(await getLive(stack, invalid), "Validation", "it needs a master node");
+    await writeOperatorStatus(stack, invalid, { phase: "Invalid" });
     const failure = { reason: "FailedReconcilePVC", message: "volumes cannot shrink" };
-    await report(stack, bus, {
+    await writeOperatorStatus(stack, bus, {
       observedGeneration: 1,
       conditions: [
         { type: "AllReplicasReady", status: "True" },
@@ -299,21 +357,25 @@ describeReal("a custom resource that runs pods", () => {
         { type: "ReconcileSuccess", status: "False", ...failure },
       ],
     });
-    await until(stack, invalid, /phase Invalid/);
-    await until(stack, bus, /volumes cannot shrink/);
+    await untilStatusMatches(stack, invalid, /phase Invalid/);
+    await untilStatusMatches(stack, bus, /volumes cannot shrink/);
 
     clock.advance(61_000);
-    await until(stack, invalid, /"Stalled".*Validation: it needs a master node/);
-    await until(stack, bus, /"Stalled".*volumes cannot shrink/);
-    expect(stack.object(idIn(stack.namespace, silent))?.phase).toBe("ApplyingChanges");
+    await untilStatusMatches(stack, invalid, /"Stalled".*Validation: it needs a master node/);
+    await untilStatusMatches(stack, bus, /"Stalled".*volumes cannot shrink/);
+    expect(stack.object(idIn(stack.namespace, withoutStatus))?.phase).toBe("ApplyingChanges");
     clock.advance(3_600_000);
-    await until(stack, silent, /"Stalled".*no controller has written its status/);
+    await untilStatusMatches(
+      stack,
+      withoutStatus,
+      /"Stalled".*no controller has written its status/,
+    );
   });
 
   test("without permission to list workloads, the stack syncs and warns about the kinds that it cannot list", async () => {
     const kind = "Silo.chain.test.lockstep.dev";
-    await serve(kind, OPEN);
-    const user = await takeUser({ isAdmin: false });
+    await installCrd(kind, ANY_OBJECT_SCHEMA);
+    const user = await reserveUser({ isAdmin: false });
     const apiGroup = "rbac.authorization.k8s.io";
     const role = { apiVersion: `${apiGroup}/v1`, metadata: { name: `no-pods-${user.name}` } };
     const resources = ["configmaps", "namespaces", "leases", "silos", "customresourcedefinitions"];
@@ -326,9 +388,9 @@ describeReal("a custom resource that runs pods", () => {
       subjects: [{ apiGroup, kind: "User", name: user.name }],
     });
     const stack = await openTestStack({ user });
-    const silo = resource(kind, "grain", {});
-    await commitAndApply(stack, [silo, follower(`${kind}/grain`, "one")]);
-    await report(stack, silo, READY);
+    const silo = customResource(kind, "grain", {});
+    await commitAndApply(stack, [silo, dependent(`${kind}/grain`, "one")]);
+    await writeOperatorStatus(stack, silo, READY);
     const { lints, refusals } = await passUntil(stack, "in sync", ({ inSync }) => inSync);
     expect(refusals).toEqual([]);
     expect(lints.map(({ what }) => what)).toContainEqual(

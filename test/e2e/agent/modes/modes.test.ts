@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -21,7 +21,7 @@ const SKY = settings("sky", { colour: "blue" });
 const SEA = settings("sea", { colour: "green" });
 
 function withMode(object: JsonObject, mode: string): JsonObject {
-  return marked(object, { annotations: { "lockstep.dev/mode": mode } });
+  return withMetadata(object, { annotations: { "lockstep.dev/mode": mode } });
 }
 
 async function colourOf(stack: TestStack, object: JsonObject): Promise<string | undefined> {
@@ -64,9 +64,9 @@ describeReal("Modes", () => {
     await observer.pass();
     await edit(observer, SKY, "s/blue/red/");
     const status = await observer.sync();
-    await passes(observer, 3);
+    await runPasses(observer, 3);
 
-    expect((await writesSince(observer, mark)).map(briefEntry)).toEqual([]);
+    expect((await writesSince(observer, mark)).map(summarizeEntry)).toEqual([]);
     expect(status.inSync).toBe(false);
     expect(driftOf(observer, SKY)).toEqual([
       "changed /data/colour by kubectl-edit: observed (observe)",
@@ -79,7 +79,7 @@ describeReal("Modes", () => {
     expect(plan.orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
       "keep: mode observe disables pruning",
     ]);
-    expect((await writesSince(observer, mark)).map(briefEntry)).toEqual([]);
+    expect((await writesSince(observer, mark)).map(summarizeEntry)).toEqual([]);
 
     // Switching to enforce handles the earlier differences.
     const enforcer = await openTestStack({ like: stack });
@@ -93,11 +93,11 @@ describeReal("Modes", () => {
     await stack.commit(manifestFiles(SKY));
     await stack.sync();
     const agent = await startAgent(stack, { lines: ["mode: observe"] });
-    await eventually("the first pass has finished", () => agent.said().includes("in sync"));
+    await eventually("the first pass has finished", () => agent.output().includes("in sync"));
     const mark = await auditMark();
     await edit(stack, SKY, "s/blue/red/");
-    await eventually("it has seen the edit", () => agent.said().includes("left unchanged"));
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
+    await eventually("it has seen the edit", () => agent.output().includes("left unchanged"));
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
     await agent.configure(["modes: [{ kind: ConfigMap, mode: enforce }]", "mode: observe"]);
     await eventually("the edit is reverted", async () => (await colourOf(stack, SKY)) === "blue");
   });
@@ -108,11 +108,11 @@ describeReal("Modes", () => {
     expect((await stack.sync()).inSync).toBe(true);
     const mark = await auditMark();
     await edit(stack, SKY, "s/blue/red/");
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     await stack.commit(manifestFiles(withMode(settings("sky", { colour: "grey" }), "create-only")));
     const restarted = await openTestStack({ like: stack });
     const status = await restarted.sync();
-    await passes(restarted, 3);
+    await runPasses(restarted, 3);
     expect([status.inSync, await colourOf(stack, SKY)]).toEqual([true, "red"]);
     expect(driftOf(restarted, SKY)).toEqual([
       "changed /data/colour by kubectl-edit: observed (create-only)",
@@ -128,7 +128,7 @@ describeReal("Modes", () => {
     // This also holds for an agent that never saw the object in Git.
     const later = await openTestStack({ like: stack });
     expect((await later.sync()).orphans).toMatchObject([{ id, action: "keep" }]);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
 
     await admin().delete(targetIn(stack.namespace, SKY));
     await later.commit(manifestFiles(withMode(SKY, "create-only")));

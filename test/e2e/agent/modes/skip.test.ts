@@ -3,27 +3,27 @@ import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { labelOf } from "../../../../src/core/model/object/live-object.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { annotate, label } from "../../../support/kubectl/metadata-commands.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   colourOf,
-  GREY,
+  GREY_SKY,
   inSeconds,
-  notesOf,
-  openSky,
-  SKIP,
+  conditionMessages,
+  openSkyStack,
+  SKIP_LABEL,
   SKY,
-  skipAndPaint,
-  skyIn,
+  skipAndEditColour,
+  skyTarget,
   skyStatus,
-  UNTIL,
+  SKIP_UNTIL_ANNOTATION,
 } from "../../../support/plan/skip-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -31,55 +31,57 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 
 describeReal("Skip", () => {
   test("a skipped object is never written, and is reported with its drift and the manager that set the skip", async () => {
-    const stack = await openSky();
+    const stack = await openSkyStack();
     await stack.pass();
-    await skipAndPaint(stack);
+    await skipAndEditColour(stack);
     const mark = await auditMark();
-    await passes(stack, 3);
-    await stack.commit(manifestFiles(GREY));
+    await runPasses(stack, 3);
+    await stack.commit(manifestFiles(GREY_SKY));
     const status = await stack.sync();
     const restarted = await openTestStack({ like: stack });
-    await passes(restarted, 3);
+    await runPasses(restarted, 3);
     await readReportBranch(restarted);
 
     // Later passes send no requests for it.
-    const quiet = await auditMark();
-    await passes(restarted, 5);
-    const asked = await auditSince(quiet, { user: restarted.user.name });
-    expect(asked.filter(({ verb }) => verb !== "watch").map(briefEntry)).toEqual([]);
+    const quietMark = await auditMark();
+    await runPasses(restarted, 5);
+    const requests = await auditSince(quietMark, { user: restarted.user.name });
+    expect(requests.filter(({ verb }) => verb !== "watch").map(summarizeEntry)).toEqual([]);
 
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([]);
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
     expect([status.inSync, await colourOf(stack)]).toEqual([true, "red"]);
     expect(skyStatus(stack)).toMatchObject({
       phase: "Skipped",
       action: "skip",
-      skip: { label: SKIP, by: "kubectl-label", until: "" },
+      skip: { label: SKIP_LABEL, by: "kubectl-label", until: "" },
     });
-    expect(notesOf(stack, "Skipped")).toEqual([
-      `no changes are applied (label ${SKIP}, set by kubectl-label)`,
+    expect(conditionMessages(stack, "Skipped")).toEqual([
+      `no changes are applied (label ${SKIP_LABEL}, set by kubectl-label)`,
     ]);
-    expect(notesOf(stack, "Drifted")).toContain("it differs from Git; it is skipped");
+    expect(conditionMessages(stack, "Drifted")).toContain("it differs from Git; it is skipped");
     // The skip label and annotation are not drift.
     expect(status.drift.map(({ path, action }) => `${path} ${action}`)).toEqual([
       "/data/colour skipped",
     ]);
     expect(renderStatus({ stacks: [status] }, { nowMs: Date.now(), palette: PLAIN })).toContain(
-      `no changes are applied (label ${SKIP}, set by kubectl-label)`,
+      `no changes are applied (label ${SKIP_LABEL}, set by kubectl-label)`,
     );
   });
 
   test("the report and an Event show which manager set the skip and when it expires", async () => {
-    const stack = await openSky();
+    const stack = await openSkyStack();
     await stack.pass();
     const until = inSeconds(3600);
-    await annotate(skyIn(stack), `${UNTIL}=${until}`);
-    await skipAndPaint(stack);
+    await annotate(skyTarget(stack), `${SKIP_UNTIL_ANNOTATION}=${until}`);
+    await skipAndEditColour(stack);
     await stack.pass();
     const { report, markdown } = await readReportBranch(stack);
     const id = idIn(stack.namespace, SKY);
-    expect(report["skipped"]).toMatchObject([{ id, label: SKIP, by: "kubectl-label", until }]);
+    expect(report["skipped"]).toMatchObject([
+      { id, label: SKIP_LABEL, by: "kubectl-label", until },
+    ]);
     expect(listAt(report, "entries")).toMatchObject([{ id, action: "skipped", state: "open" }]);
-    expect(markdown).toContain(`| \`${id}\` | \`${SKIP}\` | \`kubectl-label\` |`);
+    expect(markdown).toContain(`| \`${id}\` | \`${SKIP_LABEL}\` | \`kubectl-label\` |`);
     const events = await eventually("an Event", async () => {
       const all = await admin().list({
         apiVersion: "v1",
@@ -89,17 +91,17 @@ describeReal("Skip", () => {
       return all.find((each: JsonObject) => textAt(each, "reason") === "Skipped");
     });
     expect(textAt(events, "message")).toBe(
-      `no changes are applied until ${until} (label ${SKIP}, set by kubectl-label)`,
+      `no changes are applied until ${until} (label ${SKIP_LABEL}, set by kubectl-label)`,
     );
   });
 
   test("removing the label resumes enforcement through the watch alone", async () => {
-    const stack = await openSky({ config: ['schedule: "0 0 1 1 *"'] });
+    const stack = await openSkyStack({ config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
-    await skipAndPaint(stack);
+    await skipAndEditColour(stack);
     await stack.until("it is skipped", () => skyStatus(stack)?.phase === "Skipped");
-    await label(skyIn(stack), `${SKIP}-`);
+    await label(skyTarget(stack), `${SKIP_LABEL}-`);
     const colour = await eventually(
       "it is reverted",
       async () => (await colourOf(stack)) === "blue" && "blue",
@@ -109,43 +111,48 @@ describeReal("Skip", () => {
 
   test("a timer ends the skip at skip-until, and the label stays", async () => {
     const clock = movableClock();
-    const stack = await openSky({ clock, config: ['schedule: "0 0 1 1 *"'] });
+    const stack = await openSkyStack({ clock, config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
     const until = inSeconds(600);
-    await annotate(skyIn(stack), `${UNTIL}=${until}`);
-    await skipAndPaint(stack);
+    await annotate(skyTarget(stack), `${SKIP_UNTIL_ANNOTATION}=${until}`);
+    await skipAndEditColour(stack);
     await stack.until("it is skipped", () => skyStatus(stack)?.phase === "Skipped");
     expect(await colourOf(stack)).toBe("red");
     await resumeShortlyBefore(stack, clock, until);
     await eventually("it is reverted", async () => (await colourOf(stack)) === "blue");
     expect(clock.now()).toBeGreaterThanOrEqual(Date.parse(until));
-    const live = await admin().get(skyIn(stack));
-    expect(labelOf(live, SKIP)).toBe("true");
-    await stack.until("the expiry is reported", () => notesOf(stack, "SkipIgnored").length > 0);
-    expect(notesOf(stack, "SkipIgnored")).toEqual([
-      `its skip expired at ${until}; remove label ${SKIP}`,
+    const live = await admin().get(skyTarget(stack));
+    expect(labelOf(live, SKIP_LABEL)).toBe("true");
+    await stack.until(
+      "the expiry is reported",
+      () => conditionMessages(stack, "SkipIgnored").length > 0,
+    );
+    expect(conditionMessages(stack, "SkipIgnored")).toEqual([
+      `its skip expired at ${until}; remove label ${SKIP_LABEL}`,
     ]);
   });
 
   test("a label that is set between the decision and the write prevents the write", async () => {
-    const people: (() => Promise<void>)[] = [];
-    const stack = await openSky({
+    const pendingWrites: (() => Promise<void>)[] = [];
+    const stack = await openSkyStack({
       wrapCluster: (cluster) =>
         interpose(cluster, {
           beforeApply: async ({ ref }) => {
-            if (ref.id.name === "sky") await people.shift()?.();
+            if (ref.id.name === "sky") await pendingWrites.shift()?.();
           },
         }),
     });
     await stack.pass();
-    people.push(async () => label(skyIn(stack), `${SKIP}=true`));
-    await stack.commit(manifestFiles(GREY));
+    pendingWrites.push(async () => label(skyTarget(stack), `${SKIP_LABEL}=true`));
+    await stack.commit(manifestFiles(GREY_SKY));
     const mark = await auditMark();
     await stack.pass();
-    await untilSeen(stack, skyIn(stack));
-    await passes(stack, 2);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual(["patch configmaps/sky 409"]);
+    await untilSeen(stack, skyTarget(stack));
+    await runPasses(stack, 2);
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([
+      "patch configmaps/sky 409",
+    ]);
     expect([await colourOf(stack), skyStatus(stack)?.phase]).toEqual(["blue", "Skipped"]);
   });
 });

@@ -9,9 +9,9 @@ import {
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { patchAsX } from "../../../support/ownership/protected-fields.ts";
+import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
@@ -29,7 +29,9 @@ describeReal("A suspended stack", () => {
     await stack.commit(manifestFiles(deployment("web")));
     await stack.sync();
     await suspendStack(stack.stack, { reason: "hot-fix", until: "" });
-    await patchAsX(web, { spec: { template: { metadata: { labels: { fix: "yes" } } } } });
+    await patchAsForeignManager(web, {
+      spec: { template: { metadata: { labels: { fix: "yes" } } } },
+    });
     await passUntil(
       stack,
       "the hot-fix has rolled out",
@@ -48,8 +50,8 @@ describeReal("A suspended stack", () => {
     await stack.commit(manifestFiles(SKY));
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
-    const person = await openTestStack({ like: stack });
-    await suspendStack(person.stack, { reason: "freeze", until: "" });
+    const cli = await openTestStack({ like: stack });
+    await suspendStack(cli.stack, { reason: "freeze", until: "" });
     await stack.until(
       "the agent has seen the change",
       ({ suspended }) => suspended?.reason === "freeze",
@@ -57,7 +59,7 @@ describeReal("A suspended stack", () => {
 
     const mark = await auditMark();
     const commit = await stack.commit(manifestFiles(GREY));
-    await patchAsX(targetIn(stack.namespace, SKY), { data: { cloud: "white" } });
+    await patchAsForeignManager(targetIn(stack.namespace, SKY), { data: { cloud: "white" } });
     const held = await stack.until(
       "both are seen",
       ({ revision, drift }) => revision === commit && drift.length > 0,
@@ -65,7 +67,7 @@ describeReal("A suspended stack", () => {
     expect([held.inSync, await writesSince(stack, mark)]).toEqual([false, []]);
     expect(await colourOf(stack)).toBe("blue");
 
-    await suspendStack(person.stack, undefined);
+    await suspendStack(cli.stack, undefined);
     await stack.until(
       "the stack resumes",
       ({ inSync, suspended }) => inSync && suspended === undefined,
@@ -81,12 +83,12 @@ describeReal("A suspended stack", () => {
     const until = new Date(clock.now() + 600_000).toISOString();
     await suspendStack(stack.stack, { reason: "", until });
     await stack.commit(manifestFiles(GREY));
-    const later = await openTestStack({ like: stack, clock });
-    await passes(later, 2);
-    expect(later.stack.status.suspended).toBeDefined();
-    expect(await colourOf(later)).toBe("blue");
-    await resumeShortlyBefore(later, clock, until);
-    await later.until("the stack resumes", ({ inSync }) => inSync);
-    expect(await colourOf(later)).toBe("grey");
+    const restarted = await openTestStack({ like: stack, clock });
+    await runPasses(restarted, 2);
+    expect(restarted.stack.status.suspended).toBeDefined();
+    expect(await colourOf(restarted)).toBe("blue");
+    await resumeShortlyBefore(restarted, clock, until);
+    await restarted.until("the stack resumes", ({ inSync }) => inSync);
+    expect(await colourOf(restarted)).toBe("grey");
   });
 });

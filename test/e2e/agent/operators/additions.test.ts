@@ -11,7 +11,7 @@ import {
 } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
-import { marked, service, settings } from "../../../support/manifests/kube-manifests.ts";
+import { withMetadata, service, settings } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -28,9 +28,9 @@ describeReal("What operators add", () => {
   beforeAll(async () => serveKind("Bucket", GROUP));
 
   test.concurrent("a controller's additions survive reverts, commits and restarts, but not strict ownership", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
-    const object = await OperatedObject.open({ whenDone }, bucket());
+    const object = await OperatedObject.open({ registerCleanup }, bucket());
     const annotations = { "crossplane.io/external-name": "b-17", "operator-version": "1" };
     const added = {
       metadata: { annotations, labels: { "secret.example/17": "true" } },
@@ -39,12 +39,12 @@ describeReal("What operators add", () => {
     await object.patch("provider", READY, "status");
     await object.patch("provider", added);
     expect(await object.reconcile()).toMatchObject({ inSync: true, drift: [] });
-    expect(await object.why("/spec/region")).toBe(
+    expect(await object.explainOwners("/spec/region")).toBe(
       "allowed: added by the object's controller, which writes its status",
     );
-    expect(await object.why("/metadata/annotations/crossplane.io~1external-name")).toContain(
-      "rule for Crossplane",
-    );
+    expect(
+      await object.explainOwners("/metadata/annotations/crossplane.io~1external-name"),
+    ).toContain("rule for Crossplane");
 
     await object.patch("kubectl-patch", { status: { note: "x" } }, "status");
     await object.patch("kubectl-patch", { spec: { byPerson: 1 } });
@@ -62,10 +62,10 @@ describeReal("What operators add", () => {
   });
 
   test.concurrent("a field removed from Git is removed although the controller has added to it", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const spec = { public: false, rules: [{ days: 1 }], backup: { at: "night" } };
-    const object = await OperatedObject.open({ whenDone }, bucket(spec));
+    const object = await OperatedObject.open({ registerCleanup }, bucket(spec));
     const defaulted = {
       public: false,
       region: "north",
@@ -75,7 +75,7 @@ describeReal("What operators add", () => {
     await object.update("provider", defaulted, { finalizers: [`${GROUP}/empty`] });
     const { drift } = await object.reconcile();
     expect(drift).toMatchObject([{ path: "/spec/rules", action: "ignored" }]);
-    await object.commit(marked(bucket(spec), RELABELLED));
+    await object.commit(withMetadata(bucket(spec), RELABELLED));
     expect(objectAt(await object.live(), "spec")).toEqual(defaulted);
 
     await object.commit(bucket());
@@ -83,13 +83,13 @@ describeReal("What operators add", () => {
   });
 
   test.concurrent("a spec that holds only a list that the controller took over survives a commit", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const manifest = bucket({ rules: [{ days: 1 }] });
-    const object = await OperatedObject.open({ whenDone }, manifest);
+    const object = await OperatedObject.open({ registerCleanup }, manifest);
     await object.update("provider", { rules: [{ days: 1, filter: {} }] });
     await object.reconcile();
-    await object.commit(marked(manifest, RELABELLED));
+    await object.commit(withMetadata(manifest, RELABELLED));
     expect((await object.restart()).drift).toEqual([]);
     expect(objectAt(await object.live(), "spec")).toEqual({ rules: [{ days: 1, filter: {} }] });
   });
@@ -108,17 +108,17 @@ describeReal("What operators add", () => {
     ),
   )(
     "a program's keys stay in a Secret with %s, and a person's do not",
-    async ([, manifest], { onTestFinished: whenDone }) => {
-      const object = await OperatedObject.open({ whenDone }, manifest);
+    async ([, manifest], { onTestFinished: registerCleanup }) => {
+      const object = await OperatedObject.open({ registerCleanup }, manifest);
       const data = { "tls.crt": "Yw==", "tls.key": "aw==", "ca.crt": "YQ==" };
       await object.patch("webhook", { data });
       expect(await object.reconcile()).toMatchObject({ inSync: true, drift: [], lints: [] });
       await object.patch("kubectl-edit", { stringData: { mine: "x" } });
       await object.reconcile();
-      await object.commit(marked(manifest, RELABELLED));
+      await object.commit(withMetadata(manifest, RELABELLED));
       await object.restart();
       expect(objectAt(await object.live(), "data")).toEqual(data);
-      expect(await object.why("/data/ca.crt")).toContain("Git gives it no data");
+      expect(await object.explainOwners("/data/ca.crt")).toContain("Git gives it no data");
     },
   );
 
@@ -134,23 +134,23 @@ describeReal("What operators add", () => {
     ),
   )(
     "a program's keys survive when Git adds its first key to %s",
-    async ([, manifest, blank], { onTestFinished: whenDone }) => {
-      const object = await OperatedObject.open({ whenDone }, manifest);
-      const filled = { key: "aw==", ca: "YQ==" };
-      await object.patch("webhook", { data: filled });
+    async ([, manifest, placeholders], { onTestFinished: registerCleanup }) => {
+      const object = await OperatedObject.open({ registerCleanup }, manifest);
+      const programData = { key: "aw==", ca: "YQ==" };
+      await object.patch("webhook", { data: programData });
       await object.reconcile();
-      await object.commit({ ...manifest, data: { ...blank, git: "MQ==" } });
+      await object.commit({ ...manifest, data: { ...placeholders, git: "MQ==" } });
       expect(await object.restart()).toMatchObject({ inSync: true, drift: [] });
-      expect(objectAt(await object.live(), "data")).toEqual({ ...filled, git: "MQ==" });
-      expect(await object.why("/data/ca")).toContain("before Git gave it data");
+      expect(objectAt(await object.live(), "data")).toEqual({ ...programData, git: "MQ==" });
+      expect(await object.explainOwners("/data/ca")).toContain("before Git gave it data");
 
-      await object.commit({ ...manifest, data: { ...blank, git: "Mg==" } });
+      await object.commit({ ...manifest, data: { ...placeholders, git: "Mg==" } });
       await object.patch("webhook", { data: { git: "eA==", key: "bg==" } });
       await object.patch("script", { data: { unknown: "eA==" } });
       await object.patch("kubectl-edit", { data: { mine: "eA==" } });
       await object.reconcile();
       expect(objectAt(await object.live(), "data")).toEqual({
-        ...filled,
+        ...programData,
         key: "bg==",
         git: "Mg==",
       });
@@ -159,8 +159,11 @@ describeReal("What operators add", () => {
 
   test.concurrent.for(sampleRows(["kubectl-edit", "script"], (manager) => manager === "script"))(
     "what %s adds inside an atomic list is reverted although the controller wrote the list last",
-    async (manager, { onTestFinished: whenDone }) => {
-      const object = await OperatedObject.open({ whenDone }, bucket({ rules: [{ days: 1 }] }));
+    async (manager, { onTestFinished: registerCleanup }) => {
+      const object = await OperatedObject.open(
+        { registerCleanup },
+        bucket({ rules: [{ days: 1 }] }),
+      );
       await object.patch("provider", READY, "status");
       await object.patch(manager, { spec: { rules: [{ days: 1, public: true }] } });
       await object.update("provider", { rules: [{ days: 1, public: true, filter: {} }] });
@@ -177,10 +180,10 @@ describeReal("What operators add", () => {
   );
 
   test.concurrent("the labels and annotations of APIcast's operator stay, and a person's label does not", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const apicast = await serveConditions("APIcast", "apps.3scale.net", { hasStatus: true });
-    const object = await OperatedObject.open({ whenDone }, apicast("edge", { replicas: 1 }));
+    const object = await OperatedObject.open({ registerCleanup }, apicast("edge", { replicas: 1 }));
     const labels = {
       ...objectAt(await reportReady(object.target), "metadata", "labels"),
       "secret.apicast.apps.3scale.net/7c1e": "true",
@@ -196,7 +199,7 @@ describeReal("What operators add", () => {
   });
 
   test.concurrent("Secret keys written before the first sync stay", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const namespace = await freshNamespace();
     const data = { "tls.key": "aw==" };
@@ -204,18 +207,18 @@ describeReal("What operators add", () => {
       { ...SECRET, metadata: { ...SECRET.metadata, namespace }, data },
       { as: "webhook" },
     );
-    const object = await OperatedObject.open({ whenDone, namespace }, SECRET);
+    const object = await OperatedObject.open({ registerCleanup, namespace }, SECRET);
     expect(objectAt(await object.live(), "data")).toEqual(data);
   });
 
   test.concurrent("the hash that Argo Rollouts adds to a Service's atomic selector stays, but a changed app label is reverted", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
-    const object = await OperatedObject.open({ whenDone }, service("web"));
+    const object = await OperatedObject.open({ registerCleanup }, service("web"));
     const selector = { app: "web", "rollouts-pod-template-hash": "abc" };
     await object.patch("rollouts-controller", { spec: { selector } });
     await object.reconcile();
-    await object.commit(marked(service("web"), RELABELLED));
+    await object.commit(withMetadata(service("web"), RELABELLED));
     expect(objectAt(await object.live(), "spec", "selector")).toEqual(selector);
     await object.patch("rollouts-controller", { spec: { selector: { app: "other" } } });
     await object.reconcile();
@@ -223,11 +226,11 @@ describeReal("What operators add", () => {
   });
 
   test.concurrent("the ownership.allow entries that a fight suggests end the fight", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const manifest = settings("sky", { colour: "blue" });
     const object = await OperatedObject.open(
-      { whenDone, config: ["fights: { budget: 2 }"] },
+      { registerCleanup, config: ["fights: { budget: 2 }"] },
       manifest,
     );
     const edit = { metadata: { labels: { "example.org/team": "red" } }, data: { colour: "red" } };
@@ -250,14 +253,14 @@ describeReal("What operators add", () => {
     ),
   )(
     "a takeover from %s removes its managedFields entry",
-    async (as, { onTestFinished: whenDone }) => {
+    async (as, { onTestFinished: registerCleanup }) => {
       const namespace = await freshNamespace();
       const manifest = settings("sky", { colour: "blue" }, { namespace });
-      const installed = marked(manifest, { labels: { by: as }, annotations: { by: as } });
+      const installed = withMetadata(manifest, { labels: { by: as }, annotations: { by: as } });
       await (as === "argocd-controller"
         ? admin().create(installed, { as })
         : admin().apply(installed, { as }));
-      const object = await OperatedObject.open({ whenDone, namespace }, manifest);
+      const object = await OperatedObject.open({ registerCleanup, namespace }, manifest);
       const entries = listAt(await object.live(), "metadata", "managedFields");
       expect(entries.map((each) => textAt(each, "manager"))).toEqual(["lockstep"]);
     },

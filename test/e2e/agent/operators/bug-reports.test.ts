@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { numberAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
-import { deployment, marked } from "../../../support/manifests/kube-manifests.ts";
+import { deployment, withMetadata } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 
@@ -77,22 +77,22 @@ const REPORTS = [
 describeReal("Harmful reverts from public bug reports", () => {
   test.concurrent.for(sampleRows(REPORTS, ({ git }) => git.kind !== "Secret"))(
     "what $manager wrote survives a pass and a commit",
-    async (report, { onTestFinished: whenDone }) => {
+    async (report, { onTestFinished: registerCleanup }) => {
       const { git, manager, written, next } = report;
       if (git.kind === "Installation") await serveKind(git.kind, "reports.example");
-      const object = await OperatedObject.open({ whenDone }, git);
-      whenDone(async () => admin().delete(object.target));
+      const object = await OperatedObject.open({ registerCleanup }, git);
+      registerCleanup(async () => admin().delete(object.target));
       await object.patch(manager, written);
       await object.reconcile();
-      await object.commit(marked({ ...git, ...next }, { labels: { tier: "b" } }));
+      await object.commit(withMetadata({ ...git, ...next }, { labels: { tier: "b" } }));
       expect(await object.live()).toMatchObject(written);
     },
   );
 
   test.concurrent("scaling down without the downscaler's marker, or by a person, is reverted", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
-    const object = await OperatedObject.open({ whenDone }, deployment("web"));
+    const object = await OperatedObject.open({ registerCleanup }, deployment("web"));
     const marker = { annotations: { "downscaler/original-replicas": "1" } };
     for (const [manager, metadata] of [
       ["pykube-ng", {}],

@@ -5,23 +5,23 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
-  marked,
+  withMetadata,
   service,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
-  after,
+  dependentConfigMap,
   findLive,
-  OPEN,
-  operate,
-  resource,
-  serve,
+  ANY_OBJECT_SCHEMA,
+  applyOwnedWorkload,
+  customResource,
+  installCrd,
   writeStatus,
 } from "../../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { parseTable } from "../../../support/runner/parse-table.ts";
-import { blockersOf, passes } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly } from "../../../support/stack/whole-commits.ts";
 
@@ -63,7 +63,7 @@ const VERSIONS = parseTable(`
  * Version paths for kinds that have none in the catalogue, because their running version may
  * legitimately differ from the declared one.
  */
-const CONFIGURED = [
+const VERSION_RULES = [
   {
     kind: "Instance.rds.aws.upbound.io",
     version: {
@@ -87,7 +87,7 @@ async function expectLive(
   expected = objects,
 ): Promise<void> {
   async function check(): Promise<true> {
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     const live = await findLive(stack, objects);
     expect(live.map((each) => idIn(stack.namespace, each))).toEqual(
       expected.map((each) => idIn(stack.namespace, each)),
@@ -102,27 +102,34 @@ describeReal("Operators' references and versions", () => {
   test.concurrent("a resource waits for the one that it refers to", async ({ onTestFinished }) => {
     const kinds = REFERENCES.flatMap(([kind, , target]) => [kind, target]);
     await Promise.all(
-      kinds.filter((kind) => kind !== "Service").map(async (kind) => serve(kind, OPEN)),
+      kinds
+        .filter((kind) => kind !== "Service")
+        .map(async (kind) => installCrd(kind, ANY_OBJECT_SCHEMA)),
     );
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const rows = REFERENCES.map(([kind, spec, target, ...status]) => ({
-      dependent: marked(resource(kind, "user", parse(spec)), {
+      dependent: withMetadata(customResource(kind, "user", parse(spec)), {
         labels: { "strimzi.io/cluster": "main" },
       }),
-      target: marked(target === "Service" ? service("main") : resource(target, "main", {}), {
-        annotations: { "lockstep.dev/after": "ConfigMap/go@exists" },
-      }),
+      target: withMetadata(
+        target === "Service" ? service("main") : customResource(target, "main", {}),
+        {
+          annotations: { "lockstep.dev/after": "ConfigMap/go@exists" },
+        },
+      ),
       status: status.join("|"),
     }));
     const dependents = rows.map(({ dependent }) => dependent);
     const targets = rows.map(({ target }) => target);
     await commitOnly(stack, ...dependents, ...targets);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await findLive(stack, dependents)).toEqual([]);
 
     await commitOnly(stack, ...dependents, ...targets, settings("go", {}));
-    const early = rows.filter(({ status }) => status === "").map(({ dependent }) => dependent);
-    await expectLive(stack, [...targets, ...dependents], [...targets, ...early]);
+    const existenceGated = rows
+      .filter(({ status }) => status === "")
+      .map(({ dependent }) => dependent);
+    await expectLive(stack, [...targets, ...dependents], [...targets, ...existenceGated]);
 
     for (const { target, status } of rows) {
       if (status !== "") await writeStatus(stack, target, `| ${status}`);
@@ -133,36 +140,42 @@ describeReal("Operators' references and versions", () => {
   test.concurrent("a version gate opens when the declared version runs", async ({
     onTestFinished,
   }) => {
-    await Promise.all(VERSIONS.map(async ([kind]) => serve(kind, OPEN)));
+    await Promise.all(VERSIONS.map(async ([kind]) => installCrd(kind, ANY_OBJECT_SCHEMA)));
     const stack = await openTestStack({
-      whenDone: onTestFinished,
-      config: [`health: ${JSON.stringify(CONFIGURED)}`],
+      registerCleanup: onTestFinished,
+      config: [`health: ${JSON.stringify(VERSION_RULES)}`],
     });
-    const targets = VERSIONS.map(([kind, spec]) => resource(kind, "main", parse(spec)));
-    const dependents = VERSIONS.map(([kind], at) => after(`user-${at}`, `${kind}/main@>=17`));
-    async function run(version: string): Promise<void> {
-      for (const [at, [, , conditions, fields, name]] of VERSIONS.entries()) {
+    const targets = VERSIONS.map(([kind, spec]) => customResource(kind, "main", parse(spec)));
+    const dependents = VERSIONS.map(([kind], index) =>
+      dependentConfigMap(`user-${index}`, `${kind}/main@>=17`),
+    );
+    async function reportRunningVersion(version: string): Promise<void> {
+      for (const [index, [, , conditions, fields, name]] of VERSIONS.entries()) {
         if (name !== undefined) {
           const env = [{ name: "PGVERSION", value: version.split(".")[0] }];
           const labels = {
-            app: `db-${at}`,
-            "cluster-name": targets[at].kind === "postgresql" ? "main" : "",
+            app: `db-${index}`,
+            "cluster-name": targets[index].kind === "postgresql" ? "main" : "",
           };
           const template = {
             metadata: { labels },
             spec: { containers: [{ name, image: `db:${version}`, env }] },
           };
-          await operate(
-            await admin().get(targetIn(stack.namespace, targets[at])),
+          await applyOwnedWorkload(
+            await admin().get(targetIn(stack.namespace, targets[index])),
             deployment(labels.app, { spec: { template } }),
           );
         }
-        await writeStatus(stack, targets[at], `| ${conditions} | ${fields.replace("$V", version)}`);
+        await writeStatus(
+          stack,
+          targets[index],
+          `| ${conditions} | ${fields.replace("$V", version)}`,
+        );
       }
     }
     await commitOnly(stack, ...targets, ...dependents);
     await expectLive(stack, targets);
-    await run("16.1.0");
+    await reportRunningVersion("16.1.0");
     await eventually("every gate names the old version", async () => {
       await stack.pass();
       const blockers = dependents.map((each) =>
@@ -172,7 +185,7 @@ describeReal("Operators' references and versions", () => {
       return true;
     });
     expect(await findLive(stack, dependents)).toEqual([]);
-    await run("17.2.0");
+    await reportRunningVersion("17.2.0");
     await expectLive(stack, dependents);
   });
 });

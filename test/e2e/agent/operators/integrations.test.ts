@@ -5,7 +5,7 @@ import { OperatedObject, serveKind } from "../../../support/drift/operated-objec
 
 describeReal("Integrations", () => {
   test.concurrent("a configured autoscaler outside Git keeps only the fields that it scales", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     await Promise.all(["Pool", "PoolScaler"].map(async (kind) => serveKind(kind, "pools.example")));
     const namespace = await freshNamespace();
@@ -33,17 +33,17 @@ describeReal("Integrations", () => {
       metadata: { name: "main" },
       spec: { size: 1, memory: 1 },
     };
-    const object = await OperatedObject.open({ whenDone, namespace, config }, pool);
+    const object = await OperatedObject.open({ registerCleanup, namespace, config }, pool);
     await object.update("scaler", { size: 5, memory: 5 });
     await object.reconcile();
     expect(objectAt(await object.live(), "spec")).toEqual({ size: 5, memory: 1 });
     await object.commit({ ...pool, spec: { size: 1, memory: 2 } });
     expect(objectAt(await object.live(), "spec")).toEqual({ size: 5, memory: 2 });
-    expect(await object.why("/spec/size")).toMatch(/^released: PoolScaler/);
+    expect(await object.explainOwners("/spec/size")).toMatch(/^released: PoolScaler/);
   });
 
   test.concurrent("MariaDB's failover survives an unrelated commit", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     await serveKind("MariaDB", "k8s.mariadb.com");
     const spec = { port: 3306, galera: { primary: { podIndex: 0 } } };
@@ -53,7 +53,7 @@ describeReal("Integrations", () => {
       metadata: { name: "main" },
       spec,
     };
-    const object = await OperatedObject.open({ whenDone }, database);
+    const object = await OperatedObject.open({ registerCleanup }, database);
     const galera = { primary: { podIndex: 2 } };
     await object.patch("mariadb-operator", { spec: { galera } });
     await object.reconcile();

@@ -40,7 +40,7 @@ function podWith(requests: JsonObject): JsonObject {
 }
 
 /** The spec as the operator's Go types serialize it. */
-function serialized(...nodeSets: JsonObject[]): JsonObject {
+function serializedSpec(...nodeSets: JsonObject[]): JsonObject {
   const empty = { metadata: { creationTimestamp: null }, spec: { containers: null } };
   return {
     version: VERSION,
@@ -81,48 +81,48 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     sampleRows(["in Git", "only in the cluster"], (where) => where === "only in the cluster"),
   )(
     "an ElasticsearchAutoscaler %s keeps the fields that it scales, and Git controls the rest of nodeSets",
-    async (where, { onTestFinished: whenDone }) => {
+    async (where, { onTestFinished: registerCleanup }) => {
       const namespace = await freshNamespace();
-      const others = where === "in Git" ? [elasticAutoscaler(namespace)] : [];
-      if (others.length === 0) await admin().create(elasticAutoscaler(namespace));
+      const otherManifests = where === "in Git" ? [elasticAutoscaler(namespace)] : [];
+      if (otherManifests.length === 0) await admin().create(elasticAutoscaler(namespace));
       const object = await OperatedObject.open(
-        { whenDone, namespace },
+        { registerCleanup, namespace },
         elasticsearch(HOT, MASTERS),
-        ...others,
+        ...otherManifests,
       );
       await object.patch(OPERATOR, GREEN, "status");
-      await object.update(OPERATOR, serialized({ ...HOT, ...SCALED }, MASTERS));
+      await object.update(OPERATOR, serializedSpec({ ...HOT, ...SCALED }, MASTERS));
       const scaled = await object.live();
       expect((await object.reconcile()).drift).toEqual([]);
       expect(await object.live()).toEqual(scaled);
-      expect(await object.why("/spec/nodeSets")).toMatch(
+      expect(await object.explainOwners("/spec/nodeSets")).toMatch(
         /^partly released: ElasticsearchAutoscaler/,
       );
 
       const tuned = { ...HOT, config: { ...HOT.config, "node.attr.zone": "a" } };
-      await object.commit(elasticsearch(MASTERS, tuned), ...others);
+      await object.commit(elasticsearch(MASTERS, tuned), ...otherManifests);
       expect((await object.restart()).drift).toEqual([]);
       expect(await nodeSetsOf(object)).toEqual([MASTERS, { ...tuned, ...SCALED }]);
 
       await object.update(
         OPERATOR,
-        serialized({ ...MASTERS, count: 1 }, { ...tuned, ...SCALED, count: 8 }),
+        serializedSpec({ ...MASTERS, count: 1 }, { ...tuned, ...SCALED, count: 8 }),
       );
       await object.reconcile();
       expect(await nodeSetsOf(object)).toEqual([MASTERS, { ...tuned, ...SCALED, count: 8 }]);
 
-      await object.commit(elasticsearch(MASTERS), ...others);
+      await object.commit(elasticsearch(MASTERS), ...otherManifests);
       expect(await nodeSetsOf(object)).toEqual([MASTERS]);
     },
   );
 
   test.concurrent("strict ownership warns about autoscaled node sets, and the rules that it names keep them", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const namespace = await freshNamespace();
     const config = ["ownership: { strict: true }"];
     const object = await OperatedObject.open(
-      { whenDone, namespace, config },
+      { registerCleanup, namespace, config },
       elasticsearch(HOT),
       elasticAutoscaler(namespace),
     );
@@ -138,10 +138,10 @@ describeReal("Operators that scale and rewrite custom resources", () => {
   });
 
   test.concurrent("an ignore rule reaches into an atomic list of named items", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const config = ['ignore: [{ path: "/spec/nodeSets/*/count" }]'];
-    const object = await OperatedObject.open({ whenDone, config }, elasticsearch(HOT));
+    const object = await OperatedObject.open({ registerCleanup, config }, elasticsearch(HOT));
     await object.patch("kubectl-edit", { spec: { nodeSets: [{ ...HOT, count: 5 }] } });
     expect((await object.reconcile()).drift).toMatchObject([
       { path: "/spec/nodeSets/[name=hot]/count", action: "ignored" },
@@ -151,44 +151,44 @@ describeReal("Operators that scale and rewrite custom resources", () => {
   });
 
   test.concurrent("a whole-object update is not drift, and hides no later change", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const hot = { ...HOT, podTemplate: podWith({ cpu: 0.5, memory: "2048Mi" }) };
-    const object = await OperatedObject.open({ whenDone }, elasticsearch(hot, MASTERS));
+    const object = await OperatedObject.open({ registerCleanup }, elasticsearch(hot, MASTERS));
     const canonical = { ...HOT, podTemplate: podWith({ cpu: "500m", memory: "2Gi" }) };
     const annotations = { "elasticsearch.k8s.elastic.co/cluster-uuid": "u" };
-    await object.update(OPERATOR, serialized(canonical, MASTERS), { annotations });
+    await object.update(OPERATOR, serializedSpec(canonical, MASTERS), { annotations });
     const updated = await object.live();
     expect((await object.reconcile()).drift).toEqual([]);
     expect((await object.restart()).drift).toEqual([]);
     expect(await object.live()).toEqual(updated);
-    expect(await object.why("/spec/auth")).toBe(
+    expect(await object.explainOwners("/spec/auth")).toBe(
       "allowed: an empty member from a whole-object update",
     );
-    expect(await object.why("/spec/nodeSets")).toContain("allowed: Git's value");
+    expect(await object.explainOwners("/spec/nodeSets")).toContain("allowed: Git's value");
 
     await object.patch(OPERATOR, GREEN, "status");
-    await object.update(OPERATOR, serialized({ ...canonical, count: 5 }, MASTERS));
+    await object.update(OPERATOR, serializedSpec({ ...canonical, count: 5 }, MASTERS));
     await object.reconcile();
     expect(await nodeSetsOf(object)).toEqual([hot, MASTERS]);
   });
 
   test.concurrent("an HPA outside Git keeps the count at the CRD's own scale path", async ({
-    onTestFinished: whenDone,
+    onTestFinished: registerCleanup,
   }) => {
     const namespace = await freshNamespace();
     const kind = { apiVersion: "scaling.example/v1", kind: "Dashboard" };
     const manifest = { ...kind, metadata: { name: "web" }, spec: { count: 1, replicas: 1 } };
     const spec = { scaleTargetRef: { ...kind, name: "web" }, maxReplicas: 9 };
     await admin().create({ ...autoscaler(), metadata: { name: "web", namespace }, spec });
-    const object = await OperatedObject.open({ whenDone, namespace }, manifest);
-    expect(await object.why("/spec/count")).toMatch(/^released/);
+    const object = await OperatedObject.open({ registerCleanup, namespace }, manifest);
+    expect(await object.explainOwners("/spec/count")).toMatch(/^released/);
     await scale(object.target, 3);
     await object.reconcile();
     await object.commit({ ...manifest, spec: { count: 1, replicas: 2 } });
     expect((await object.restart()).drift).toEqual([]);
     expect(objectAt(await object.live(), "spec")).toEqual({ count: 3, replicas: 2 });
-    expect(await object.why("/spec/count")).toMatch(/^released: HorizontalPodAutoscaler/);
+    expect(await object.explainOwners("/spec/count")).toMatch(/^released: HorizontalPodAutoscaler/);
 
     const strict = "ownership: { strict: true }";
     await object.restart([strict, "ignore: [{ path: /spec/count }]"]);

@@ -11,7 +11,7 @@ import {
   patchesSince,
 } from "../../../support/rollout/elastic-stack.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -25,11 +25,11 @@ describeReal("Changes while a gate is closed", () => {
     const mark = await auditMark();
     const first = await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
     await fixture.untilApplied("Elasticsearch");
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     const second = await stack.commit(elasticFiles(NEWER, { kibanaCount: 5 }));
     await rollOut(es);
     await untilSeen(stack, es);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     await rollOutAll(stack, [es, kibana, apm]);
 
     const written = await writesSince(stack, mark);
@@ -81,7 +81,7 @@ describeReal("Changes while a gate is closed", () => {
       return admin().find(es);
     });
     expect(recreated["status"]).toBeUndefined();
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch elasticsearches/logs 201",

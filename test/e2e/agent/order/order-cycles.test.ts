@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -8,7 +8,12 @@ import {
   elasticTarget,
 } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const VERSION = { version: "9.1.0" };
@@ -27,7 +32,7 @@ describeReal("cycles of references", () => {
       ),
     );
     await rollOutElastic(stack);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([
       "patch elasticsearches/logs 201",
       "patch kibanas/ui 201",
     ]);
@@ -54,7 +59,7 @@ describeReal("cycles of references", () => {
         elasticTarget("Agent", stack.namespace, name),
       ),
     );
-    expect((await writesSince(stack, mark)).slice(2).map(briefEntry)).toEqual([
+    expect((await writesSince(stack, mark)).slice(2).map(summarizeEntry)).toEqual([
       "patch agents/fleet-a 201",
       "patch agents/fleet-b 201",
       "patch agents/managed 201",
@@ -74,9 +79,9 @@ function agentId(stack: TestStack, name: string): string {
 async function rollOutElastic(stack: TestStack): Promise<void> {
   const es = elasticTarget("Elasticsearch", stack.namespace, "logs");
   const kibana = elasticTarget("Kibana", stack.namespace, "ui");
-  await passes(stack, 2);
+  await runPasses(stack, 2);
   await rollOut(es);
   await passUntil(stack, "Kibana is there", (status) => status.writes === 2);
   await rollOut(kibana);
-  await passes(stack, 2);
+  await runPasses(stack, 2);
 }

@@ -4,7 +4,7 @@ import type {
   ObjectStatus,
   StackStatus,
 } from "../../../../src/core/report/documents/status-document.ts";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
 import { manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
@@ -15,7 +15,7 @@ import {
 } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import { NEW, OLD } from "../../../support/rollout/elastic-stack.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 describeReal("A deadlock caused by running versions", () => {
@@ -31,12 +31,12 @@ describeReal("A deadlock caused by running versions", () => {
       elasticId("Kibana", namespace, "ui"),
     ];
     const rules = `ConfigMap/${namespace}/rules`;
-    await stack.commit(manifestFiles(...pair(NEW)));
+    await stack.commit(manifestFiles(...elasticPair(NEW)));
     await rollOutAll(stack, targets);
 
     const mark = await auditMark();
     const range = "8.19 - 8.20";
-    await stack.commit(lowered({ kibana: rules, rules: `${es}@${range}` }));
+    await stack.commit(downgradeFiles({ kibana: rules, rules: `${es}@${range}` }));
     const message =
       "these objects block each other: " +
       `${rules} → ${es} (${range}, annotation:lockstep.dev/after) → ${kibana} (lockstep, association:spec.elasticsearchRef) → ${rules} (rolled-out, annotation:lockstep.dev/after); ` +
@@ -44,22 +44,22 @@ describeReal("A deadlock caused by running versions", () => {
     const reported = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));
     expect(deadlocks(await stack.preview())).toEqual(reported);
     expect(deadlocks(await stack.pass())).toEqual(reported);
-    const since = sinceOf(stack, kibana);
-    await passes(stack, 3);
-    expect(sinceOf(stack, kibana)).toBe(since);
+    const since = deadlockSince(stack, kibana);
+    await runPasses(stack, 3);
+    expect(deadlockSince(stack, kibana)).toBe(since);
     // The sync returns instead of waiting for the deadlock.
     expect((await stack.sync()).inSync).toBe(false);
     expect(await writesSince(stack, mark)).toEqual([]);
 
-    await stack.commit(lowered({ kibana: rules }));
+    await stack.commit(downgradeFiles({ kibana: rules }));
     await rollOutAll(stack, targets);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual([
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([
       "patch configmaps/rules 201",
       "patch kibanas/ui 200",
       "patch elasticsearches/logs 200",
     ]);
     // Once everything is applied, the edge can be restored without a deadlock.
-    await stack.commit(lowered({ kibana: rules, rules: `${es}@${range}` }));
+    await stack.commit(downgradeFiles({ kibana: rules, rules: `${es}@${range}` }));
     await rollOutAll(stack, targets);
     expect(deadlocks(stack.stack.status)).toEqual(new Map());
   });
@@ -69,14 +69,14 @@ describeReal("A deadlock caused by running versions", () => {
     const { namespace } = stack;
     const es = elasticTarget("Elasticsearch", namespace, "logs");
     const kibana = elasticTarget("Kibana", namespace, "ui");
-    await stack.commit(manifestFiles(...pair(NEW)));
+    await stack.commit(manifestFiles(...elasticPair(NEW)));
     await rollOutAll(stack, [es, kibana]);
     await rollOut(kibana, { count: 2, availableNodes: 1 });
     const id = elasticId("Elasticsearch", namespace, "logs");
     await stack.commit(
-      lowered({ kibana: `ConfigMap/${namespace}/rules`, rules: `${id}@8.19 - 8.20` }),
+      downgradeFiles({ kibana: `ConfigMap/${namespace}/rules`, rules: `${id}@8.19 - 8.20` }),
     );
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(stack.object(id)?.blockers).toHaveLength(1);
     expect(deadlocks(stack.stack.status)).toEqual(new Map());
     await rollOut(kibana);
@@ -84,7 +84,7 @@ describeReal("A deadlock caused by running versions", () => {
   });
 });
 
-function pair(version: string, annotations: JsonObject = {}): readonly JsonObject[] {
+function elasticPair(version: string, annotations: JsonObject = {}): readonly JsonObject[] {
   return [
     elasticObject("Elasticsearch", { name: "logs" }, { version }),
     elasticObject(
@@ -99,10 +99,10 @@ function pair(version: string, annotations: JsonObject = {}): readonly JsonObjec
  * Downgrades both objects and adds a ConfigMap. `after` holds their `lockstep.dev/after`
  * annotations.
  */
-function lowered(after: { readonly kibana: string; readonly rules?: string }): Files {
+function downgradeFiles(after: { readonly kibana: string; readonly rules?: string }): Files {
   const order = after.rules === undefined ? {} : { "lockstep.dev/after": after.rules };
   return manifestFiles(
-    ...pair(OLD, { "lockstep.dev/after": after.kibana }),
+    ...elasticPair(OLD, { "lockstep.dev/after": after.kibana }),
     settings("rules", { mode: "1" }, { annotations: order }),
   );
 }
@@ -116,7 +116,7 @@ function deadlocks({ objects }: StackStatus): ReadonlyMap<string, string> {
   );
 }
 
-function sinceOf(stack: TestStack, id: string): string | undefined {
+function deadlockSince(stack: TestStack, id: string): string | undefined {
   const object = stack.object(id);
   return object && deadlockOf(object)?.since;
 }

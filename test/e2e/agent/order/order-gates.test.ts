@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -18,7 +18,12 @@ import {
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 describeReal("gates of a reference", () => {
@@ -40,7 +45,7 @@ describeReal("gates of a reference", () => {
       `Elasticsearch/logs VersionUnknown wants ${NEW} has status reports no version`,
     );
     // The same pass records the Event.
-    expect(await notesOf(stack, "Kibana")).toContain(
+    expect(await eventNotes(stack, "Kibana")).toContain(
       `waits for Elasticsearch/${stack.namespace}/logs: it has not reported a version yet, ${NEW} wanted (VersionUnknown)`,
     );
     await eventually("the stored status has the reason", async () => {
@@ -55,7 +60,7 @@ describeReal("gates of a reference", () => {
     expect(invalidBlocker).toBe(
       `Elasticsearch/logs VersionUnknown wants ${NEW} has latest is not a valid version`,
     );
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
   });
 
@@ -112,7 +117,7 @@ describeReal("gates of a reference", () => {
       const refs = row.refs.map((name) => ({ name, clusterName: name }));
       const logstash = { version: NEW, elasticsearchRefs: refs };
       await stack.commit(manifestFiles(elasticObject("Logstash", { name: "pipe" }, logstash)));
-      await passes(stack, 5);
+      await runPasses(stack, 5);
       expect(blockersOf(stack, elasticId("Logstash", stack.namespace, "pipe"))).toEqual([
         `Elasticsearch/${row.lagging} VersionBehind wants ${NEW} has ${OLD}`,
       ]);
@@ -134,7 +139,7 @@ describeReal("gates of a reference", () => {
     const refs = [{ name: "lagging" }, { name: "silent" }];
     const logstash = { version: NEW, elasticsearchRefs: refs };
     await stack.commit(manifestFiles(elasticObject("Logstash", { name: "pipe" }, logstash)));
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(blockersOf(stack, elasticId("Logstash", stack.namespace, "pipe"))).toEqual([
       `Elasticsearch/lagging VersionBehind wants ${NEW} has ${OLD}`,
       `Elasticsearch/silent VersionUnknown wants ${NEW} has status reports no version`,
@@ -147,15 +152,15 @@ describeReal("gates of a reference", () => {
     const kibana = { version: NEW, elasticsearchRef: { name: "logs" } };
     await stack.commit(manifestFiles(elasticObject("Kibana", { name: "ui" }, kibana)));
     stack.start();
-    const held = elasticId("Kibana", stack.namespace, "ui");
-    await stack.until("Kibana is held", () => blockersOf(stack, held).length > 0);
-    expect(blockersOf(stack, held)).toEqual([
+    const kibanaId = elasticId("Kibana", stack.namespace, "ui");
+    await stack.until("Kibana is held", () => blockersOf(stack, kibanaId).length > 0);
+    expect(blockersOf(stack, kibanaId)).toEqual([
       `Elasticsearch/logs TargetNotFound wants ${NEW} has it is neither in the cluster nor in Git`,
     ]);
 
     await admin().create(elasticsearch(stack.namespace, "logs", NEW));
     await stack.until("it is seen without status", () =>
-      blockersOf(stack, held).some((line) => line.includes("VersionUnknown")),
+      blockersOf(stack, kibanaId).some((line) => line.includes("VersionUnknown")),
     );
     expect(await writesSince(stack, mark)).toEqual([]);
 
@@ -166,13 +171,13 @@ describeReal("gates of a reference", () => {
   });
 
   test("a target outside Git gates by its status, and is never written", async () => {
-    const elsewhere = await freshNamespace();
+    const otherNamespace = await freshNamespace();
     const stack = await openTestStack();
-    const es = elasticTarget("Elasticsearch", elsewhere, "logs");
-    await admin().create(elasticsearch(elsewhere, "logs", OLD));
+    const es = elasticTarget("Elasticsearch", otherNamespace, "logs");
+    await admin().create(elasticsearch(otherNamespace, "logs", OLD));
     await rollOut(es);
     const mark = await auditMark();
-    const ref = { elasticsearchRef: { name: "logs", namespace: elsewhere } };
+    const ref = { elasticsearchRef: { name: "logs", namespace: otherNamespace } };
     const kibana = elasticTarget("Kibana", stack.namespace, "ui");
     const id = elasticId("Kibana", stack.namespace, "ui");
     await stack.commit(
@@ -185,12 +190,12 @@ describeReal("gates of a reference", () => {
     await stack.commit(
       manifestFiles(elasticObject("Kibana", { name: "ui" }, { version: NEW, ...ref })),
     );
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(blockersOf(stack, id)).toEqual([
       `Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`,
     ]);
     await admin().patch(es, { merge: { spec: { version: NEW } } }, { as: "its-owner" });
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
 
     await rollOut(es);
@@ -199,8 +204,8 @@ describeReal("gates of a reference", () => {
       return textAt(await admin().get(kibana), "spec", "version") === NEW;
     });
     const { name: user } = stack.user;
-    const written = await auditSince(mark, { user, namespace: elsewhere, isWrite: true });
-    expect(written.map(briefEntry)).toEqual([]);
+    const written = await auditSince(mark, { user, namespace: otherNamespace, isWrite: true });
+    expect(written.map(summarizeEntry)).toEqual([]);
     const fields = listAt(await admin().get(es), "metadata", "managedFields");
     expect(fields.map((each) => textAt(each, "manager"))).not.toContain("lockstep");
   });
@@ -211,7 +216,7 @@ function elasticsearch(namespace: string, name: string, version: string): JsonOb
 }
 
 /** The notes of events about objects of this kind. */
-async function notesOf(stack: TestStack, kind: string): Promise<readonly string[]> {
+async function eventNotes(stack: TestStack, kind: string): Promise<readonly string[]> {
   const { namespace } = stack;
   const events = await admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace });
   return events
@@ -221,7 +226,7 @@ async function notesOf(stack: TestStack, kind: string): Promise<readonly string[
 
 /** The status as stored in the state ConfigMap. */
 async function storedStatus({ agentNamespace, name }: TestStack): Promise<string> {
-  const parent = { apiVersion: "v1", kind: "ConfigMap", namespace: agentNamespace };
-  const stored = await admin().get({ ...parent, name: `lockstep-${name}` });
+  const configMapKind = { apiVersion: "v1", kind: "ConfigMap", namespace: agentNamespace };
+  const stored = await admin().get({ ...configMapKind, name: `lockstep-${name}` });
   return textAt(stored, "data", "status.json") ?? "";
 }

@@ -3,10 +3,10 @@ import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
-import { makeNewProduct, type NewProduct } from "../../../support/rollout/new-product.ts";
+import { createNewProduct, type NewProduct } from "../../../support/rollout/new-product.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -15,13 +15,13 @@ const asAdminBecause = "the agent creates the namespace, which install would do 
 describeReal("the first install", () => {
   test("CRDs and the namespace are created first, and dependents wait for their target's version", async () => {
     const stack = await openTestStack({ asAdminBecause });
-    const product = makeNewProduct("1.4.0");
+    const product = createNewProduct("1.4.0");
     const { database, app, es, kibana } = product;
     const mark = await auditMark();
     await stack.commit(product.files);
     await passUntil(stack, "all that waits for no version is there", ({ writes }) => writes === 6);
-    await passes(stack, 5);
-    expect(await createdBefore(mark, product)).toEqual([
+    await runPasses(stack, 5);
+    expect(await pairsWrittenInOrder(mark, product)).toEqual([
       "namespace, settings",
       "namespace, logs",
       "namespace, db",
@@ -32,12 +32,12 @@ describeReal("the first install", () => {
     await setElasticStatus(admin(), database, { version: "1.4.0", observedGeneration: 0 });
     await setElasticStatus(admin(), es, { health: "green", observedGeneration: 1 });
     await untilSeen(stack, database, es);
-    await passes(stack, 5);
-    expect([await isThere(app), await isThere(kibana)]).toEqual([false, false]);
+    await runPasses(stack, 5);
+    expect([await exists(app), await exists(kibana)]).toEqual([false, false]);
 
     await rollOut(database);
     await passUntil(stack, "one more is there", ({ writes }) => writes === 7);
-    expect([await isThere(app), await isThere(kibana)]).toEqual([true, false]);
+    expect([await exists(app), await exists(kibana)]).toEqual([true, false]);
     await rollOut(es);
     await passUntil(stack, "all are there", ({ writes }) => writes === 8);
     await rollOut(app);
@@ -47,16 +47,16 @@ describeReal("the first install", () => {
 
   test("a running agent installs everything, and sends no request for a kind or namespace that is still missing", async () => {
     const stack = await openTestStack({ asAdminBecause });
-    const product = makeNewProduct("1.4.0");
+    const product = createNewProduct("1.4.0");
     const mark = await auditMark();
     await stack.commit(product.files);
     stack.start();
     for (const target of [product.database, product.es, product.app, product.kibana]) {
-      await eventually(`${target.kind} is there`, async () => isThere(target));
+      await eventually(`${target.kind} is there`, async () => exists(target));
       await rollOut(target);
     }
     await stack.until("in sync", (status) => status.inSync);
-    expect(await createdBefore(mark, product)).toEqual([
+    expect(await pairsWrittenInOrder(mark, product)).toEqual([
       "namespace, settings",
       "namespace, logs",
       "namespace, db",
@@ -67,8 +67,8 @@ describeReal("the first install", () => {
       "namespace, ui",
       "logs status, ui",
     ]);
-    const sent = await auditSince(mark, { user: stack.user.name });
-    const refused = sent.filter((each) => each.verb === "patch" && each.code >= 400);
+    const requests = await auditSince(mark, { user: stack.user.name });
+    const refused = requests.filter((each) => each.verb === "patch" && each.code >= 400);
     expect(refused.filter((each) => each.namespace !== stack.agentNamespace)).toEqual([]);
   });
 });
@@ -76,7 +76,7 @@ describeReal("the first install", () => {
 /**
  * The entries of `ORDERED_PAIRS` whose first write preceded the second, such as `namespace, db`.
  */
-async function createdBefore(mark: number, product: NewProduct): Promise<readonly string[]> {
+async function pairsWrittenInOrder(mark: number, product: NewProduct): Promise<readonly string[]> {
   const written = await auditSince(mark, { isWrite: true });
   const names: Readonly<Record<string, string>> = {
     [product.namespace]: "namespace",
@@ -86,13 +86,13 @@ async function createdBefore(mark: number, product: NewProduct): Promise<readonl
   const order = written
     .filter((each) => ["", product.namespace].includes(each.namespace) || each.name in names)
     .map(({ name, subresource }) => `${names[name] ?? name} ${subresource}`.trimEnd());
-  return PAIRS.filter(([first, second]) => {
-    const [at, later] = [order.indexOf(first), order.indexOf(second)];
-    return at >= 0 && at < later;
+  return ORDERED_PAIRS.filter(([first, second]) => {
+    const [firstIndex, secondIndex] = [order.indexOf(first), order.indexOf(second)];
+    return firstIndex >= 0 && firstIndex < secondIndex;
   }).map((pair) => pair.join(", "));
 }
 
-const PAIRS = [
+const ORDERED_PAIRS = [
   ["namespace", "settings"],
   ["namespace", "logs"],
   ["namespace", "db"],
@@ -104,7 +104,7 @@ const PAIRS = [
   ["logs status", "ui"],
 ] as const;
 
-async function isThere(target: Target): Promise<boolean> {
+async function exists(target: Target): Promise<boolean> {
   // The request fails while the kind is not served yet.
   return (
     (await admin()

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { type KillableAgent, startAgent } from "../../../support/cli/killable-agent.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { settingsInOrder } from "../../../support/manifests/settings-in-order.ts";
@@ -11,7 +11,7 @@ import {
   NEW,
   OLD,
   patchesSince,
-  viewElasticStack,
+  wrapElasticStack,
 } from "../../../support/rollout/elastic-stack.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { writesSince } from "../../../support/stack/follow-stack.ts";
@@ -20,7 +20,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 describeReal("an agent that is killed", () => {
   test("after a kill between tiers, the next agent continues without repeated or misordered writes", async () => {
     const stack = await openTestStack();
-    const fixture = viewElasticStack(stack);
+    const fixture = wrapElasticStack(stack);
     const { es, kibana, apm } = fixture;
     await stack.commit(elasticFiles(OLD));
     const first = await startAgent(stack);
@@ -47,9 +47,9 @@ describeReal("an agent that is killed", () => {
       name: `lockstep-${stack.name}`,
     };
     await admin().patch(state, { merge: { data: { receipts: null } } }, { as: "kubectl-edit" });
-    const restart = await auditMark();
+    const restartMark = await auditMark();
     const third = await startAgent(stack);
-    await untilDryRunsSent(stack, restart, third);
+    await untilDryRunsSent(stack, restartMark, third);
     expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
@@ -79,11 +79,13 @@ describeReal("an agent that is killed", () => {
 
     const second = await startAgent(stack);
     await eventually(
-      `all are there; agent output: ${second.said()}`,
+      `all are there; agent output: ${second.output()}`,
       async () => (await writesSince(stack, mark)).length >= names.length,
     );
     const written = await writesSince(stack, mark);
-    expect(written.map(briefEntry)).toEqual(names.map((name) => `patch configmaps/${name} 201`));
+    expect(written.map(summarizeEntry)).toEqual(
+      names.map((name) => `patch configmaps/${name} 201`),
+    );
   });
 });
 
@@ -101,7 +103,7 @@ async function killAndExpireLease(stack: TestStack, agent: KillableAgent): Promi
 
 async function untilVersion(target: Target, version: string, agent: KillableAgent): Promise<void> {
   await eventually(
-    `${target.kind} wants ${version}; agent output: ${agent.said()}`,
+    `${target.kind} wants ${version}; agent output: ${agent.output()}`,
     async () => textAt(await admin().find(target), "spec", "version") === version,
   );
 }
@@ -117,9 +119,9 @@ async function untilDryRunsSent(
 ): Promise<void> {
   await eventually("the agent has sent a dry run for all three objects", async () => {
     const requests = await auditSince(mark, { user: user.name, namespace });
-    const dryRuns = new Set(requests.filter((each) => each.isDryRun).map(briefEntry));
+    const dryRuns = new Set(requests.filter((each) => each.isDryRun).map(summarizeEntry));
     return dryRuns.size >= 3;
   }).catch((error: unknown) => {
-    throw new Error(`agent output: ${agent.said()}`, { cause: error });
+    throw new Error(`agent output: ${agent.output()}`, { cause: error });
   });
 }

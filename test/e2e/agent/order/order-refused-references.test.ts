@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -8,7 +8,7 @@ import {
   elasticTarget,
 } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const VERSION = { version: "9.1.0" };
@@ -29,7 +29,7 @@ describeReal("references that contradict themselves", () => {
     const mark = await auditMark();
     const broken = { ...kibana, count: 3, elasticsearchRef: { name: "logs", secretName: "x" } };
     await stack.commit(manifestFiles(es, elasticObject("Kibana", { name: "ui" }, broken)));
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(stack.stack.status.refusals.map(({ id }) => id)).toEqual([
       elasticId("Kibana", namespace, "ui"),
     ]);
@@ -38,6 +38,6 @@ describeReal("references that contradict themselves", () => {
     const fixed = { ...kibana, count: 3 };
     await stack.commit(manifestFiles(es, elasticObject("Kibana", { name: "ui" }, fixed)));
     await passUntil(stack, "Kibana is changed", ({ writes }) => writes === 3);
-    expect((await writesSince(stack, mark)).map(briefEntry)).toEqual(["patch kibanas/ui 200"]);
+    expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual(["patch kibanas/ui 200"]);
   });
 });

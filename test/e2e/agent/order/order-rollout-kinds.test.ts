@@ -4,9 +4,9 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { nameOf, podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
-import { rolloutScenario } from "../../../support/rollout/rollout-scenario.ts";
+import { rolloutEvents } from "../../../support/rollout/rollout-scenario.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /**
@@ -36,7 +36,7 @@ const STRATEGIES: readonly {
 
 type Kind = "Deployment" | "StatefulSet" | "DaemonSet";
 
-const BEHIND = "wants 2.0.0 has 1.0.0";
+const VERSION_GAP = "wants 2.0.0 has 1.0.0";
 
 describeReal("the order of workloads of each kind", () => {
   test.each(
@@ -51,13 +51,15 @@ describeReal("the order of workloads of each kind", () => {
       stack.start();
       await stack.until("both run", ({ inSync }) => inSync);
       const mark = await auditMark();
-      const next = await stack.commit(manifestFiles(db(kind, "2.0.0", spec), api(kind, "2.0.0")));
+      const revision = await stack.commit(
+        manifestFiles(db(kind, "2.0.0", spec), api(kind, "2.0.0")),
+      );
       await stack.until(
         "both run the new version",
-        (status) => status.inSync && status.revision === next,
+        (status) => status.inSync && status.revision === revision,
       );
-      const scenario = await rolloutScenario(stack, mark);
-      expect(scenario.slice(0, pods + 2)).toEqual([
+      const events = await rolloutEvents(stack, mark);
+      expect(events.slice(0, pods + 2)).toEqual([
         "db written",
         ...Array.from({ length: pods }, () => "a pod of db gone"),
         "api written",
@@ -72,14 +74,16 @@ describeReal("the order of workloads of each kind", () => {
       const spec = { updateStrategy: { type: "OnDelete" } };
       await stack.commit(manifestFiles(db(kind, "1.0.0", spec), api(kind, "1.0.0")));
       await passUntil(stack, "both run", ({ inSync }) => inSync);
-      const next = await stack.commit(manifestFiles(db(kind, "2.0.0", spec), api(kind, "2.0.0")));
+      const revision = await stack.commit(
+        manifestFiles(db(kind, "2.0.0", spec), api(kind, "2.0.0")),
+      );
       await passUntil(
         stack,
         "db is written",
-        () => stack.object(dbId(stack, kind))?.appliedRevision === next,
+        () => stack.object(dbId(stack, kind))?.appliedRevision === revision,
       );
-      await passes(stack, 5);
-      expect(blockersOf(stack, apiId(stack))).toEqual([`${kind}/db VersionBehind ${BEHIND}`]);
+      await runPasses(stack, 5);
+      expect(blockersOf(stack, apiId(stack))).toEqual([`${kind}/db VersionBehind ${VERSION_GAP}`]);
       for (const pod of await podsOf(stack.namespace, "db")) {
         const { namespace } = stack;
         await admin().delete({ apiVersion: "v1", kind: "Pod", namespace, name: nameOf(pod) });

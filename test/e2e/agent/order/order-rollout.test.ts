@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, isPodEnd } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, isFinalPodDelete } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -11,26 +11,29 @@ describeReal("the order of rolling updates", () => {
     await stack.commit(manifestFiles(workload("db", "1.0.0"), apiAfterDb("1.0.0")));
     stack.start();
     await stack.until("both run", (status) => status.inSync);
-    const old = new Set((await podsOf(stack, "db")).map(nameOf));
-    expect(old.size).toBe(2);
+    const oldPods = new Set((await podsOf(stack, "db")).map(nameOf));
+    expect(oldPods.size).toBe(2);
 
     const mark = await auditMark();
-    const next = await stack.commit(manifestFiles(workload("db", "2.0.0"), apiAfterDb("2.0.0")));
+    const revision = await stack.commit(
+      manifestFiles(workload("db", "2.0.0"), apiAfterDb("2.0.0")),
+    );
     await stack.until(
       "both run the new version",
-      (status) => status.inSync && status.revision === next,
+      (status) => status.inSync && status.revision === revision,
     );
     const { user } = stack;
-    const seen = await auditSince(mark, { namespace: stack.namespace });
-    const remainingPods = new Set(old);
-    const scenario = seen.flatMap((entry) => {
-      if (isPodEnd(entry) && remainingPods.delete(entry.name)) return ["an old db pod is gone"];
-      const isOurs = entry.user === user.name && entry.resource === "deployments";
-      return isOurs && entry.verb === "patch" && !entry.isDryRun
+    const entries = await auditSince(mark, { namespace: stack.namespace });
+    const remainingPods = new Set(oldPods);
+    const events = entries.flatMap((entry) => {
+      if (isFinalPodDelete(entry) && remainingPods.delete(entry.name))
+        return ["an old db pod is gone"];
+      const isAgentRequest = entry.user === user.name && entry.resource === "deployments";
+      return isAgentRequest && entry.verb === "patch" && !entry.isDryRun
         ? [`${entry.name} is written`]
         : [];
     });
-    expect(scenario).toEqual([
+    expect(events).toEqual([
       "db is written",
       "an old db pod is gone",
       "an old db pod is gone",

@@ -6,15 +6,20 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { elasticId } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
-import { elasticFiles, OLD, viewElasticStack } from "../../../support/rollout/elastic-stack.ts";
+import { elasticFiles, OLD, wrapElasticStack } from "../../../support/rollout/elastic-stack.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -30,20 +35,20 @@ describeReal("A stalled upgrade", () => {
     await stack.commit(files("1.0.0", "1.0.0"));
     await passUntil(stack, "all run", (status) => status.inSync);
     const mark = await auditMark();
-    const next = await stack.commit(files("broken-2.0.0", "2.0.0"));
+    const revision = await stack.commit(files("broken-2.0.0", "2.0.0"));
     const db = idOf(stack, "db");
     const api = idOf(stack, "api");
     const web = idOf(stack, "web");
     await passUntil(stack, "the independent objects run the new version", () =>
       ["other", "on-other"].every((name) => {
         const object = stack.object(idOf(stack, name));
-        return object?.phase === "Ready" && object.appliedRevision === next;
+        return object?.phase === "Ready" && object.appliedRevision === revision;
       }),
     );
     const phases = new Set<string>();
     for (let deadlines = 0; deadlines < 4; deadlines += 1) {
       clock.move(DEADLINE_MS);
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       for (const id of [api, web]) phases.add(String(stack.object(id)?.phase));
     }
     expect([...phases]).toEqual(["DelayingChanges"]);
@@ -63,7 +68,7 @@ describeReal("A stalled upgrade", () => {
     const notes = targetIn(namespace, settings("notes", {}));
     await admin().patch(notes, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
     await untilSeen(stack, notes);
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect((await admin().get(notes))["data"]).toEqual({ version: "2.0.0" });
 
     // A fix in Git resumes the rollout.
@@ -75,7 +80,7 @@ describeReal("A stalled upgrade", () => {
     const clock = movableClock();
     const stack = await openTestStack({ config: CONFIG, clock });
     await stack.commit(elasticFiles(OLD));
-    const fixture = viewElasticStack(stack);
+    const fixture = wrapElasticStack(stack);
     const es = elasticId("Elasticsearch", stack.namespace, "logs");
     await fixture.untilApplied("Elasticsearch");
     const mark = await auditMark();
@@ -84,10 +89,10 @@ describeReal("A stalled upgrade", () => {
       phase: "ApplyingChanges",
     });
     await untilSeen(stack, fixture.es);
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(stack.object(es)?.phase).toBe("ApplyingChanges");
     clock.move(DEADLINE_MS);
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(stack.object(es)).toMatchObject({
       phase: "Stalled",
       cause: { pod: "", reason: "ProgressDeadlineExceeded", message: "phase ApplyingChanges" },
@@ -106,10 +111,10 @@ describeReal("A stalled upgrade", () => {
 function files(dbTag: string, version: string): ReturnType<typeof manifestFiles> {
   return manifestFiles(
     workload("db", dbTag),
-    after(workload("api", version), "Deployment.apps/db"),
-    after(workload("web", version), "Deployment.apps/api@lockstep"),
+    withDependency(workload("api", version), "Deployment.apps/db"),
+    withDependency(workload("web", version), "Deployment.apps/api@lockstep"),
     workload("other", version),
-    after(workload("on-other", version), "Deployment.apps/other@lockstep"),
+    withDependency(workload("on-other", version), "Deployment.apps/other@lockstep"),
     settings("notes", { version }),
   );
 }
@@ -130,8 +135,8 @@ function workload(name: string, tag: string): JsonObject {
   });
 }
 
-function after(object: JsonObject, target: string): JsonObject {
-  return marked(object, { annotations: { "lockstep.dev/after": target } });
+function withDependency(object: JsonObject, target: string): JsonObject {
+  return withMetadata(object, { annotations: { "lockstep.dev/after": target } });
 }
 
 function idOf(stack: TestStack, name: string): string {

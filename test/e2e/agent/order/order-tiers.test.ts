@@ -12,7 +12,7 @@ import {
 } from "../../../support/rollout/elastic-stack.ts";
 import { setElasticStatus } from "../../../support/rollout/set-elastic-status.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 
 describeReal("the order of tiers", () => {
   test("one commit upgrades Elasticsearch, Kibana and ApmServer in turn, with their other changes", async () => {
@@ -22,7 +22,7 @@ describeReal("the order of tiers", () => {
     const mark = await auditMark();
     await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
     await fixture.untilApplied("Elasticsearch");
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
 
     // The status is healthy and current, but has the old version.
@@ -31,14 +31,14 @@ describeReal("the order of tiers", () => {
       line.includes("VersionBehind"),
     );
     expect(blocker).toBe(`Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`);
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
     expect(await admin().get(kibana)).toEqual(kibanaBefore);
 
     await rollOut(es);
     await fixture.untilApplied("Kibana");
     expect((await admin().get(kibana))["spec"]).toMatchObject({ count: 3, version: NEW });
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual([
       "patch elasticsearches/logs 200",
       "patch kibanas/ui 200",
@@ -65,27 +65,27 @@ describeReal("the order of tiers", () => {
     expect(numberAt(live, "metadata", "generation")).toBe(observed + 1);
 
     await setElasticStatus(admin(), es, { version: NEW });
-    const held = await fixture.untilKibanaHeld("the version is seen", () =>
-      fixture.running("Elasticsearch").includes(NEW),
+    const blocker = await fixture.untilKibanaHeld("the version is seen", () =>
+      fixture.runningVersions("Elasticsearch").includes(NEW),
     );
-    expect(held).toBe(
+    expect(blocker).toBe(
       `Elasticsearch/logs NotObserved wants ${NEW} has generation ${observed + 1} of the Elasticsearch, observed ${observed}`,
     );
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
 
     // Another manager bumps the generation, and the operator then reports the previous one.
-    const other = await admin().patch(
+    const patched = await admin().patch(
       es,
       { merge: { metadata: { annotations: { note: "x" } }, spec: { count: 3 } } },
       { as: "helper" },
     );
-    expect(numberAt(other, "metadata", "generation")).toBe(observed + 2);
+    expect(numberAt(patched, "metadata", "generation")).toBe(observed + 2);
     await setElasticStatus(admin(), es, { observedGeneration: observed + 1 });
     await fixture.untilKibanaHeld("the report is seen", (line) =>
       line.endsWith(`observed ${observed + 1}`),
     );
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
 
     await eventually("the live generation is observed, and Kibana released", async () => {

@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import {
   admin,
   describeReal,
   type TestUser,
-  takeUser,
+  reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -22,10 +22,15 @@ import {
 } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import { NEW, OLD } from "../../../support/rollout/elastic-stack.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-function target(version: string): Files {
+function targetFiles(version: string): Files {
   return manifestFiles(elasticObject("Elasticsearch", { name: "logs" }, { version }));
 }
 
@@ -35,19 +40,19 @@ function dependentObject(version: string): JsonObject {
 }
 
 /** A stack with the target at the higher version, rolled out. */
-async function openTarget(user?: TestUser): Promise<TestStack> {
+async function openTargetStack(user?: TestUser): Promise<TestStack> {
   const stack = await openTestStack(user === undefined ? {} : { user });
-  await stack.commit(target(NEW));
+  await stack.commit(targetFiles(NEW));
   await rollOutAll(stack, [elasticTarget("Elasticsearch", stack.namespace, "logs")]);
   return stack;
 }
 
 /** Opens an unrelated agent's stack in the same namespace. */
-async function openOther({ namespace }: TestStack): Promise<TestStack> {
+async function openOtherStack({ namespace }: TestStack): Promise<TestStack> {
   return openTestStack({ namespace });
 }
 
-function isFree({ objects }: TestStack["stack"]["status"]): boolean {
+function hasNoBlockers({ objects }: TestStack["stack"]["status"]): boolean {
   return objects.every(({ blockers }) => blockers.length === 0);
 }
 
@@ -59,19 +64,19 @@ async function liveVersion({ namespace }: TestStack): Promise<string | undefined
 /** The agent's gets and lists since the mark. */
 async function readsSince({ user }: TestStack, mark: number): Promise<readonly string[]> {
   const entries = await auditSince(mark, { user: user.name });
-  return entries.filter(({ verb }) => verb === "list" || verb === "get").map(briefEntry);
+  return entries.filter(({ verb }) => verb === "list" || verb === "get").map(summarizeEntry);
 }
 
 /** A user who can do everything except read Kibanas. `widen` grants that too. */
-async function takeNarrowUser(): Promise<{ user: TestUser; widen: () => Promise<unknown> }> {
-  const user = await takeUser({ isAdmin: false });
+async function createRestrictedUser(): Promise<{ user: TestUser; widen: () => Promise<unknown> }> {
+  const user = await reserveUser({ isAdmin: false });
   const apiGroup = "rbac.authorization.k8s.io";
   const metadata = { name: user.name };
   function roleFor(apiGroups: readonly string[]): JsonObject {
     const rules = [{ apiGroups, resources: ["*"], verbs: ["*"] }];
     return { apiVersion: `${apiGroup}/v1`, kind: "ClusterRole", metadata, rules };
   }
-  await admin().create(roleFor(GROUPS));
+  await admin().create(roleFor(READABLE_GROUPS));
   await admin().create({
     apiVersion: `${apiGroup}/v1`,
     kind: "ClusterRoleBinding",
@@ -85,7 +90,7 @@ async function takeNarrowUser(): Promise<{ user: TestUser; widen: () => Promise<
   };
 }
 
-const GROUPS = [
+const READABLE_GROUPS = [
   "",
   "agent.k8s.elastic.co",
   "apiextensions.k8s.io",
@@ -106,85 +111,85 @@ const GROUPS = [
 
 describeReal("Downgrades with dependents that the agent does not manage", () => {
   test("a target is not downgraded below a dependent in another agent's stack", async () => {
-    const first = await openTarget();
-    const second = await openOther(first);
+    const first = await openTargetStack();
+    const second = await openOtherStack(first);
     const ui = elasticTarget("Kibana", first.namespace, "ui");
     await second.commit(manifestFiles(dependentObject(NEW)));
     await rollOutAll(second, [ui]);
 
     const mark = await auditMark();
-    await first.commit(target(OLD));
+    await first.commit(targetFiles(OLD));
     const id = elasticId("Elasticsearch", first.namespace, "logs");
-    const held = [`Kibana/ui VersionAhead wants ${OLD} has ${NEW}`];
+    const expectedBlockers = [`Kibana/ui VersionAhead wants ${OLD} has ${NEW}`];
     const planned = (await first.preview()).objects.find((each) => each.id === id);
     expect(planned).toMatchObject({ action: "hold", blockers: [{ reason: "VersionAhead" }] });
-    await passes(first, 3);
-    expect(blockersOf(first, id)).toEqual(held);
+    await runPasses(first, 3);
+    expect(blockersOf(first, id)).toEqual(expectedBlockers);
 
     // From now on, a watch tracks the dependent.
-    const quiet = await auditMark();
-    await passes(first, 3);
-    expect(blockersOf(first, id)).toEqual(held);
-    expect(await readsSince(first, quiet)).toEqual([]);
+    const watchingMark = await auditMark();
+    await runPasses(first, 3);
+    expect(blockersOf(first, id)).toEqual(expectedBlockers);
+    expect(await readsSince(first, watchingMark)).toEqual([]);
     expect(await writesSince(first, mark)).toEqual([]);
 
     await second.commit(manifestFiles(dependentObject(OLD)));
     await passUntil(second, "the dependent is downgraded", ({ objects }) =>
       objects.every(({ phase }) => phase === "ApplyingChanges"),
     );
-    await passes(first, 2);
+    await runPasses(first, 2);
     expect(await writesSince(first, mark)).toEqual([]);
     await rollOut(ui);
-    await passUntil(first, "the target is downgraded", isFree);
+    await passUntil(first, "the target is downgraded", hasNoBlockers);
     expect(await liveVersion(first)).toBe(OLD);
   });
 
   test("a manually created dependent holds its target until it is deleted", async () => {
-    const stack = await openTarget();
+    const stack = await openTargetStack();
     const { namespace } = stack;
     const ui = elasticTarget("Kibana", namespace, "ui");
     const object = dependentObject(NEW);
     await admin().create({ ...object, metadata: { name: "ui", namespace } });
     await rollOut(ui);
     stack.start();
-    await stack.commit(target(OLD));
+    await stack.commit(targetFiles(OLD));
     const id = elasticId("Elasticsearch", namespace, "logs");
     await stack.until("it is held", () => blockersOf(stack, id).length > 0);
     expect(blockersOf(stack, id)).toEqual([`Kibana/ui VersionAhead wants ${OLD} has ${NEW}`]);
     await admin().delete(ui);
-    await stack.until("the target is downgraded", isFree);
+    await stack.until("the target is downgraded", hasNoBlockers);
     expect(await liveVersion(stack)).toBe(OLD);
   });
 
   test("an ordering annotation counts on another stack's member, but not on an unmanaged object", async () => {
     const first = await openTestStack();
     const { namespace } = first;
-    await first.commit(manifestFiles(versioned("db", "2.0.0")));
+    await first.commit(manifestFiles(deploymentAt("db", "2.0.0")));
     await first.sync();
-    const second = await openOther(first);
-    const marks = { annotations: { "lockstep.dev/after": "Deployment.apps/db@lockstep" } };
-    const api = marked(versioned("api", "2.0.0"), marks);
+    const second = await openOtherStack(first);
+    const ordering = { annotations: { "lockstep.dev/after": "Deployment.apps/db@lockstep" } };
+    const api = withMetadata(deploymentAt("api", "2.0.0"), ordering);
     await second.commit(manifestFiles(api));
     expect(await second.sync()).toMatchObject({ inSync: true });
-    const byHand = marked(versioned("other", "2.0.0"), marks);
-    await admin().create({ ...byHand, metadata: { name: "other", namespace, ...marks } });
+    const unmanaged = withMetadata(deploymentAt("other", "2.0.0"), ordering);
+    await admin().create({ ...unmanaged, metadata: { name: "other", namespace, ...ordering } });
 
-    await first.commit(manifestFiles(versioned("db", "1.0.0")));
-    await passes(first, 3);
-    const id = idIn(namespace, versioned("db", "1.0.0"));
+    await first.commit(manifestFiles(deploymentAt("db", "1.0.0")));
+    await runPasses(first, 3);
+    const id = idIn(namespace, deploymentAt("db", "1.0.0"));
     expect(blockersOf(first, id)).toEqual(["Deployment/api VersionAhead wants 1.0.0 has 2.0.0"]);
     await admin().delete(targetIn(namespace, api));
-    await passUntil(first, "the target is downgraded", isFree);
+    await passUntil(first, "the target is downgraded", hasNoBlockers);
     expect(await first.sync()).toMatchObject({ inSync: true });
   });
 
   test("a target is not downgraded while a dependent kind cannot be listed, and the status gives advice", async () => {
-    const { user, widen } = await takeNarrowUser();
-    const stack = await openTarget(user);
+    const { user, widen } = await createRestrictedUser();
+    const stack = await openTargetStack(user);
     const id = elasticId("Elasticsearch", stack.namespace, "logs");
     const mark = await auditMark();
-    await stack.commit(target(OLD));
-    await passes(stack, 3);
+    await stack.commit(targetFiles(OLD));
+    await runPasses(stack, 3);
     // Other tests may have added kinds that this user cannot list either.
     expect(blockersOf(stack, id)).toContainEqual(
       expect.stringMatching(
@@ -193,11 +198,11 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     );
     expect(await writesSince(stack, mark)).toEqual([]);
     await widen();
-    await passUntil(stack, "the target is downgraded", isFree);
+    await passUntil(stack, "the target is downgraded", hasNoBlockers);
     expect(await liveVersion(stack)).toBe(OLD);
   });
 });
 
-function versioned(name: string, tag: string): JsonObject {
+function deploymentAt(name: string, tag: string): JsonObject {
   return deployment(name, { pod: { containers: [{ name: "web", image: `web:${tag}` }] } });
 }

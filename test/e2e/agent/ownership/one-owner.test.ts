@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   service,
   settings,
   targetIn,
@@ -39,13 +39,13 @@ const PAIRS: readonly {
   },
 ];
 
-function takeOverOf(stack: TestStack): ReturnType<typeof marked> {
-  return marked(OTHER, { annotations: { "lockstep.dev/take-over": stack.name } });
+function takeOverOf(stack: TestStack): ReturnType<typeof withMetadata> {
+  return withMetadata(OTHER, { annotations: { "lockstep.dev/take-over": stack.name } });
 }
 
 /** Alternates passes of the stacks, as if their agents ran side by side. */
 async function passesOf(...stacks: readonly TestStack[]): Promise<void> {
-  for (let made = 0; made < 4; made += 1) {
+  for (let round = 0; round < 4; round += 1) {
     for (const stack of stacks) {
       await stack.pass();
     }
@@ -68,16 +68,16 @@ describeReal("One owner", () => {
       const before = await admin().get(target);
       const mark = await auditMark();
 
-      const later = await openTestStack(second(first));
-      await later.commit(manifestFiles(OTHER, settings("own", { from: "two" })));
-      const status = await later.sync();
-      await passesOf(first, later);
+      const secondStack = await openTestStack(second(first));
+      await secondStack.commit(manifestFiles(OTHER, settings("own", { from: "two" })));
+      const status = await secondStack.sync();
+      await passesOf(first, secondStack);
 
       expect(status.inSync).toBe(false);
-      expect(blockersOfShared(later)).toEqual([`OwnedByOther ${first.name}`]);
+      expect(blockersOfShared(secondStack)).toEqual([`OwnedByOther ${first.name}`]);
       expect(blockersOfShared(first)).toEqual([]);
       expect(resourceVersionOf(await admin().get(target))).toBe(resourceVersionOf(before));
-      expect((await writesSince(later, mark)).map(briefEntry)).toEqual([
+      expect((await writesSince(secondStack, mark)).map(summarizeEntry)).toEqual([
         "patch configmaps/own 201",
       ]);
       expect(await writesSince(first, mark)).toEqual([]);
@@ -91,22 +91,22 @@ describeReal("One owner", () => {
       const target = targetIn(first.namespace, SHARED);
       await first.commit(manifestFiles(SHARED));
       await first.sync();
-      const later = await openTestStack(second(first));
-      await later.commit(manifestFiles(takeOverOf(first)));
+      const secondStack = await openTestStack(second(first));
+      await secondStack.commit(manifestFiles(takeOverOf(first)));
       const mark = await auditMark();
-      expect((await later.sync()).inSync).toBe(true);
-      await passesOf(first, later);
+      expect((await secondStack.sync()).inSync).toBe(true);
+      await passesOf(first, secondStack);
 
       const after = await admin().get(target);
       expect(after["data"]).toEqual({ from: "two" });
-      expect(textAt(after, "metadata", "labels", "lockstep.dev/stack")).toBe(later.name);
-      expect((await writesSince(later, mark)).map(briefEntry)).toEqual([
+      expect(textAt(after, "metadata", "labels", "lockstep.dev/stack")).toBe(secondStack.name);
+      expect((await writesSince(secondStack, mark)).map(summarizeEntry)).toEqual([
         "patch configmaps/shared 200",
       ]);
       expect(await writesSince(first, mark)).toEqual([]);
-      expect(blockersOfShared(first)).toEqual([`OwnedByOther ${later.name}`]);
-      expect(blockersOfShared(later)).toEqual([]);
-      expect([first.stack.status.orphans, later.stack.status.orphans]).toEqual([[], []]);
+      expect(blockersOfShared(first)).toEqual([`OwnedByOther ${secondStack.name}`]);
+      expect(blockersOfShared(secondStack)).toEqual([]);
+      expect([first.stack.status.orphans, secondStack.stack.status.orphans]).toEqual([[], []]);
     },
   );
 
@@ -115,34 +115,39 @@ describeReal("One owner", () => {
     await first.commit(manifestFiles(SHARED));
     await first.sync();
     const { namespace, name, repository } = first;
-    const later = await openTestStack({ namespace, name, repository });
+    const secondStack = await openTestStack({ namespace, name, repository });
     await first.commit(manifestFiles(takeOverOf(first)));
-    await later.sync();
+    await secondStack.sync();
     const mark = await auditMark();
     await passUntil(first, "the first stack is blocked", () => blockersOfShared(first).length > 0);
-    await passesOf(first, later);
-    const restarted = await openTestStack({ like: later });
+    await passesOf(first, secondStack);
+    const restarted = await openTestStack({ like: secondStack });
     await passesOf(first, restarted);
 
-    expect((await writesSince(first, mark)).map(briefEntry)).toEqual([]);
-    expect((await writesSince(later, mark)).map(briefEntry)).toEqual([]);
+    expect((await writesSince(first, mark)).map(summarizeEntry)).toEqual([]);
+    expect((await writesSince(secondStack, mark)).map(summarizeEntry)).toEqual([]);
   });
 
   test("two stacks that take over from each other move the object only once", async () => {
     const first = await openTestStack();
     const { namespace, agentNamespace, name } = first;
-    const later = await openTestStack({ namespace, agentNamespace, name: `${name}-later` });
-    const back = marked(SHARED, { annotations: { "lockstep.dev/take-over": later.name } });
-    await first.commit(manifestFiles(back));
+    const secondStack = await openTestStack({ namespace, agentNamespace, name: `${name}-later` });
+    const takeBackManifest = withMetadata(SHARED, {
+      annotations: { "lockstep.dev/take-over": secondStack.name },
+    });
+    await first.commit(manifestFiles(takeBackManifest));
     await first.sync();
-    await later.commit(manifestFiles(takeOverOf(first)));
-    await later.sync();
+    await secondStack.commit(manifestFiles(takeOverOf(first)));
+    await secondStack.sync();
     const mark = await auditMark();
     await passUntil(first, "the first stack is blocked", () => blockersOfShared(first).length > 0);
-    await passesOf(first, later);
+    await passesOf(first, secondStack);
     const restarted = await openTestStack({ like: first });
-    await passesOf(restarted, later);
-    expect([await writesSince(first, mark), await writesSince(later, mark)]).toEqual([[], []]);
+    await passesOf(restarted, secondStack);
+    expect([await writesSince(first, mark), await writesSince(secondStack, mark)]).toEqual([
+      [],
+      [],
+    ]);
     const { data } = await admin().get(targetIn(namespace, SHARED));
     expect(data).toEqual({ from: "two" });
   });

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
-import { ownershipOf } from "../../../../src/agent/operations/release/stack.ts";
+import { ownershipOptions } from "../../../../src/agent/operations/release/stack.ts";
 import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
-import { leavingStack } from "../../../support/agent/leaving-stack.ts";
+import { stackToRelease } from "../../../support/agent/leaving-stack.ts";
 import {
-  makeFamily,
+  makeStackPair,
   openFirst,
   openSecond,
-  type StackFamily,
+  type StackPair,
 } from "../../../support/agent/stack-family.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
@@ -19,14 +19,14 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const SHARED = settings("shared", { from: "one" });
 const OTHER = settings("shared", { from: "two" });
 
 interface Fixture {
-  readonly family: StackFamily;
+  readonly family: StackPair;
   readonly first: TestStack;
   readonly second: TestStack;
   readonly target: Target;
@@ -34,7 +34,7 @@ interface Fixture {
 
 /** Opens two stacks with the same object in Git. The first stack has applied it. */
 async function openBoth(): Promise<Fixture> {
-  const family = await makeFamily();
+  const family = await makeStackPair();
   const first = await openFirst(family);
   await first.commit(manifestFiles(SHARED));
   await first.sync();
@@ -50,7 +50,7 @@ function blockersOf(stack: TestStack): readonly string[] {
   return blockers.map(({ reason, have }) => `${reason} ${have}`);
 }
 
-async function takeMarksOff(target: Target): Promise<void> {
+async function removeLabelsAndAnnotations(target: Target): Promise<void> {
   const merge = { metadata: { labels: null, annotations: null } };
   await admin().patch(target, { merge }, { as: "evil" });
 }
@@ -58,13 +58,13 @@ async function takeMarksOff(target: Target): Promise<void> {
 describeReal("An object whose ownership labels were removed", () => {
   test("its owner restores the labels, and another stack does not take it", async () => {
     const { family, first, second, target } = await openBoth();
-    await takeMarksOff(target);
+    await removeLabelsAndAnnotations(target);
     const mark = await auditMark();
-    await passes(second, 2);
-    const later = await openTestStack({ like: second, family });
-    await later.pass();
+    await runPasses(second, 2);
+    const restarted = await openTestStack({ like: second, family });
+    await restarted.pass();
 
-    expect([blockersOf(second), blockersOf(later)]).toEqual([
+    expect([blockersOf(second), blockersOf(restarted)]).toEqual([
       [`OwnedByOther ${first.name}`],
       [`OwnedByOther ${first.name}`],
     ]);
@@ -73,7 +73,7 @@ describeReal("An object whose ownership labels were removed", () => {
       await first.pass();
       return labelOf(await admin().get(target), "lockstep.dev/stack") === first.name;
     });
-    await passes(second, 2);
+    await runPasses(second, 2);
     expect((await admin().get(target))["data"]).toEqual({ from: "one" });
     expect(await writesSince(second, mark)).toEqual([]);
   });
@@ -81,9 +81,9 @@ describeReal("An object whose ownership labels were removed", () => {
   test("another stack can take it once its owner has released it", async () => {
     const { first, second, target } = await openBoth();
     await first.stop();
-    const leaving = leavingStack(first);
+    const leaving = stackToRelease(first);
     const ref = { id: { ...idOf(SHARED), namespace: first.namespace }, apiVersion: "v1" };
-    await releaseObject(ref, { ...leaving.ports, ...ownershipOf(leaving), isDryRun: false });
+    await releaseObject(ref, { ...leaving.ports, ...ownershipOptions(leaving), isDryRun: false });
     expect((await second.sync()).inSync).toBe(true);
     expect((await admin().get(target))["data"]).toEqual({ from: "two" });
   });

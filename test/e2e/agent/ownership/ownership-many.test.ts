@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
@@ -55,7 +55,7 @@ describeReal("Several foreign managers at once", () => {
       }));
       await stack.commit(manifestFiles(...objects.map(({ manifest }) => manifest)));
       await stack.sync();
-      const befores = await Promise.all(
+      const snapshots = await Promise.all(
         objects.map(async ({ names: [one = "", two = "", three = "", allowed = ""], manifest }) => {
           const target = targetIn(stack.namespace, manifest);
           const kept = { kept: "yes" };
@@ -69,27 +69,27 @@ describeReal("Several foreign managers at once", () => {
           return { target, before, allowed: `${allowed} ${isApply ? "Apply" : "Update"}` };
         }),
       );
-      await untilSeen(stack, ...befores.map(({ target }) => target));
+      await untilSeen(stack, ...snapshots.map(({ target }) => target));
 
       expect((await stack.sync()).inSync).toBe(true);
 
-      for (const { target, before, allowed } of befores) {
+      for (const { target, before, allowed } of snapshots) {
         const after = await admin().get(target);
         expect(comparableText(after)).toBe(comparableText(before));
         expect(entriesOf(after).toSorted()).toEqual([allowed, "lockstep Apply"].toSorted());
         expect(entryOf(after, allowed)).toEqual(entryOf(before, allowed));
       }
       const mark = await auditMark();
-      await passes(stack, 3);
+      await runPasses(stack, 3);
       expect(await writesSince(stack, mark)).toEqual([]);
     },
   );
 
   test("a write before our ownership patch causes a conflict and a new plan, and no ownership is lost", async () => {
     const manifest = settings("web", { mode: "fast" });
-    const ran: Target[] = [];
+    const raceTargets: Target[] = [];
     async function beforePatch(): Promise<void> {
-      const target = ran.pop();
+      const target = raceTargets.pop();
       if (target === undefined) return;
       await updateAs("tuner", target, { metadata: { annotations: { tuned: "yes" } } });
       await applyAs("late", target, { late: "1" });
@@ -103,7 +103,7 @@ describeReal("Several foreign managers at once", () => {
     await stack.sync();
     await updateAs("kubectl-edit", target, { data: { extra: "1" } });
     await untilSeen(stack, target);
-    ran.push(target);
+    raceTargets.push(target);
     const mark = await auditMark();
 
     const status = await stack.sync();
@@ -113,7 +113,7 @@ describeReal("Several foreign managers at once", () => {
       namespace: stack.namespace,
       isWrite: true,
     });
-    expect(sent.filter(({ resource }) => resource === "configmaps").map(briefEntry)).toEqual([
+    expect(sent.filter(({ resource }) => resource === "configmaps").map(summarizeEntry)).toEqual([
       "patch configmaps/web 409",
       "patch configmaps/web 200",
       "patch configmaps/web 200",
@@ -133,13 +133,13 @@ describeReal("Several foreign managers at once", () => {
 
   test("a write between our ownership patch and apply causes a conflict, and is then reverted and attributed", async () => {
     const manifest = settings("web", { mode: "fast" });
-    const ran: Target[] = [];
+    const raceTargets: Target[] = [];
     const stack = await openTestStack({
       config: ["ownership: { allow: [{ manager: tuner }] }"],
       wrapCluster: (cluster) =>
         interpose(cluster, {
           async beforeApply({ ref }) {
-            const target = ref.id.name === "web" ? ran.pop() : undefined;
+            const target = ref.id.name === "web" ? raceTargets.pop() : undefined;
             if (target === undefined) return;
             await updateAs("tuner", target, { metadata: { annotations: { tuned: "yes" } } });
           },
@@ -150,7 +150,7 @@ describeReal("Several foreign managers at once", () => {
     await stack.sync();
     await updateAs("kubectl-edit", target, { data: { extra: "1" } });
     await untilSeen(stack, target);
-    ran.push(target);
+    raceTargets.push(target);
     const mark = await auditMark();
 
     const status = await stack.sync();
@@ -165,7 +165,7 @@ describeReal("Several foreign managers at once", () => {
       namespace: stack.namespace,
       isWrite: true,
     });
-    expect(sent.filter(({ resource }) => resource === "configmaps").map(briefEntry)).toEqual([
+    expect(sent.filter(({ resource }) => resource === "configmaps").map(summarizeEntry)).toEqual([
       "patch configmaps/web 200",
       "patch configmaps/web 409",
       "patch configmaps/web 200",

@@ -19,7 +19,7 @@ import {
   ownersOf,
 } from "../../../support/ownership/managed-fields.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import {
   openTestStack,
   type TestStack,
@@ -52,7 +52,7 @@ async function openSynced(
  * Adds a mounted volume with `kubectl patch`, a label with server-side apply, and an annotation
  * with `kubectl edit`.
  */
-async function addThreeThings({ namespace, name }: Target): Promise<void> {
+async function addForeignFields({ namespace, name }: Target): Promise<void> {
   const where = [`--namespace=${namespace}`];
   const pod = {
     containers: [{ name: "web", volumeMounts: [{ name: "scratch", mountPath: "/scratch" }] }],
@@ -71,7 +71,7 @@ async function addThreeThings({ namespace, name }: Target): Promise<void> {
   await runKubectl(["edit", "deployment", name, ...where], { editor });
 }
 
-function onSecret({ namespace, name }: Target): readonly string[] {
+function patchSecretArgs({ namespace, name }: Target): readonly string[] {
   return ["patch", "secret", name, `--namespace=${namespace}`];
 }
 
@@ -84,9 +84,9 @@ describeReal("Foreign field managers", () => {
     const synced = await openSynced([WEB, LOGIN]);
     const web = targetIn(synced.namespace, WEB);
     const login = targetIn(synced.namespace, LOGIN);
-    await addThreeThings(web);
+    await addForeignFields(web);
     const secret = JSON.stringify({ stringData: { token: "hunter2hunter2" } });
-    await runKubectl([...onSecret(login), `--patch=${secret}`]);
+    await runKubectl([...patchSecretArgs(login), `--patch=${secret}`]);
     const stack = await openTestStack({ like: synced, config: ["mode: observe"] });
     const mark = await auditMark();
 
@@ -112,7 +112,7 @@ describeReal("Foreign field managers", () => {
       idIn(stack.namespace, LOGIN),
     ]);
     expect(await writesSince(stack, mark)).toEqual([]);
-    const reported = JSON.stringify([stack.stack.status, stack.logged]);
+    const reported = JSON.stringify([stack.stack.status, stack.logLines]);
     expect(reported).not.toContain("hunter2");
     expect(reported).not.toContain(Buffer.from("hunter2hunter2").toString("base64"));
   });
@@ -130,7 +130,7 @@ describeReal("Foreign field managers", () => {
       { as: "tuner" },
     );
     const before = await admin().get(web);
-    await addThreeThings(web);
+    await addForeignFields(web);
     expect(comparableText(await admin().get(web))).not.toBe(comparableText(before));
     await untilSeen(stack, web);
 
@@ -153,7 +153,7 @@ describeReal("Foreign field managers", () => {
     ]);
     await untilSeen(stack, web);
     const mark = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
   });
 

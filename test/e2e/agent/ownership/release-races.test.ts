@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
-import { ownershipOf, releaseStack } from "../../../../src/agent/operations/release/stack.ts";
+import { ownershipOptions, releaseStack } from "../../../../src/agent/operations/release/stack.ts";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import {
   annotationOf,
@@ -9,7 +9,7 @@ import {
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import type { ReleasedObject } from "../../../../src/core/report/documents/release-document.ts";
-import { leavingStack } from "../../../support/agent/leaving-stack.ts";
+import { stackToRelease } from "../../../support/agent/leaving-stack.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -17,7 +17,7 @@ import { manifestFiles, settings, targetIn } from "../../../support/manifests/ku
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { type Interposed, interpose } from "../../../support/stack/interpose.ts";
+import { type RequestHooks, interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { day: "blue", night: "black" });
@@ -39,20 +39,20 @@ async function openSky(): Promise<{ readonly stack: TestStack; readonly target: 
 /** Releases `sky`, and runs a concurrent write once at the given point. */
 async function releaseSky(
   stack: TestStack,
-  point: keyof Interposed,
-  deed: () => Promise<unknown>,
+  point: keyof RequestHooks,
+  concurrentWrite: () => Promise<unknown>,
 ): Promise<ReleasedObject> {
   let isDone = false;
-  const cluster = interpose(stack.stack.setup.ports.ownCluster, {
+  const cluster = interpose(stack.stack.setup.ports.agentCluster, {
     [point]: async () => {
       if (isDone) return;
       isDone = true;
-      await deed();
+      await concurrentWrite();
     },
   });
-  const leaving = leavingStack(stack, cluster);
+  const leaving = stackToRelease(stack, cluster);
   const ref = { id: { ...idOf(SKY), namespace: stack.namespace }, apiVersion: "v1" };
-  const options = { ...leaving.ports, ...ownershipOf(leaving), isDryRun: false };
+  const options = { ...leaving.ports, ...ownershipOptions(leaving), isDryRun: false };
   const released = await releaseObject(ref, options);
   expect(isDone).toBe(true);
   return released;
@@ -137,33 +137,33 @@ describeReal("A second writer between two requests of a release", () => {
   test("an object that is recreated meanwhile is left unchanged", async () => {
     const { stack, target } = await openSky();
     const { namespace } = stack;
-    const made: JsonObject[] = [];
+    const recreatedObjects: JsonObject[] = [];
     const released = await releaseSky(stack, "beforePatch", async () => {
       await admin().delete(target);
-      const anew = settings("sky", { day: "grey" }, { namespace });
-      made.push(await admin().create(anew, { as: "anna" }));
+      const replacement = settings("sky", { day: "grey" }, { namespace });
+      recreatedObjects.push(await admin().create(replacement, { as: "anna" }));
     });
     expect(released.outcome).toBe("not-ours");
-    expect([await admin().get(target)]).toEqual(made);
+    expect([await admin().get(target)]).toEqual(recreatedObjects);
   });
 
   test("an object under constant writes is left unchanged, with advice", async () => {
     const { stack, target } = await openSky();
     const before = await admin().get(target);
     let count = 0;
-    const cluster = interpose(stack.stack.setup.ports.ownCluster, {
+    const cluster = interpose(stack.stack.setup.ports.agentCluster, {
       beforePatch: async () => {
         count += 1;
         await admin().patch(target, { merge: { data: { count: String(count) } } }, { as: "anna" });
       },
     });
-    const leaving = leavingStack(stack, cluster);
-    const left = await releaseStack(leaving, {
+    const leaving = stackToRelease(stack, cluster);
+    const result = await releaseStack(leaving, {
       isDryRun: false,
       beforeEach: async () => undefined,
     });
-    expect(left.objects.map(({ outcome }) => outcome)).toEqual(["refused"]);
-    expect(left.objects[0]?.message).toMatch(/stop it, then retry$/);
+    expect(result.objects.map(({ outcome }) => outcome)).toEqual(["refused"]);
+    expect(result.objects[0]?.message).toMatch(/stop it, then retry$/);
     const after = await admin().get(target);
     expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(before, "lockstep Apply"));
     expect([valueAt(after, "data", "count"), labelOf(after, STACK)]).toEqual(["5", stack.name]);
@@ -197,26 +197,29 @@ describeReal("Cleanup of the agent's namespace", () => {
       like: { ...before, name: `${name}-new` },
       config: [`renamedFrom: [${name}, ${name}-older]`],
     });
-    const strange = settings(`lockstep-${name}-older`, { mine: "yes" }, { namespace });
-    const stranger = await admin().create(strange);
+    const foreignManifest = settings(`lockstep-${name}-older`, { mine: "yes" }, { namespace });
+    const foreignConfigMap = await admin().create(foreignManifest);
     await renamed.lease.hold(`lockstep-${name}-new`);
 
-    const left = await releaseStack(leavingStack(renamed), {
+    const result = await releaseStack(stackToRelease(renamed), {
       isDryRun: false,
       beforeEach: async () => undefined,
     });
 
-    expect(left.objects.map(({ outcome }) => outcome)).toEqual(["released"]);
+    expect(result.objects.map(({ outcome }) => outcome)).toEqual(["released"]);
     expect(entriesOf(await admin().get(targetIn(before.namespace, SKY)))).not.toContain(
       "lockstep Apply",
     );
     await eventually("its state ConfigMaps are deleted", async () => {
       const maps = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
-      return maps.filter((each) => valueAt(each, "metadata", "name") !== CA).length === 1
+      return maps.filter((each) => valueAt(each, "metadata", "name") !== ROOT_CA_CONFIG_MAP)
+        .length === 1
         ? true
         : undefined;
     });
-    expect(uidOf(await admin().get(targetIn(namespace, strange)))).toBe(uidOf(stranger));
+    expect(uidOf(await admin().get(targetIn(namespace, foreignManifest)))).toBe(
+      uidOf(foreignConfigMap),
+    );
     expect(await leasesOf(namespace)).toEqual([]);
   });
 
@@ -227,18 +230,18 @@ describeReal("Cleanup of the agent's namespace", () => {
     const lease = { apiVersion, kind: "Lease", namespace, name: `lockstep-${name}` };
     await admin().patch(lease, { merge: { spec: { holderIdentity: "replica-2" } } });
     let isDone = false;
-    const cluster = interpose(stack.stack.setup.ports.ownCluster, {
+    const cluster = interpose(stack.stack.setup.ports.agentCluster, {
       beforeDelete: async () => {
         if (isDone) return;
         isDone = true;
         await admin().patch(stateConfigMapOf(stack), { merge: { data: { note: "late" } } });
       },
     });
-    const left = await releaseStack(leavingStack(stack, cluster), {
+    const result = await releaseStack(stackToRelease(stack, cluster), {
       isDryRun: false,
       beforeEach: async () => undefined,
     });
-    expect(left).toMatchObject({ objects: [{ outcome: "released" }], isUnknown: false });
+    expect(result).toMatchObject({ objects: [{ outcome: "released" }], mayHaveMoreMembers: false });
     expect(isDone).toBe(true);
     await eventually("the state ConfigMap is gone", async () =>
       (await admin().find(stateConfigMapOf(stack))) === undefined ? true : undefined,
@@ -248,7 +251,7 @@ describeReal("Cleanup of the agent's namespace", () => {
 });
 
 /** The ConfigMap that Kubernetes creates in every namespace. */
-const CA = "kube-root-ca.crt";
+const ROOT_CA_CONFIG_MAP = "kube-root-ca.crt";
 
 async function leasesOf(namespace: string): Promise<readonly unknown[]> {
   const apiVersion = "coordination.k8s.io/v1";

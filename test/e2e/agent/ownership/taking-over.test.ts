@@ -32,7 +32,7 @@ const GIT = [SKY, WEB, SERVICE, DB];
 const INSTALLED = [WEB, DB, SERVICE, settings("sky", { colour: "blue", cloud: "white", old: "x" })];
 
 /** The uids of pods, ReplicaSets and revisions, which a restart would change. */
-async function running(namespace: string): Promise<readonly string[]> {
+async function workloadUids(namespace: string): Promise<readonly string[]> {
   const kinds = [
     { apiVersion: "v1", kind: "Pod" },
     { apiVersion: "apps/v1", kind: "ReplicaSet" },
@@ -49,7 +49,7 @@ function keysOf(object: JsonObject): readonly string[] {
 }
 
 /** The message of the `OtherAgent` condition. */
-function agentIn({ conditions }: ObjectStatus): string {
+function otherAgentMessage({ conditions }: ObjectStatus): string {
   return conditions.find(({ type }) => type === "OtherAgent")?.message ?? "";
 }
 
@@ -67,7 +67,7 @@ describeReal("Taking over", () => {
         await tool.install(namespace, manifest);
       }
       const before = await eventually("it runs", async () => {
-        const found = await running(namespace);
+        const found = await workloadUids(namespace);
         return found.length === 4 ? found : undefined;
       });
       const stack = await openTestStack({ namespace });
@@ -81,19 +81,19 @@ describeReal("Taking over", () => {
         false,
         false,
       ]);
-      const reported = plan.objects.map(agentIn);
+      const reported = plan.objects.map(otherAgentMessage);
       // A tool that does not reconcile by itself gets no condition.
       expect(reported.map((each) => each.split(" manages ")[0])).toEqual(GIT.map(() => agent));
 
       const synced = await stack.sync();
       expect(synced.inSync).toBe(true);
-      expect(synced.objects.map(agentIn).join("")).toBe("");
-      expect(await running(namespace)).toEqual(before);
-      const taken = await Promise.all(
+      expect(synced.objects.map(otherAgentMessage).join("")).toBe("");
+      expect(await workloadUids(namespace)).toEqual(before);
+      const liveObjects = await Promise.all(
         GIT.map(async (each) => admin().get(targetIn(namespace, each))),
       );
-      expect(taken.flatMap(keysOf).filter((key) => marks.includes(key))).toEqual([]);
-      expect(objectAt(taken[0], "data")).toEqual({ colour: "blue", cloud: "white" });
+      expect(liveObjects.flatMap(keysOf).filter((key) => marks.includes(key))).toEqual([]);
+      expect(objectAt(liveObjects[0], "data")).toEqual({ colour: "blue", cloud: "white" });
 
       await stack.commit(manifestFiles(deployment("web"), settings("sky", { colour: "blue" })));
       expect((await stack.sync()).inSync).toBe(true);
@@ -102,7 +102,7 @@ describeReal("Taking over", () => {
       const sky = await admin().get(targetIn(namespace, SKY));
       expect(sky["data"]).toEqual({ colour: "blue" });
       expect(textAt(sky, "metadata", "labels", "lockstep.dev/stack")).toBe(stack.name);
-      expect(await running(namespace)).toEqual(before);
+      expect(await workloadUids(namespace)).toEqual(before);
     },
   );
 
@@ -111,7 +111,7 @@ describeReal("Taking over", () => {
     const [tool] = EARLIER_TOOLS;
     await tool?.install(namespace, WEB);
     const before = await eventually("it runs", async () => {
-      const found = await running(namespace);
+      const found = await workloadUids(namespace);
       return found.length === 2 ? found : undefined;
     });
     const observing = await openTestStack({ namespace, config: ["mode: observe"] });
@@ -123,7 +123,7 @@ describeReal("Taking over", () => {
     await stack.commit(manifestFiles(deployment("web", { metadata: TEAM, pod: newer })));
     expect((await stack.preview()).objects.map(({ restartsPods }) => restartsPods)).toEqual([true]);
     await stack.sync();
-    expect(await running(namespace)).not.toEqual(before);
+    expect(await workloadUids(namespace)).not.toEqual(before);
   });
 
   test("another GitOps agent that still writes the object is reported, with the command that suspends it", async () => {
@@ -134,15 +134,17 @@ describeReal("Taking over", () => {
     await stack.commit(manifestFiles(SKY));
     const reported =
       "Flux (Kustomization flux-system/apps) manages it; suspend that tool first, or the two will overwrite each other: flux suspend kustomization apps -n flux-system";
-    expect((await stack.sync()).objects.map(agentIn)).toEqual([reported]);
+    expect((await stack.sync()).objects.map(otherAgentMessage)).toEqual([reported]);
 
     const enforced = await openTestStack({ like: stack, config: [] });
-    expect((await enforced.sync()).objects.map(agentIn)).toEqual([""]);
+    expect((await enforced.sync()).objects.map(otherAgentMessage)).toEqual([""]);
     await flux?.install(namespace, SKY);
     const again = await passUntil(enforced, "the condition is reported", ({ objects }) =>
-      objects.some((each) => agentIn(each) !== ""),
+      objects.some((each) => otherAgentMessage(each) !== ""),
     );
-    expect(again.objects.map(agentIn)).toEqual([reported.replace("manages", "still manages")]);
+    expect(again.objects.map(otherAgentMessage)).toEqual([
+      reported.replace("manages", "still manages"),
+    ]);
     expect((await enforced.sync()).inSync).toBe(true);
     const sky = await admin().get(targetIn(namespace, SKY));
     expect(keysOf(sky).filter((key) => key.includes("fluxcd"))).toEqual([]);

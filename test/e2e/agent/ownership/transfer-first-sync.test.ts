@@ -10,7 +10,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   manifestFiles,
-  marked,
+  withMetadata,
   service,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -22,7 +22,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const DROPPED = { externalIPs: ["192.0.2.1"], sessionAffinity: "ClientIP" };
 
 /** A CRD whose `singular`, `listKind` and conversion the server fills in. */
-function widgetsOf(group: string, names: JsonObject): JsonObject {
+function widgetCrd(group: string, names: JsonObject): JsonObject {
   const { status: _, spec, ...rest } = widgetDefinition();
   return {
     ...rest,
@@ -49,7 +49,7 @@ describeReal("The first sync of a manually created object", () => {
           make: async (body: JsonObject, where: string) => {
             await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(body) });
             await runKubectl(["replace", "--filename=-", where], {
-              input: JSON.stringify(marked(body, { labels: { replaced: "yes" } })),
+              input: JSON.stringify(withMetadata(body, { labels: { replaced: "yes" } })),
             });
           },
         },
@@ -84,8 +84,8 @@ describeReal("The first sync of a manually created object", () => {
       const after = await admin().get(target);
       expect(after["spec"]).toMatchObject({ sessionAffinity: "None" });
       expect(valueAt(after, "spec", "externalIPs")).toBeUndefined();
-      for (const place of [["clusterIP"], ["ports", 0, "nodePort"], ["ipFamilies"]]) {
-        expect(valueAt(after, "spec", ...place)).toEqual(valueAt(before, "spec", ...place));
+      for (const path of [["clusterIP"], ["ports", 0, "nodePort"], ["ipFamilies"]]) {
+        expect(valueAt(after, "spec", ...path)).toEqual(valueAt(before, "spec", ...path));
       }
       expect(valueAt(after, "metadata", "labels", "replaced")).toBeUndefined();
       expect(status.inSync).toBe(true);
@@ -95,9 +95,9 @@ describeReal("The first sync of a manually created object", () => {
   test("for a kind that cannot be dry-run under another name, kubectl's fields are removed and defaults are not drift", async () => {
     const stack = await openTestStack();
     const group = `${stack.namespace}.example.com`;
-    const body = widgetsOf(group, { shortNames: ["wd"] });
+    const body = widgetCrd(group, { shortNames: ["wd"] });
     await runKubectl(["apply", "--filename=-"], { input: JSON.stringify(body) });
-    await stack.commit(manifestFiles(widgetsOf(group, {})));
+    await stack.commit(manifestFiles(widgetCrd(group, {})));
 
     const status = await stack.sync();
 

@@ -10,20 +10,20 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import {
-  ALLOWED,
+  ALLOWED_MANAGER,
   createInitialObject,
   EARLIER_NAME,
-  runAct,
+  tryForeignWrite,
   targetIn,
 } from "../../../support/transfer/acts.ts";
 import {
   type CheckedObjects,
   checkCase,
-  findRemains,
+  findLeftovers,
 } from "../../../support/transfer/case-check.ts";
 import { DEFINITIONS } from "../../../support/transfer/definitions.ts";
-import { briefCase, drawCase, type FuzzCase } from "../../../support/transfer/draw-case.ts";
-import { GROUP, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
+import { describeCase, generateCase, type FuzzCase } from "../../../support/transfer/draw-case.ts";
+import { GROUP_SIZE, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
 
 const CONCURRENCY = 8;
 /**
@@ -38,16 +38,18 @@ describeReal("Ownership transfer from random starting states", () => {
     { timeout: 240_000 },
     async (seeds, { onTestFinished, expect }) => {
       await defineKinds();
-      const scenarios = seeds.map(drawCase);
+      const scenarios = seeds.map(generateCase);
       const stack = await openTestStack({
-        whenDone: onTestFinished,
-        config: [`ownership: { allow: [{ manager: ${ALLOWED} }] }`],
+        registerCleanup: onTestFinished,
+        config: [`ownership: { allow: [{ manager: ${ALLOWED_MANAGER} }] }`],
         renamedFrom: [EARLIER_NAME],
       });
 
-      const faults = await runCases(stack, scenarios, { isSeenBetween: isSeen(seeds) });
+      const failures = await runCases(stack, scenarios, {
+        reconcilesBetween: shouldReconcileBetween(seeds),
+      });
 
-      expect(faults).toEqual([]);
+      expect(failures).toEqual([]);
     },
   );
 });
@@ -56,14 +58,14 @@ describeReal("Ownership transfer from random starting states", () => {
  * Whether the agent reconciles between the foreign writes and the last commit. Groups alternate,
  * and a single seed always does.
  */
-function isSeen([first = 0, second]: readonly number[]): boolean {
-  return second === undefined || Math.floor(first / GROUP) % 2 === 0;
+function shouldReconcileBetween([first = 0, second]: readonly number[]): boolean {
+  return second === undefined || Math.floor(first / GROUP_SIZE) % 2 === 0;
 }
 
 async function runCases(
   stack: TestStack,
   scenarios: readonly FuzzCase[],
-  { isSeenBetween }: { readonly isSeenBetween: boolean },
+  { reconcilesBetween }: { readonly reconcilesBetween: boolean },
 ): Promise<readonly string[]> {
   const limit = pLimit(CONCURRENCY);
   const targets = scenarios.map((scenario) => targetIn(stack.namespace, scenario));
@@ -74,31 +76,31 @@ async function runCases(
   await stack.commit(manifestFiles(...scenarios.map(({ first }) => first)));
   await settle(stack, targets);
   await each(async (scenario) => {
-    for (const drawn of scenario.acts) {
-      await runAct(drawn, scenario, stack.namespace);
+    for (const write of scenario.writes) {
+      await tryForeignWrite(write, scenario, stack.namespace);
     }
   });
   await untilSeen(stack, ...targets);
-  if (isSeenBetween) await settle(stack, targets);
-  const befores = await readAll(targets);
+  if (reconcilesBetween) await settle(stack, targets);
+  const objectsBefore = await readAll(targets);
   await stack.commit(manifestFiles(...scenarios.map(({ last }) => last)));
-  const seen = { stories: scenarios, befores };
-  const slow = await dropInOnePass(stack, seen, hasNoOwnership);
+  const snapshot = { scenarios, objectsBefore };
+  const firstPassFailures = await dropInOnePass(stack, snapshot, hasNoOwnership);
   await untilSeen(stack, ...targets);
-  const slower = await dropInOnePass(stack, seen, () => false);
+  const secondPassFailures = await dropInOnePass(stack, snapshot, () => false);
   await settle(stack, targets);
-  const afters = await readAll(targets);
-  const cleans = await Promise.all(
-    scenarios.map(async ({ last }) => cleanOf(last, stack.namespace)),
+  const objectsAfter = await readAll(targets);
+  const freshObjects = await Promise.all(
+    scenarios.map(async ({ last }) => dryRunCreate(last, stack.namespace)),
   );
-  const faults = scenarios.flatMap((scenario, index) =>
-    tell(stack, scenario, {
-      before: befores[index] ?? {},
-      after: afters[index] ?? {},
-      clean: cleans[index] ?? {},
+  const failures = scenarios.flatMap((scenario, index) =>
+    describeFailures(stack, scenario, {
+      before: objectsBefore[index] ?? {},
+      after: objectsAfter[index] ?? {},
+      fresh: freshObjects[index] ?? {},
     }),
   );
-  return [...slow, ...slower, ...faults];
+  return [...firstPassFailures, ...secondPassFailures, ...failures];
 }
 
 /**
@@ -118,21 +120,28 @@ function hasNoOwnership(before: JsonObject): boolean {
  */
 async function dropInOnePass(
   stack: TestStack,
-  { stories: scenarios, befores }: { stories: readonly FuzzCase[]; befores: readonly JsonObject[] },
-  isExcused: (before: JsonObject) => boolean,
+  {
+    scenarios,
+    objectsBefore,
+  }: { scenarios: readonly FuzzCase[]; objectsBefore: readonly JsonObject[] },
+  isExempt: (before: JsonObject) => boolean,
 ): Promise<readonly string[]> {
   const { user, namespace } = stack;
   const mark = await auditMark();
   await stack.pass();
-  const nows = await readAll(scenarios.map((scenario) => targetIn(namespace, scenario)));
+  const currentObjects = await readAll(scenarios.map((scenario) => targetIn(namespace, scenario)));
   const sent = await auditSince(mark, { user: user.name, namespace });
   const raced = new Set(sent.filter(({ code }) => code === 409).map(({ name }) => name));
-  const cleans = await Promise.all(scenarios.map(async ({ last }) => cleanOf(last, namespace)));
+  const freshObjects = await Promise.all(
+    scenarios.map(async ({ last }) => dryRunCreate(last, namespace)),
+  );
   return scenarios.flatMap((scenario, index) => {
-    const [before = {}, after = {}, clean = {}] = [befores, nows, cleans].map((all) => all[index]);
-    if (raced.has(scenario.name) || isExcused(before)) return [];
-    const remains = findRemains(scenario, { before, after, clean });
-    return remains.length === 0 ? [] : [`${briefCase(scenario)}: too late`, ...remains];
+    const [before = {}, after = {}, fresh = {}] = [objectsBefore, currentObjects, freshObjects].map(
+      (all) => all[index],
+    );
+    if (raced.has(scenario.name) || isExempt(before)) return [];
+    const leftovers = findLeftovers(scenario, { before, after, fresh });
+    return leftovers.length === 0 ? [] : [`${describeCase(scenario)}: too late`, ...leftovers];
   });
 }
 
@@ -141,25 +150,30 @@ async function readAll(targets: readonly Target[]): Promise<readonly JsonObject[
 }
 
 /** A dry-run create of the last manifest, which shows the server's defaults. */
-async function cleanOf(last: JsonObject, namespace: string): Promise<JsonObject> {
+async function dryRunCreate(last: JsonObject, namespace: string): Promise<JsonObject> {
   const metadata = { ...objectAt(last, "metadata"), namespace };
   const name = `${textAt(last, "metadata", "name") ?? ""}-clean`;
   return admin().create({ ...last, metadata: { ...metadata, name } }, { isDryRun: true });
 }
 
-function tell(stack: TestStack, scenario: FuzzCase, objects: CheckedObjects): readonly string[] {
-  const faults = checkCase(scenario, objects);
-  if (faults.length === 0) return [];
+function describeFailures(
+  stack: TestStack,
+  scenario: FuzzCase,
+  objects: CheckedObjects,
+): readonly string[] {
+  const failures = checkCase(scenario, objects);
+  if (failures.length === 0) return [];
   const status = stack.object(idIn(stack.namespace, scenario.last));
-  const said = stack.stack.status.refusals.find(({ id }) => id === status?.id)?.message ?? "";
+  const refusalMessage =
+    stack.stack.status.refusals.find(({ id }) => id === status?.id)?.message ?? "";
   return [
-    `${briefCase(scenario)} ${status?.phase ?? ""} ${said}`,
-    ...faults.map((fault) => `  ${fault}`),
+    `${describeCase(scenario)} ${status?.phase ?? ""} ${refusalMessage}`,
+    ...failures.map((fault) => `  ${fault}`),
   ];
 }
 
 async function settle(stack: TestStack, targets: readonly Target[]): Promise<void> {
-  for (let made = 0; made < PASSES_MAX; made += 1) {
+  for (let passCount = 0; passCount < PASSES_MAX; passCount += 1) {
     const { writes } = stack.stack.status;
     const status = await stack.pass();
     await untilSeen(stack, ...targets);
@@ -167,10 +181,10 @@ async function settle(stack: TestStack, targets: readonly Target[]): Promise<voi
   }
 }
 
-let defined: Promise<unknown> | undefined;
+let kindsInstalled: Promise<unknown> | undefined;
 
 async function defineKinds(): Promise<void> {
-  defined ??= Promise.all(
+  kindsInstalled ??= Promise.all(
     DEFINITIONS.map(async (definition) => {
       const live = await admin().apply(definition, { as: "definer", force: true });
       await eventually("the kinds are served", async () => {
@@ -179,5 +193,5 @@ async function defineKinds(): Promise<void> {
       });
     }),
   );
-  await defined;
+  await kindsInstalled;
 }

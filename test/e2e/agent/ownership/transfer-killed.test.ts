@@ -5,8 +5,8 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
-import { type Interposed, interpose } from "../../../support/stack/interpose.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
+import { type RequestHooks, interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
@@ -14,12 +14,12 @@ const FIRST = settings("a", { one: "1", two: "2" });
 const CONFIG = ["ownership: { allow: [{ manager: keeper }] }"];
 
 /** The points at which the agent is killed. `never` is the control case. */
-const MOMENTS = ["never", "beforePatch", "afterPatch", "beforeApply", "afterApply"] as const;
+const KILL_POINTS = ["never", "beforePatch", "afterPatch", "beforeApply", "afterApply"] as const;
 
 /** A foreign change, and the manifest in Git afterwards. */
 interface Scenario {
   readonly what: string;
-  readonly deed: (target: Target) => Promise<void>;
+  readonly change: (target: Target) => Promise<void>;
   readonly git: JsonObject;
   readonly data: JsonObject;
 }
@@ -27,19 +27,19 @@ interface Scenario {
 const SCENARIOS: readonly Scenario[] = [
   {
     what: "a value changed and one added by an update",
-    deed: async (target) => updateAs("anna", target, { data: { one: "9", extra: "1" } }),
+    change: async (target) => updateAs("anna", target, { data: { one: "9", extra: "1" } }),
     git: FIRST,
     data: { one: "1", two: "2", kept: "yes" },
   },
   {
     what: "two values forced by an apply, one of which Git drops",
-    deed: async (target) => applyAs("peer", target, { two: "9", extra: "1" }),
+    change: async (target) => applyAs("peer", target, { two: "9", extra: "1" }),
     git: settings("a", { one: "1" }),
     data: { one: "1", kept: "yes" },
   },
   {
     what: "an addition after a managedFields reset",
-    deed: async (target) => {
+    change: async (target) => {
       await updateAs("anna", target, { metadata: { managedFields: [{}] } });
       await updateAs("anna", target, { data: { extra: "1" } });
       await applyAs("peer", target, { two: "2" });
@@ -53,54 +53,59 @@ describeReal("An agent that is killed during a revert", () => {
   test.each(sampleRows(SCENARIOS, ({ what }) => what.includes("Git drops")))(
     "$what: wherever the agent is killed, the next one reaches the same state and settles",
     async (scenario) => {
-      const ends = await Promise.all(MOMENTS.map(async (moment) => endOf(scenario, moment)));
-      const [calm] = ends;
-      expect(calm?.["data"]).toEqual(scenario.data);
-      expect(ends).toEqual(MOMENTS.map(() => calm));
+      const finalStates = await Promise.all(
+        KILL_POINTS.map(async (killPoint) => finalStateOf(scenario, killPoint)),
+      );
+      const [controlState] = finalStates;
+      expect(controlState?.["data"]).toEqual(scenario.data);
+      expect(finalStates).toEqual(KILL_POINTS.map(() => controlState));
     },
   );
 });
 
-async function endOf(scenario: Scenario, moment: (typeof MOMENTS)[number]): Promise<JsonObject> {
+async function finalStateOf(
+  scenario: Scenario,
+  killPoint: (typeof KILL_POINTS)[number],
+): Promise<JsonObject> {
   const first = await openTestStack({ config: CONFIG });
   await first.commit(manifestFiles(FIRST));
   await first.sync();
   const target = targetIn(first.namespace, FIRST);
   await updateAs("keeper", target, { data: { kept: "yes" } });
-  await scenario.deed(target);
+  await scenario.change(target);
   await first.commit(manifestFiles(scenario.git));
   await first.stop();
-  if (moment !== "never") await dieAt(moment, first);
+  if (killPoint !== "never") await killAt(killPoint, first);
   const next = await openTestStack({ like: first, config: CONFIG });
   expect((await next.sync()).inSync).toBe(true);
   await untilSeen(next, target);
   const mark = await auditMark();
-  await passes(next, 3);
+  await runPasses(next, 3);
   const written = await writesSince(next, mark);
   expect(written.filter(({ resource }) => resource === "configmaps")).toEqual([]);
   return comparable(await admin().get(target));
 }
 
 /** Runs a pass that is aborted at the given point. */
-async function dieAt(moment: keyof Interposed, like: TestStack): Promise<void> {
-  const death = new Error("killed");
+async function killAt(killPoint: keyof RequestHooks, like: TestStack): Promise<void> {
+  const killError = new Error("killed");
   let hasDied = false;
-  const mortal = await openTestStack({
+  const killedStack = await openTestStack({
     like,
     config: CONFIG,
     wrapCluster: (cluster) =>
       interpose(cluster, {
-        [moment]: async (request?: {
+        [killPoint]: async (request?: {
           readonly ref: { readonly id: { readonly name: string } };
         }) => {
           // Ignores writes to the state ConfigMap.
           if (hasDied || (request !== undefined && request.ref.id.name !== "a")) return;
           hasDied = true;
-          throw death;
+          throw killError;
         },
       }),
   });
-  await expect(mortal.pass()).rejects.toBe(death);
+  await expect(killedStack.pass()).rejects.toBe(killError);
 }
 
 async function updateAs(as: string, target: Target, merge: JsonObject): Promise<void> {

@@ -35,7 +35,7 @@ async function openWith(data: JsonObject = {}): Promise<{ stack: TestStack; targ
 /** Replaces the live object's `managedFields`. */
 async function writeEntries(
   target: Target,
-  change: (present: readonly Json[]) => readonly Json[],
+  change: (entries: readonly Json[]) => readonly Json[],
 ): Promise<JsonObject> {
   const live = await admin().get(target);
   const json = [
@@ -49,12 +49,16 @@ async function writeEntries(
   return admin().patch(target, { json }, { as: "forger" });
 }
 
-function entry(manager: string, fieldsV1: JsonObject, more: JsonObject = {}): JsonObject {
+function entry(manager: string, fieldsV1: JsonObject, overrides: JsonObject = {}): JsonObject {
   const apply = { manager, operation: "Apply", apiVersion: "v1", fieldsType: "FieldsV1" };
-  return { ...apply, time: "2026-01-01T00:00:00Z", fieldsV1, ...more };
+  return { ...apply, time: "2026-01-01T00:00:00Z", fieldsV1, ...overrides };
 }
 
-async function drop(stack: TestStack, target: Target, data: JsonObject = {}): Promise<JsonObject> {
+async function dropKeyTwo(
+  stack: TestStack,
+  target: Target,
+  data: JsonObject = {},
+): Promise<JsonObject> {
   await stack.commit(manifestFiles(settings("a", { one: "1", ...data })));
   await untilSeen(stack, target);
   expect(await stack.sync(SYNC_TIMEOUT_MS)).toMatchObject({ inSync: true, refusals: [] });
@@ -111,13 +115,13 @@ describeReal("Ownership transfer in extreme cases", () => {
     const names = Array.from({ length: MANAGERS }, (_, index) => `m-${index}`);
     const data = Object.fromEntries(names.map((name) => [name, "1"]));
     await admin().patch(target, { merge: { data } }, { as: "m-0" });
-    await writeEntries(target, (present) => [
-      ...present.filter((each) => isJsonObject(each) && each["manager"] !== "m-0"),
+    await writeEntries(target, (entries) => [
+      ...entries.filter((each) => isJsonObject(each) && each["manager"] !== "m-0"),
       ...names.map((name) => entry(name, { "f:data": { "f:two": {}, [`f:${name}`]: {} } })),
     ]);
     expect(entriesOf(await admin().get(target))).toHaveLength(MANAGERS + 1);
 
-    const after = await drop(stack, target);
+    const after = await dropKeyTwo(stack, target);
 
     expect([after["data"], entriesOf(after)]).toEqual([{ one: "1" }, ["lockstep Apply"]]);
   });
@@ -126,10 +130,10 @@ describeReal("Ownership transfer in extreme cases", () => {
     const big = { big: "x".repeat(BIG_BYTES) };
     const { stack, target } = await openWith(big);
     const { namespace } = stack;
-    const theirs = settings("a", { two: "2", zz: "1" }, { namespace });
-    await admin().apply(theirs, { as: "peer", force: true });
+    const peerManifest = settings("a", { two: "2", zz: "1" }, { namespace });
+    await admin().apply(peerManifest, { as: "peer", force: true });
 
-    const after = await drop(stack, target, big);
+    const after = await dropKeyTwo(stack, target, big);
 
     expect(Object.keys(objectAt(after, "data") ?? {}).toSorted()).toEqual(["big", "one"]);
     expect(entriesOf(after)).toEqual(["lockstep Apply"]);
@@ -176,12 +180,12 @@ describeReal("Ownership transfer in extreme cases", () => {
   test.each(["beforePatch", "beforeApply"] as const)(
     "%s: an object that is deleted between the read and the write is recreated",
     async (point) => {
-      const armed: Target[] = [];
+      const raceTargets: Target[] = [];
       const stack = await openTestStack({
         wrapCluster: (cluster) =>
           interpose(cluster, {
             async [point]() {
-              const target = armed.pop();
+              const target = raceTargets.pop();
               if (target !== undefined) await admin().delete(target);
             },
           }),
@@ -197,12 +201,12 @@ describeReal("Ownership transfer in extreme cases", () => {
       });
       await stack.commit(manifestFiles(settings("a", { one: "1" })));
       await untilSeen(stack, target);
-      armed.push(target);
+      raceTargets.push(target);
 
       expect((await stack.sync()).inSync).toBe(true);
 
       const after = await admin().get(target);
-      expect([armed, after["data"]]).toEqual([[], { one: "1" }]);
+      expect([raceTargets, after["data"]]).toEqual([[], { one: "1" }]);
       expect(uidOf(after)).not.toBe(uidOf(before));
     },
   );

@@ -26,9 +26,9 @@ describeReal("A second writer between two requests", () => {
   )(
     "%s: dropped fields and the writer's additions are removed, and allowed fields stay",
     async (point) => {
-      const armed: Target[] = [];
+      const raceTargets: Target[] = [];
       async function write(): Promise<void> {
-        const target = armed.pop();
+        const target = raceTargets.pop();
         if (target === undefined) return;
         await updateAs("tuner", target, { metadata: { annotations: { tuned: "late" } } });
         await applyAs("late", target, { two: "2", late: "1" });
@@ -53,14 +53,14 @@ describeReal("A second writer between two requests", () => {
       const before = await admin().get(target);
       await stack.commit(manifestFiles(settings("a", { one: "1" })));
       await untilSeen(stack, target);
-      armed.push(target);
+      raceTargets.push(target);
 
       expect((await stack.sync()).inSync).toBe(true);
       await untilSeen(stack, target);
       await stack.sync();
 
       const after = await admin().get(target);
-      expect(armed).toEqual([]);
+      expect(raceTargets).toEqual([]);
       expect(after["data"]).toEqual({ one: "1", kept: "yes" });
       expect(valueAt(after, "metadata", "annotations", "tuned")).toBe("late");
       expect(entryOf(after, "keeper Update")).toEqual(entryOf(before, "keeper Update"));

@@ -5,14 +5,14 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
@@ -52,7 +52,7 @@ describeReal("Starting states of ownership", () => {
       namespace: renamed.namespace,
       isWrite: true,
     });
-    expect(sent.filter(({ resource }) => resource === "configmaps").map(briefEntry)).toEqual([
+    expect(sent.filter(({ resource }) => resource === "configmaps").map(summarizeEntry)).toEqual([
       "patch configmaps/a 200",
       "patch configmaps/a 200",
     ]);
@@ -81,7 +81,7 @@ describeReal("Starting states of ownership", () => {
     await runKubectl(["edit", ...on], {
       editor: "sed -i 's/revisionHistoryLimit: 10/revisionHistoryLimit: 4/'",
     });
-    const full = marked(
+    const full = withMetadata(
       deployment("web", {
         spec: { ...PAUSED, minReadySeconds: 7, replicas: 3, revisionHistoryLimit: 4 },
         pod: {
@@ -119,7 +119,7 @@ describeReal("Starting states of ownership", () => {
       await updateAs(`many-${index}`, target, { data: { [`m${index}`]: "1" } });
     }
     const merged = await admin().get(target);
-    const inBucket = ["m0", "m1", "m2", "m10", "m11"].filter((key) =>
+    const mergedKeys = ["m0", "m1", "m2", "m10", "m11"].filter((key) =>
       ownersOf(merged, `data.${key}`).includes("ancient-changes Update"),
     );
     await untilSeen(stack, target);
@@ -127,14 +127,17 @@ describeReal("Starting states of ownership", () => {
     const status = await stack.sync();
 
     const after = await admin().get(target);
-    expect(inBucket.length).toBeGreaterThan(1);
-    const staying = inBucket.filter((key) => key !== "m2");
+    expect(mergedKeys.length).toBeGreaterThan(1);
+    const remainingKeys = mergedKeys.filter((key) => key !== "m2");
     expect(Object.keys(objectAt(after, "data") ?? {}).toSorted()).toEqual(
-      ["keep", ...new Set([...staying, ...(inBucket.includes("m1") ? [] : ["m1"])])].toSorted(),
+      [
+        "keep",
+        ...new Set([...remainingKeys, ...(mergedKeys.includes("m1") ? [] : ["m1"])]),
+      ].toSorted(),
     );
     const reported = status.drift.filter(({ manager }) => manager === "ancient-changes");
     expect(reported.map((each) => `${each.path} ${each.attribution} ${each.action}`)).toEqual(
-      inBucket
+      mergedKeys
         .map((key) => `/data/${key} unknown ${key === "m2" ? "reverted" : "observed"}`)
         .toSorted(),
     );

@@ -10,7 +10,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { day: "blue" });
@@ -38,7 +38,7 @@ describeReal("A webhook that removes our labels", () => {
       await stack.commit(manifestFiles(SKY));
       await stack.sync();
       const mark = await auditMark();
-      await passes(stack, 4);
+      await runPasses(stack, 4);
       const conditions = stack.object(idIn(stack.namespace, SKY))?.conditions ?? [];
       expect(conditions.map(({ type, message }) => `${type}: ${message}`)).toEqual([
         "Unmarked: its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook",
@@ -46,13 +46,13 @@ describeReal("A webhook that removes our labels", () => {
       expect(await writesSince(stack, mark)).toEqual([]);
 
       const later = await openTestStack({ like: stack });
-      await passes(later, 3);
+      await runPasses(later, 3);
       expect(later.object(idIn(stack.namespace, SKY))?.conditions.map(({ type }) => type)).toEqual([
         "Unmarked",
       ]);
       expect(await writesSince(stack, mark)).toEqual([]);
       await stack.commit({ "configmap-sky.yaml": null });
-      await passes(later, 3);
+      await runPasses(later, 3);
       expect(await admin().find(targetIn(stack.namespace, SKY))).toBeDefined();
     },
   );

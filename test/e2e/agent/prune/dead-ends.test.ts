@@ -5,14 +5,14 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
-  marked,
+  withMetadata,
   service,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { operate, writeStatus } from "../../../support/rollout/operator-kinds.ts";
+import { applyOwnedWorkload, writeStatus } from "../../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
@@ -29,7 +29,7 @@ function ingress(name: string): JsonObject {
  * A NodePort Service. The API server assigns ports below 30086 only on request, so these cannot
  * collide.
  */
-function exposed(name: string, nodePort: number, port = 80): JsonObject {
+function nodePortService(name: string, nodePort: number, port = 80): JsonObject {
   return service(name, { type: "NodePort", ports: [{ port, nodePort }] });
 }
 
@@ -40,13 +40,13 @@ describeReal("Pruning that could deadlock", () => {
     onTestFinished,
   }) => {
     const queue = (await serveKind("Queue", freshGroup()))("orders", { size: 1 });
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const role = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "Role",
       metadata: { name: "operator" },
     };
-    const consumer = marked(deployment("consumer"), {
+    const consumer = withMetadata(deployment("consumer"), {
       annotations: { "lockstep.dev/after": `${idIn(stack.namespace, queue)}@exists` },
     });
     await syncOnly(stack, queue, role, deployment("operator"), consumer);
@@ -77,9 +77,9 @@ describeReal("Pruning that could deadlock", () => {
   });
 
   test.concurrent("one sync moves a node port to a renamed Service", async ({ onTestFinished }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
-    await syncOnly(stack, exposed("web", 30_071));
-    await syncOnly(stack, exposed("shop", 30_071));
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await syncOnly(stack, nodePortService("web", 30_071));
+    await syncOnly(stack, nodePortService("shop", 30_071));
     expect(await findLive(stack, service("shop"))).toMatchObject({
       spec: { ports: [{ nodePort: 30_071 }] },
     });
@@ -88,18 +88,18 @@ describeReal("Pruning that could deadlock", () => {
   test.concurrent("a Service behind an Ingress gives up its port only to a valid successor", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
-    await syncOnly(stack, exposed("web", 30_072), ingress("web"));
-    await commitOnly(stack, exposed("shop", 30_072, 99_999), ingress("shop"));
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await syncOnly(stack, nodePortService("web", 30_072), ingress("web"));
+    await commitOnly(stack, nodePortService("shop", 30_072, 99_999), ingress("shop"));
     expect((await stack.sync()).orphans).toMatchObject([{ action: "hold" }]);
-    await syncOnly(stack, exposed("shop", 30_072), ingress("shop"));
+    await syncOnly(stack, nodePortService("shop", 30_072), ingress("shop"));
     expect(await findLive(stack, ingress("shop"))).toMatchObject(ingress("shop"));
   });
 
   test.concurrent("an unready workload without older pods holds no delete", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     await commitOnly(stack, UNSCHEDULABLE, ingress("admin"));
     await stack.pass();
     await passUntil(
@@ -119,18 +119,18 @@ describeReal("Pruning that could deadlock", () => {
     "an unready custom resource with $pods holds the prune of only $held",
     async ({ pods, held }, { onTestFinished }) => {
       const queue = await serveKind("Queue", freshGroup(), { hasStatus: true });
-      const stack = await openTestStack({ whenDone: onTestFinished });
+      const stack = await openTestStack({ registerCleanup: onTestFinished });
       const changed = queue("orders", { size: 2 });
-      const maps = ["mounted", "named", "unrelated"].map((name) => settings(name, {}));
-      const dropped = [...maps, service("backend"), ingress("admin")];
-      const staying = ["a", "b", "c", "d"].map((name) => settings(name, {}));
-      await commitOnly(stack, queue("orders", { config: "named" }), ...dropped, ...staying);
+      const configMaps = ["mounted", "named", "unrelated"].map((name) => settings(name, {}));
+      const dropped = [...configMaps, service("backend"), ingress("admin")];
+      const keptConfigMaps = ["a", "b", "c", "d"].map((name) => settings(name, {}));
+      await commitOnly(stack, queue("orders", { config: "named" }), ...dropped, ...keptConfigMaps);
       await stack.pass();
       const owner = await reportReady(targetIn(stack.namespace, changed));
       await stack.sync();
       if (pods !== "no pods") {
         const volumes = [{ name: "config", configMap: { name: "mounted" } }];
-        await operate(owner, deployment("orders-broker", { pod: { volumes } }));
+        await applyOwnedWorkload(owner, deployment("orders-broker", { pod: { volumes } }));
         await eventually(
           "its pod exists",
           async () =>
@@ -138,12 +138,12 @@ describeReal("Pruning that could deadlock", () => {
         );
       }
       await writeStatus(stack, changed, "| Ready=False");
-      await commitOnly(stack, changed, ...staying);
+      await commitOnly(stack, changed, ...keptConfigMaps);
       await passUntil(stack, "the rest is pruned", ({ orphans }) => orphans.length <= held.length);
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       const live = await Promise.all(dropped.map(async (each) => findLive(stack, each)));
       expect(live.filter(Boolean)).toMatchObject(held.map((name) => ({ metadata: { name } })));
-      if (pods !== "no pods") await operate(owner, deployment("orders-broker"));
+      if (pods !== "no pods") await applyOwnedWorkload(owner, deployment("orders-broker"));
       await reportReady(targetIn(stack.namespace, changed));
       expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
     },

@@ -12,7 +12,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { service, settings } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly } from "../../../support/stack/whole-commits.ts";
@@ -31,12 +31,12 @@ interface Commit {
 /** Name suffixes of the ConfigMaps. There are few, so that commits also reuse earlier ones. */
 const HASHES = ["2b4c5d6f7g", "8h9k2m4t5b", "6c7d8f9g2h", "4k5m6t7b8c"] as const;
 
-function nextCommit(before: Commit, dice: Random): Commit {
+function nextCommit(before: Commit, random: Random): Commit {
   return {
-    name: dice.chance(0.4) ? dice.pick(["web", "shop", "store"]) : before.name,
-    health: dice.pick(["healthy", "crashing", "pending"]),
-    webHash: dice.chance(0.7) ? dice.pick(HASHES) : before.webHash,
-    jobHash: dice.chance(0.7) ? dice.pick(HASHES) : before.jobHash,
+    name: random.chance(0.4) ? random.pick(["web", "shop", "store"]) : before.name,
+    health: random.pick(["healthy", "crashing", "pending"]),
+    webHash: random.chance(0.7) ? random.pick(HASHES) : before.webHash,
+    jobHash: random.chance(0.7) ? random.pick(HASHES) : before.jobHash,
   };
 }
 
@@ -77,7 +77,7 @@ function manifestsOf({ name, health, webHash, jobHash }: Commit): readonly JsonO
 }
 
 /** Starts a run of the live CronJob, as its schedule would. */
-async function startRun({ namespace }: TestStack): Promise<void> {
+async function startCronJobRun({ namespace }: TestStack): Promise<void> {
   const kind = { apiVersion: "batch/v1", kind: "CronJob", namespace };
   const spec = objectAt(
     await admin().get({ ...kind, name: "report" }),
@@ -96,7 +96,7 @@ function isReady(pod: JsonObject): boolean {
 }
 
 /** What a delete would break, according to the pods that exist just before it. */
-async function findHarm({ kind, namespace, name }: ObjectId): Promise<readonly string[]> {
+async function findUnsafeDeletes({ kind, namespace, name }: ObjectId): Promise<readonly string[]> {
   const all = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
   const pods = all.filter((pod) => !/Succeeded|Failed/.test(textAt(pod, "status", "phase") ?? ""));
   if (kind === "ConfigMap") {
@@ -115,14 +115,14 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
   test.concurrent.for(SEEDS)(
     "seed %i: no delete removes what a pod uses, and the last commit converges",
     async (seed, { onTestFinished }) => {
-      const dice = seededRandom(seed);
-      const harm: string[] = [];
+      const random = seededRandom(seed);
+      const unsafeDeletes: string[] = [];
       const stack = await openTestStack({
-        whenDone: onTestFinished,
+        registerCleanup: onTestFinished,
         wrapCluster: (cluster) => ({
           ...interpose(cluster, {}),
           async delete(request) {
-            harm.push(...(await findHarm(request.ref.id)));
+            unsafeDeletes.push(...(await findUnsafeDeletes(request.ref.id)));
             return cluster.delete(request);
           },
         }),
@@ -135,16 +135,19 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
       };
       await commitOnly(stack, ...manifestsOf(commit));
       await stack.sync();
-      for (let left = COMMITS; left > 0; left -= 1) {
-        if (dice.chance(0.6)) await startRun(stack);
-        commit = { ...nextCommit(commit, dice), ...(left === 1 && { health: "healthy" }) };
+      for (let remainingCommits = COMMITS; remainingCommits > 0; remainingCommits -= 1) {
+        if (random.chance(0.6)) await startCronJobRun(stack);
+        commit = {
+          ...nextCommit(commit, random),
+          ...(remainingCommits === 1 && { health: "healthy" }),
+        };
         await commitOnly(stack, ...manifestsOf(commit));
-        await passes(stack, 1 + dice.int(6));
+        await runPasses(stack, 1 + random.int(6));
       }
       await eventually("it converges", async () => (await stack.pass()).inSync, {
         timeoutMs: 80_000,
       });
-      expect(harm).toEqual([]);
+      expect(unsafeDeletes).toEqual([]);
       const kind = { apiVersion: "v1", kind: "ConfigMap", namespace: stack.namespace };
       expect((await admin().list(kind, "lockstep.dev/stack")).map(nameOf)).toEqual([
         `job-${commit.jobHash}`,

@@ -11,14 +11,14 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
 const CONTAINERS = [{ name: "web", image: "web:1.0.0" }];
-const NO_NODE = { nodeSelector: { pool: "none" } };
+const UNSCHEDULABLE = { nodeSelector: { pool: "none" } };
 
-function mounting(name: string): JsonObject {
+function configMapVolume(name: string): JsonObject {
   return { volumes: [{ name: "config", configMap: { name } }] };
 }
 
@@ -31,7 +31,7 @@ function jobSpec(config: string): JsonObject {
   return {
     template: {
       metadata: { annotations: { "test.lockstep.dev/completes-after": "1h" } },
-      spec: { restartPolicy: "Never", containers: CONTAINERS, ...mounting(config) },
+      spec: { restartPolicy: "Never", containers: CONTAINERS, ...configMapVolume(config) },
     },
   };
 }
@@ -51,7 +51,7 @@ describeReal("Pruning what pods use", () => {
   test.concurrent("a CronJob's run keeps its ConfigMap until its pod has finished", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
     await syncOnly(stack, cronJob("one"), settings("one", {}));
     const metadata = { name: "run", namespace };
@@ -82,21 +82,21 @@ describeReal("Pruning what pods use", () => {
   test.concurrent("a pod from outside Git holds its ConfigMap, without further requests", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
     await syncOnly(stack, deployment("web"), settings("shared", {}));
     const pod = await admin().create({
       apiVersion: "v1",
       kind: "Pod",
       metadata: { name: "debug", namespace },
-      spec: { containers: CONTAINERS, ...mounting("shared") },
+      spec: { containers: CONTAINERS, ...configMapVolume("shared") },
     });
     await commitOnly(stack, deployment("web"));
     const status = await untilHeld(stack, `waits for Pod/${namespace}/debug, which uses it`);
     expect(status.inSync).toBe(false);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     const mark = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await auditSince(mark, { user: stack.user.name, resource: "pods" })).toEqual([]);
 
     await admin().delete(targetIn(namespace, pod));
@@ -107,14 +107,14 @@ describeReal("Pruning what pods use", () => {
   test.concurrent("sync waits for a terminating pod, and then prunes what it used", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
     await syncOnly(stack, deployment("web"), settings("shared", {}));
     const pod = await admin().create({
       apiVersion: "v1",
       kind: "Pod",
       metadata: { name: "slow", namespace, finalizers: ["example.org/drain"] },
-      spec: { containers: CONTAINERS, ...mounting("shared") },
+      spec: { containers: CONTAINERS, ...configMapVolume("shared") },
     });
     await admin().delete(targetIn(namespace, pod));
     await commitOnly(stack, deployment("web"));
@@ -127,12 +127,12 @@ describeReal("Pruning what pods use", () => {
   test.concurrent("a stuck rollout holds only the ConfigMap that its pods mount", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [mounted, unused] = [settings("mounted", {}), settings("unused", {})];
-    await syncOnly(stack, web("web", mounting("mounted")), mounted, unused);
-    await commitOnly(stack, web("web", NO_NODE));
+    await syncOnly(stack, web("web", configMapVolume("mounted")), mounted, unused);
+    await commitOnly(stack, web("web", UNSCHEDULABLE));
     await passUntil(stack, "one orphan is left", ({ orphans }) => orphans.length === 1);
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     expect(await findLive(stack, mounted)).toBeDefined();
     expect(await findLive(stack, unused)).toBeUndefined();
   });
@@ -140,7 +140,7 @@ describeReal("Pruning what pods use", () => {
   test.concurrent("a rollout does not hold the prune of the quota that blocks it", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const spec = { hard: { pods: "1" } };
     const quota = { apiVersion: "v1", kind: "ResourceQuota", metadata: { name: "pods" }, spec };
     await syncOnly(stack, web("web"), quota);
@@ -154,11 +154,11 @@ describeReal("Pruning what is replaced", () => {
   test.concurrent("a renamed Deployment stays until its successor is ready", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     await syncOnly(stack, service("web"), web("web"));
-    await commitOnly(stack, service("web"), web("shop-web", NO_NODE));
+    await commitOnly(stack, service("web"), web("shop-web", UNSCHEDULABLE));
     await untilHeld(stack, `its successor Deployment.apps/${stack.namespace}/shop-web`);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await findLive(stack, web("web"))).not.toHaveProperty("metadata.deletionTimestamp");
     await syncOnly(stack, service("web"), web("shop-web"));
     expect(await findLive(stack, web("web"))).toBeUndefined();
@@ -167,7 +167,7 @@ describeReal("Pruning what is replaced", () => {
   test.concurrent("a successor that needs the same host port gets it", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const pod = {
       containers: [{ ...CONTAINERS[0], ports: [{ containerPort: 80, hostPort: 9471 }] }],
     };
@@ -179,7 +179,7 @@ describeReal("Pruning what is replaced", () => {
   test.concurrent("anti-affinity between an orphan and its successor is reported as a deadlock, with the command that resolves it", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
     const term = { labelSelector: { matchLabels: { app: "web" } }, topologyKey: "test/node" };
     const pod = {
@@ -203,7 +203,7 @@ describeReal("Pruning what is replaced", () => {
   test.concurrent("ConfigMaps with a new hash do not count toward the prune limit", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ whenDone: onTestFinished });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
     for (const level of ["info", "debug"]) {
       const configMapGenerator = "abcdefghijk".split("").map((name) => ({
         name,

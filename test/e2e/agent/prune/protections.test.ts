@@ -9,20 +9,20 @@ import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   service,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const FLUX = "kustomize.toolkit.fluxcd.io";
-const OPTIONS = "argocd.argoproj.io/sync-options";
-const POLICY = "helm.sh/resource-policy";
-const STAYS = settings("stays", { a: "b" });
+const FLUX_PREFIX = "kustomize.toolkit.fluxcd.io";
+const ARGO_SYNC_OPTIONS = "argocd.argoproj.io/sync-options";
+const HELM_RESOURCE_POLICY = "helm.sh/resource-policy";
+const UNCHANGED = settings("stays", { a: "b" });
 
 function secret(name: string, annotations: JsonObject = {}): JsonObject {
   const metadata = { name, annotations };
@@ -34,7 +34,7 @@ async function remove(stack: TestStack, ...objects: readonly JsonObject[]): Prom
   return stack.commit(Object.fromEntries(files.map((file) => [file, null])));
 }
 
-async function existing(stack: TestStack, objects: readonly JsonObject[]): Promise<boolean[]> {
+async function existenceOf(stack: TestStack, objects: readonly JsonObject[]): Promise<boolean[]> {
   const found = objects.map(async (each) => admin().find(targetIn(stack.namespace, each)));
   return (await Promise.all(found)).map((each) => each !== undefined);
 }
@@ -42,10 +42,13 @@ async function existing(stack: TestStack, objects: readonly JsonObject[]): Promi
 describeReal("Protections of other tools", () => {
   test("a keep annotation in Git protects an object although its apply was rejected, also after a restart", async () => {
     const before = { ...settings("frozen", { a: "b" }), immutable: true };
-    const after = marked({ ...before, data: { a: "c" } }, { annotations: { [POLICY]: "keep" } });
+    const after = withMetadata(
+      { ...before, data: { a: "c" } },
+      { annotations: { [HELM_RESOURCE_POLICY]: "keep" } },
+    );
     let stack = await openTestStack();
     for (const object of [before, after]) {
-      await stack.commit(manifestFiles(STAYS, object));
+      await stack.commit(manifestFiles(UNCHANGED, object));
       await stack.sync();
     }
     await remove(stack, after);
@@ -53,76 +56,87 @@ describeReal("Protections of other tools", () => {
       stack = await openTestStack({ like: stack });
       expect((await stack.sync()).orphans).toMatchObject([{ action: "keep" }]);
     }
-    expect(await existing(stack, [before])).toEqual([true]);
+    expect(await existenceOf(stack, [before])).toEqual([true]);
   });
 
   test("marked objects are kept, and Prune=confirm waits without holding other prunes", async () => {
     const kept = [
-      { labels: { [`${FLUX}/prune`]: "disabled" } },
-      { annotations: { [`${FLUX}/prune`]: "Disabled" } },
-      { annotations: { [`${FLUX}/reconcile`]: "disabled" } },
-      { annotations: { [`${FLUX}/ssa`]: "Ignore" } },
+      { labels: { [`${FLUX_PREFIX}/prune`]: "disabled" } },
+      { annotations: { [`${FLUX_PREFIX}/prune`]: "Disabled" } },
+      { annotations: { [`${FLUX_PREFIX}/reconcile`]: "disabled" } },
+      { annotations: { [`${FLUX_PREFIX}/ssa`]: "Ignore" } },
     ].map((metadata, index) => settings(`kept-${index}`, { a: "b" }, metadata));
-    const asking = settings("asking", { a: "b" }, { annotations: { [OPTIONS]: "Prune=confirm" } });
+    const needsConfirmation = settings(
+      "asking",
+      { a: "b" },
+      { annotations: { [ARGO_SYNC_OPTIONS]: "Prune=confirm" } },
+    );
     const plain = settings("plain", { a: "b" });
-    const all = [...kept, asking, plain];
+    const all = [...kept, needsConfirmation, plain];
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(STAYS, ...all));
+    await stack.commit(manifestFiles(UNCHANGED, ...all));
     await stack.sync();
 
     const commit = await remove(stack, ...all);
     await stack.sync();
-    expect(await existing(stack, all)).toEqual([true, true, true, true, true, false]);
+    expect(await existenceOf(stack, all)).toEqual([true, true, true, true, true, false]);
 
     await confirmPrune(stack.stack, commit);
     await stack.sync();
-    expect(await existing(stack, all)).toEqual([true, true, true, true, false, false]);
+    expect(await existenceOf(stack, all)).toEqual([true, true, true, true, false, false]);
   });
 
   test("a keep annotation set by hand survives reverts and commits, and prevents the prune", async () => {
     const key = secret("master-key");
-    const options = secret("options", { [OPTIONS]: "ServerSideApply=true" });
+    const options = secret("options", { [ARGO_SYNC_OPTIONS]: "ServerSideApply=true" });
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(STAYS, key, options));
+    await stack.commit(manifestFiles(UNCHANGED, key, options));
     await stack.sync();
     const [first, second] = [targetIn(stack.namespace, key), targetIn(stack.namespace, options)];
-    await annotate(first, `${POLICY}=keep`, "note=drift");
-    await annotate(second, `${OPTIONS}=ServerSideApply=true,Prune=false`);
+    await annotate(first, `${HELM_RESOURCE_POLICY}=keep`, "note=drift");
+    await annotate(second, `${ARGO_SYNC_OPTIONS}=ServerSideApply=true,Prune=false`);
     await untilSeen(stack, first);
     await untilSeen(stack, second);
     await stack.sync();
     const labels = { tier: "b" };
-    await stack.commit(manifestFiles(marked(key, { labels }), marked(options, { labels })));
+    await stack.commit(
+      manifestFiles(withMetadata(key, { labels }), withMetadata(options, { labels })),
+    );
     expect((await stack.sync()).inSync).toBe(true);
     const live = await admin().get(first);
-    expect([annotationOf(live, POLICY), annotationOf(live, "note"), labelOf(live, "tier")]).toEqual(
-      ["keep", undefined, "b"],
-    );
+    expect([
+      annotationOf(live, HELM_RESOURCE_POLICY),
+      annotationOf(live, "note"),
+      labelOf(live, "tier"),
+    ]).toEqual(["keep", undefined, "b"]);
 
     await remove(stack, key, options);
     await stack.sync();
-    expect(await existing(stack, [key, options])).toEqual([true, true]);
+    expect(await existenceOf(stack, [key, options])).toEqual([true, true]);
   });
 
   test("a takeover removes the other tool's tracking metadata, but not its prune protections", async () => {
     const stack = await openTestStack();
-    const annotations = { "configmanagement.gke.io/managed": "enabled", [POLICY]: "keep" };
-    const labels = { [`${FLUX}/prune`]: "disabled" };
+    const annotations = {
+      "configmanagement.gke.io/managed": "enabled",
+      [HELM_RESOURCE_POLICY]: "keep",
+    };
+    const labels = { [`${FLUX_PREFIX}/prune`]: "disabled" };
     const metadata = { namespace: stack.namespace, annotations, labels };
     await admin().apply(settings("stays", { a: "old" }, metadata), { as: "kustomize-controller" });
-    await stack.commit(manifestFiles(STAYS));
+    await stack.commit(manifestFiles(UNCHANGED));
     expect((await stack.sync()).inSync).toBe(true);
-    const live = await admin().get(targetIn(stack.namespace, STAYS));
+    const live = await admin().get(targetIn(stack.namespace, UNCHANGED));
     expect(live).toMatchObject({
       data: { a: "b" },
-      metadata: { labels, annotations: { [POLICY]: "keep" } },
+      metadata: { labels, annotations: { [HELM_RESOURCE_POLICY]: "keep" } },
     });
     expect(annotationOf(live, "configmanagement.gke.io/managed")).toBeUndefined();
   });
 
   test("a create-only Secret keeps what a controller writes, until Git removes the annotation", async () => {
     const secrets = [
-      secret("a", { [`${FLUX}/ssa`]: "IfNotPresent" }),
+      secret("a", { [`${FLUX_PREFIX}/ssa`]: "IfNotPresent" }),
       secret("b", { "client.lifecycle.config.k8s.io/mutation": "ignore" }),
     ];
     const stack = await openTestStack({ config: ["allowSkip: false"] });
@@ -153,16 +167,16 @@ describeReal("Progressive delivery", () => {
     const rollout = (await serveKind("Rollout", "argoproj.io"))("till", {
       strategy: { blueGreen: { activeService: "till", prePromotionAnalysis } },
     });
-    const parts = [service("till"), template];
+    const dependencies = [service("till"), template];
     const stack = await openTestStack();
     const target = targetIn(stack.namespace, rollout);
-    const commit = await stack.commit(manifestFiles(rollout, ...parts));
+    const commit = await stack.commit(manifestFiles(rollout, ...dependencies));
     await passUntil(
       stack,
       "all three are applied",
       ({ objects }) => objects.filter((each) => each.appliedRevision === commit).length === 3,
     );
-    const tiers = [...parts, rollout].map(
+    const tiers = [...dependencies, rollout].map(
       (each) => stack.object(idIn(stack.namespace, each))?.tier,
     );
     expect.soft(tiers).toEqual([0, 0, 1]);
@@ -175,11 +189,11 @@ describeReal("Progressive delivery", () => {
     const { metadata } = written;
     await admin().patch(target, { merge: { metadata } }, { as: "rollouts-controller" });
     await untilSeen(stack, target);
-    await remove(stack, ...parts);
-    await passes(stack, 2);
+    await remove(stack, ...dependencies);
+    await runPasses(stack, 2);
     const { orphans } = await stack.pass();
     expect.soft(await admin().get(target)).toMatchObject(written);
-    expect.soft(await existing(stack, parts)).toEqual([true, true]);
+    expect.soft(await existenceOf(stack, dependencies)).toEqual([true, true]);
     const reason = expect.stringContaining("till, which depends on it in Git");
     expect(orphans).toMatchObject([{ reason }, { reason }]);
   });

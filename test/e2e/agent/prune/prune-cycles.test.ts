@@ -2,28 +2,28 @@ import { expect, test } from "vitest";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 import {
-  makeFamily,
+  makeStackPair,
   openFirst,
   openSecond,
-  type StackFamily,
+  type StackPair,
 } from "../../../support/agent/stack-family.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });
 const ONE = settings("one", { a: "1" });
 const TWO = settings("two", { a: "1" });
 
-async function drop(stack: TestStack, name: string): Promise<void> {
+async function removeFromGit(stack: TestStack, name: string): Promise<void> {
   await stack.commit({ [`configmap-${name}.yaml`]: null });
 }
 
@@ -33,8 +33,8 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     shop.start();
     billing.start();
     await Promise.all([shop, billing].map(async (each) => each.until("it runs", isInSync)));
-    await drop(shop, "one");
-    await drop(billing, "two");
+    await removeFromGit(shop, "one");
+    await removeFromGit(billing, "two");
     await eventually("both are gone", async () => {
       const found = [ONE, TWO].map(async (each) => admin().find(targetIn(shop.namespace, each)));
       return (await Promise.all(found)).every((each) => each === undefined);
@@ -45,7 +45,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
 
   test("the cycle is resolved when two replicas lead one stack each", async () => {
     const { shop, billing, family } = await openCycle(TWO);
-    const replica = { ...family, open: new StackRegistry() };
+    const replica = { ...family, registry: new StackRegistry() };
     const [otherShop, otherBilling] = [
       await openTestStack({ like: shop, family: familyOf(replica, billing) }),
       await openTestStack({ like: billing, family: familyOf(replica, shop) }),
@@ -53,8 +53,8 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     // Each replica leads one stack and observes both.
     setLeader(billing.stack, false);
     setLeader(otherShop.stack, false);
-    await drop(shop, "one");
-    await drop(billing, "two");
+    await removeFromGit(shop, "one");
+    await removeFromGit(billing, "two");
     await eventually("both are gone", async () => {
       for (const each of [shop, billing, otherBilling, otherShop]) {
         await each.pass();
@@ -66,14 +66,14 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
   });
 
   test("an orphan stays while another stack keeps an orphan that depends on it", async () => {
-    const kept = marked(TWO, { annotations: { "lockstep.dev/prune": "disabled" } });
+    const kept = withMetadata(TWO, { annotations: { "lockstep.dev/prune": "disabled" } });
     const { shop, billing } = await openCycle(kept);
-    await drop(shop, "one");
-    await drop(billing, "two");
-    await passes(billing, 2);
-    await passes(shop, 2);
-    await passes(billing, 2);
-    await passes(shop, 2);
+    await removeFromGit(shop, "one");
+    await removeFromGit(billing, "two");
+    await runPasses(billing, 2);
+    await runPasses(shop, 2);
+    await runPasses(billing, 2);
+    await runPasses(shop, 2);
     expect(reasonsOf(shop)).toEqual([
       expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two in stack billing-/),
     ]);
@@ -91,26 +91,26 @@ function reasonsOf({ stack }: TestStack): readonly string[] {
 
 /** Opens two stacks whose ConfigMaps `one` and `two` depend on each other. */
 async function openCycle(two: typeof TWO): Promise<{
-  readonly family: StackFamily;
+  readonly family: StackPair;
   readonly shop: TestStack;
   readonly billing: TestStack;
   readonly mark: number;
 }> {
-  const family = await makeFamily();
+  const family = await makeStackPair();
   const shop = await openFirst(family);
   const billing = await openSecond(family, shop);
   await shop.commit(manifestFiles(KEPT, ONE));
   await passUntil(shop, "one is there", isInSync);
   const after = { annotations: { "lockstep.dev/after": "ConfigMap/one@exists" } };
-  await billing.commit(manifestFiles(settings("stays", { a: "1" }), marked(two, after)));
+  await billing.commit(manifestFiles(settings("stays", { a: "1" }), withMetadata(two, after)));
   await passUntil(billing, "two is there", isInSync);
-  const back = { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } };
-  await shop.commit(manifestFiles(marked(ONE, back)));
+  const reverseEdge = { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } };
+  await shop.commit(manifestFiles(withMetadata(ONE, reverseEdge)));
   await passUntil(shop, "each is after the other", isInSync);
   return { family, shop, billing, mark: await auditMark() };
 }
 
 /** The family as one stack sees it, with the other stack's repository. */
-function familyOf(family: StackFamily, other: TestStack): StackFamily {
+function familyOf(family: StackPair, other: TestStack): StackPair {
   return { ...family, repositories: new Map([[other.name, other.repository]]) };
 }

@@ -10,7 +10,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { gadgetCrd } from "../../../support/manifests/odd-manifests.ts";
-import { patchAsX } from "../../../support/ownership/protected-fields.ts";
+import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -19,7 +19,7 @@ const KEPT = settings("kept", { a: "1" });
 const BASE = settings("base", { a: "1" });
 
 /** A test's own CRD, and a resource of it that depends on `base`. */
-function gadgets(): {
+function createGadgetManifests(): {
   readonly definition: JsonObject;
   readonly gadget: JsonObject & { readonly apiVersion: string };
 } {
@@ -32,12 +32,12 @@ function gadgets(): {
   return { definition, gadget };
 }
 
-async function serve(definition: JsonObject, served: boolean): Promise<void> {
+async function setServed(definition: JsonObject, served: boolean): Promise<void> {
   const json = [{ op: "replace", path: "/spec/versions/0/served", value: served }];
   await admin().patch(targetOf(definition), { json });
 }
 
-function scopeOf({ stack }: TestStack): readonly string[] {
+function inventoryKinds({ stack }: TestStack): readonly string[] {
   return stack.state.current?.content.scope.kinds ?? [];
 }
 
@@ -45,21 +45,21 @@ function scopeOf({ stack }: TestStack): readonly string[] {
  * Removes the foreground finalizer, because the garbage collector may take a minute to discover a
  * new kind.
  */
-async function letGo(stack: TestStack, gadget: JsonObject): Promise<void> {
+async function finishDeletion(stack: TestStack, gadget: JsonObject): Promise<void> {
   const target = targetIn(stack.namespace, gadget);
   await eventually("the gadget is being deleted", async () => {
     const { orphans } = await stack.pass();
     if (!orphans.some(({ reason }) => reason.includes("foregroundDeletion"))) {
       return (await admin().find(target)) === undefined;
     }
-    await patchAsX(target, { metadata: { finalizers: null } });
+    await patchAsForeignManager(target, { metadata: { finalizers: null } });
     return true;
   });
 }
 
 describeReal("Pruning custom kinds", () => {
   test("a CRD is pruned with its resources, and nothing keeps waiting for them", async () => {
-    const { definition, gadget } = gadgets();
+    const { definition, gadget } = createGadgetManifests();
     const stack = await openTestStack({
       config: ["prune: { protected: [CustomResourceDefinition.apiextensions.k8s.io] }"],
     });
@@ -67,19 +67,19 @@ describeReal("Pruning custom kinds", () => {
     await stack.commit({ ...manifestFiles(KEPT), ...files });
     await stack.sync();
     await stack.commit(Object.fromEntries(Object.keys(files).map((file) => [file, null])));
-    await letGo(stack, gadget);
+    await finishDeletion(stack, gadget);
     await passUntil(
       stack,
       "all is gone, and the kinds are forgotten",
       ({ inSync, orphans }) =>
-        inSync && orphans.length === 0 && scopeOf(stack).join() === "ConfigMap",
+        inSync && orphans.length === 0 && inventoryKinds(stack).join() === "ConfigMap",
     );
     expect(await admin().find(targetOf(definition))).toBeUndefined();
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
   });
 
   test("objects of an unserved kind do not count as deleted, so their dependencies stay", async () => {
-    const { definition, gadget } = gadgets();
+    const { definition, gadget } = createGadgetManifests();
     await admin().create(definition);
     await eventually("it is served", async () => {
       const live = await admin().get(targetOf(definition));
@@ -88,23 +88,23 @@ describeReal("Pruning custom kinds", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(KEPT, BASE, gadget));
     await stack.sync();
-    await serve(definition, false);
+    await setServed(definition, false);
     await stack.commit(
       Object.fromEntries(Object.keys(manifestFiles(BASE, gadget)).map((file) => [file, null])),
     );
     const base = idIn(stack.namespace, BASE);
-    const waits = await passUntil(
+    const status = await passUntil(
       stack,
       "the kind is reported as not served",
       ({ orphans }) =>
         orphans.length === 1 && orphans[0]?.reason.includes("does not currently serve") === true,
     );
-    expect(waits.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([`hold ${base}`]);
+    expect(status.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([`hold ${base}`]);
     await stack.pass();
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeDefined();
-    expect(scopeOf(stack).some((kind) => kind.startsWith("Gadget."))).toBe(true);
-    await serve(definition, true);
-    await letGo(stack, gadget);
+    expect(inventoryKinds(stack).some((kind) => kind.startsWith("Gadget."))).toBe(true);
+    await setServed(definition, true);
+    await finishDeletion(stack, gadget);
     await passUntil(stack, "all is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
     expect(

@@ -3,13 +3,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { renderStatusText } from "../../../../src/core/plan/inventory/status-text.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import {
   admin,
   describeReal,
   type TestUser,
-  takeUser,
+  reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
@@ -31,14 +31,14 @@ const WEB = deployment("web", {
 });
 const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "key" }, stringData: {} };
 
-async function open(...objects: readonly JsonObject[]): Promise<TestStack> {
+async function openSyncedStack(...objects: readonly JsonObject[]): Promise<TestStack> {
   const stack = await openTestStack();
   await stack.commit(manifestFiles(KEPT, ...objects));
   await stack.sync();
   return stack;
 }
 
-async function drop(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
+async function removeFromGit(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
   const files = Object.keys(manifestFiles(...objects));
   await stack.commit(Object.fromEntries(files.map((file) => [file, null])), "Drop it");
 }
@@ -53,15 +53,15 @@ async function deleteStateConfigMap(stack: TestStack): Promise<void> {
 }
 
 /** The kinds in the stored inventory. */
-async function namedKinds(stack: TestStack): Promise<readonly string[]> {
+async function inventoryKinds(stack: TestStack): Promise<readonly string[]> {
   const key = "applyset.kubernetes.io/contains-group-kinds";
   const live = await admin().get(targetOf(stateConfigMapOf(stack)));
   return (annotationOf(live, key) ?? "").split(",");
 }
 
 /** A user with access to ConfigMaps, Events and Leases only. */
-async function takeNarrowUser(): Promise<TestUser> {
-  const user = await takeUser({ isAdmin: false });
+async function createRestrictedUser(): Promise<TestUser> {
+  const user = await reserveUser({ isAdmin: false });
   const apiGroup = "rbac.authorization.k8s.io";
   const metadata = { name: user.name };
   const rules = [
@@ -102,7 +102,7 @@ async function createUnavailableApi(
     },
   };
   const metadata = { name: "nobody", namespace };
-  await admin().create({ apiVersion: "v1", kind: "Service", metadata, spec: PORT });
+  await admin().create({ apiVersion: "v1", kind: "Service", metadata, spec: SERVICE_SPEC });
   await admin().create(api);
   onTestFinished(async () => admin().delete(targetOf(api)));
   return { group, api };
@@ -115,23 +115,23 @@ async function readsOfPass(stack: TestStack): Promise<readonly string[]> {
   const mark = await auditMark();
   await stack.pass();
   const entries = await auditSince(mark, { user: stack.user.name });
-  return entries.filter(({ verb }) => verb === "get" || verb === "list").map(briefEntry);
+  return entries.filter(({ verb }) => verb === "get" || verb === "list").map(summarizeEntry);
 }
 
-const PORT = { ports: [{ port: 443 }] };
+const SERVICE_SPEC = { ports: [{ port: 443 }] };
 
 describeReal("Pruning after the state ConfigMap was lost", () => {
   test("the inventory is rebuilt before anything is deleted", async () => {
-    const stack = await open(DATABASE, WEB);
+    const stack = await openSyncedStack(DATABASE, WEB);
     await deleteStateConfigMap(stack);
-    await drop(stack, DATABASE, WEB);
-    const later = await openTestStack({ like: stack });
-    expect(await later.sync()).toMatchObject({ inSync: true, orphans: [] });
+    await removeFromGit(stack, DATABASE, WEB);
+    const restartedStack = await openTestStack({ like: stack });
+    expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [] });
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
   });
 
   test("a running agent restores a deleted state ConfigMap with its content", async () => {
-    const stack = await open(DATABASE);
+    const stack = await openSyncedStack(DATABASE);
     stack.start();
     await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
     await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
@@ -146,15 +146,15 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     );
     expect(uidOf(after)).not.toBe(uidOf(before));
     expect(textAt(after, "data", "revision")).toBe(textAt(before, "data", "revision"));
-    expect(await namedKinds(stack)).toEqual(["ConfigMap", "Deployment.apps"]);
+    expect(await inventoryKinds(stack)).toEqual(["ConfigMap", "Deployment.apps"]);
   });
 
   test("kinds that cannot be listed are reported once, are not pruned, and block nothing else", async () => {
-    const stack = await open(DROPPED, SECRET);
+    const stack = await openSyncedStack(DROPPED, SECRET);
     await deleteStateConfigMap(stack);
-    await drop(stack, DROPPED, SECRET);
-    const later = await openTestStack({ like: stack, user: await takeNarrowUser() });
-    const status = await later.sync();
+    await removeFromGit(stack, DROPPED, SECRET);
+    const restartedStack = await openTestStack({ like: stack, user: await createRestrictedUser() });
+    const status = await restartedStack.sync();
     expect([status.inSync, status.refusals, status.orphans]).toEqual([true, [], []]);
     expect(status.lints.map(({ what }) => what)).toEqual([
       expect.stringMatching(
@@ -163,39 +163,47 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     ]);
     expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeUndefined();
     expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeDefined();
-    expect(await namedKinds(later)).toContain("Secret");
+    expect(await inventoryKinds(restartedStack)).toContain("Secret");
     const asAdminBecause = "only a list of every kind clears the rebuilt inventory";
-    const last = await openTestStack({ like: stack, asAdminBecause });
-    expect(await last.sync()).toMatchObject({ inSync: true, orphans: [], lints: [] });
+    const adminStack = await openTestStack({ like: stack, asAdminBecause });
+    expect(await adminStack.sync()).toMatchObject({ inSync: true, orphans: [], lints: [] });
     expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeUndefined();
-    expect(await namedKinds(last)).toEqual(["ConfigMap"]);
+    expect(await inventoryKinds(adminStack)).toEqual(["ConfigMap"]);
   });
 
   test("while an aggregated API is down, nothing is deleted, and the inventory lists its group", async () => {
-    const stack = await open(DROPPED);
+    const stack = await openSyncedStack(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
     await deleteStateConfigMap(stack);
-    await drop(stack, DROPPED);
+    await removeFromGit(stack, DROPPED);
     const mark = await auditMark();
     const asAdminBecause = "the rebuilt inventory would also name each kind that is forbidden";
-    const later = await openTestStack({ like: stack, asAdminBecause });
-    const held = await passUntil(later, "it is held", ({ orphans }) => orphans.length > 0);
-    expect(held.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
+    const restartedStack = await openTestStack({ like: stack, asAdminBecause });
+    const status = await passUntil(
+      restartedStack,
+      "it is held",
+      ({ orphans }) => orphans.length > 0,
+    );
+    expect(status.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
       `hold ${idIn(stack.namespace, DROPPED)}`,
     ]);
-    expect(held.orphans[0]?.reason).toContain(`*.${group} cannot be listed`);
-    expect(await namedKinds(later)).toEqual([`*.${group}`, "ConfigMap"]);
-    const deletes = await auditSince(mark, { user: later.user.name, isWrite: true });
+    expect(status.orphans[0]?.reason).toContain(`*.${group} cannot be listed`);
+    expect(await inventoryKinds(restartedStack)).toEqual([`*.${group}`, "ConfigMap"]);
+    const deletes = await auditSince(mark, { user: restartedStack.user.name, isWrite: true });
     expect(deletes.filter(({ verb }) => verb === "delete")).toEqual([]);
     await admin().delete(targetOf(api));
-    await passUntil(later, "all is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
-    expect(await namedKinds(later)).toEqual(["ConfigMap"]);
+    await passUntil(
+      restartedStack,
+      "all is gone",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
+    expect(await inventoryKinds(restartedStack)).toEqual(["ConfigMap"]);
   });
 });
 
 describeReal("Pruning while an aggregated API is down", () => {
   test("its kinds stay in the inventory, and their possible dependencies are kept", async () => {
-    const stack = await open(DROPPED);
+    const stack = await openSyncedStack(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
     // Recreates the inventory of an earlier run, during which the group was served.
     await admin().patch(targetOf(stateConfigMapOf(stack)), {
@@ -205,20 +213,28 @@ describeReal("Pruning while an aggregated API is down", () => {
         },
       },
     });
-    await drop(stack, DROPPED);
-    const later = await openTestStack({ like: stack });
-    const held = await passUntil(later, "it is held", ({ orphans }) => orphans.length > 0);
-    expect(held.orphans[0]?.reason).toContain(`Boat.${group} cannot be listed`);
-    await later.pass();
+    await removeFromGit(stack, DROPPED);
+    const restartedStack = await openTestStack({ like: stack });
+    const status = await passUntil(
+      restartedStack,
+      "it is held",
+      ({ orphans }) => orphans.length > 0,
+    );
+    expect(status.orphans[0]?.reason).toContain(`Boat.${group} cannot be listed`);
+    await restartedStack.pass();
     expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeDefined();
-    expect(await namedKinds(later)).toEqual([`Boat.${group}`, "ConfigMap"]);
+    expect(await inventoryKinds(restartedStack)).toEqual([`Boat.${group}`, "ConfigMap"]);
     await admin().delete(targetOf(api));
-    await passUntil(later, "all is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
-    expect(await namedKinds(later)).toEqual(["ConfigMap"]);
+    await passUntil(
+      restartedStack,
+      "all is gone",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
+    expect(await inventoryKinds(restartedStack)).toEqual(["ConfigMap"]);
   });
 
   test("the API is retried with backoff, and passes in between send no request", async () => {
-    const stack = await open();
+    const stack = await openSyncedStack();
     const { group, api } = await createUnavailableApi(stack.namespace);
     await admin().patch(targetOf(stateConfigMapOf(stack)), {
       merge: {
@@ -228,23 +244,23 @@ describeReal("Pruning while an aggregated API is down", () => {
       },
     });
     const clock = movableClock();
-    const later = await openTestStack({ like: stack, clock });
-    await passUntil(later, "it is in sync", ({ inSync }) => inSync);
-    for (let asked = 0; asked < 7; asked += 1) {
+    const restartedStack = await openTestStack({ like: stack, clock });
+    await passUntil(restartedStack, "it is in sync", ({ inSync }) => inSync);
+    for (let minutes = 0; minutes < 7; minutes += 1) {
       clock.move(MINUTE_MS);
-      await later.pass();
+      await restartedStack.pass();
     }
-    expect(await readsOfPass(later)).toEqual([]);
-    expect(await readsOfPass(later)).toEqual([]);
+    expect(await readsOfPass(restartedStack)).toEqual([]);
+    expect(await readsOfPass(restartedStack)).toEqual([]);
     clock.move(MINUTE_MS);
-    expect(await readsOfPass(later)).toContain("list apiservices 200");
-    expect(await readsOfPass(later)).toEqual([]);
+    expect(await readsOfPass(restartedStack)).toContain("list apiservices 200");
+    expect(await readsOfPass(restartedStack)).toEqual([]);
     await admin().delete(targetOf(api));
     clock.move(MINUTE_MS);
     await eventually("it is forgotten", async () => {
-      await later.pass();
-      return (await namedKinds(later)).join() === "ConfigMap";
+      await restartedStack.pass();
+      return (await inventoryKinds(restartedStack)).join() === "ConfigMap";
     });
-    expect(await readsOfPass(later)).toEqual([]);
+    expect(await readsOfPass(restartedStack)).toEqual([]);
   });
 });

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { makeFamily, openFirst, openSecond } from "../../../support/agent/stack-family.ts";
+import { makeStackPair, openFirst, openSecond } from "../../../support/agent/stack-family.ts";
 import {
   type AuditEntry,
   auditMark,
   auditSince,
-  isPodEnd,
+  isFinalPodDelete,
 } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -20,11 +20,14 @@ const KEPT = settings("kept", { a: "1" });
 const ONE = settings("one", { a: "1" });
 const TWO = settings("two", { a: "1" });
 
-async function drop(stack: TestStack, ...names: readonly string[]): Promise<void> {
+async function removeFromGit(stack: TestStack, ...names: readonly string[]): Promise<void> {
   await stack.commit(Object.fromEntries(names.map((name) => [`configmap-${name}.yaml`, null])));
 }
 
-function using(name: string | undefined, annotations = {}): ReturnType<typeof deployment> {
+function deploymentUsing(
+  name: string | undefined,
+  annotations = {},
+): ReturnType<typeof deployment> {
   const envFrom = name === undefined ? [] : [{ configMapRef: { name } }];
   const containers = [{ name: "web", image: "web:1.0.0", envFrom }];
   const template = { metadata: { labels: { app: "web" }, annotations }, spec: { containers } };
@@ -40,12 +43,12 @@ async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditE
 
 describeReal("Pruning beside other stacks", () => {
   test("a sync or plan of one stack reads the other repositories to find moved objects", async () => {
-    const family = await makeFamily();
+    const family = await makeStackPair();
     const shop = await openFirst(family);
     await shop.commit(manifestFiles(KEPT, ONE, TWO));
     await shop.sync();
     const mark = await auditMark();
-    await drop(shop, "one", "two");
+    await removeFromGit(shop, "one", "two");
     await family.commitSecond(manifestFiles(TWO));
     const expected = [
       { id: idIn(shop.namespace, ONE), action: "prune" },
@@ -56,8 +59,8 @@ describeReal("Pruning beside other stacks", () => {
       },
     ];
     expect((await shop.preview()).orphans).toMatchObject(expected);
-    const later = await openTestStack({ like: shop, family });
-    expect(await later.sync()).toMatchObject({ inSync: true, orphans: [expected[1]] });
+    const restartedStack = await openTestStack({ like: shop, family });
+    expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [expected[1]] });
     expect((await writesOf(shop, mark)).map(({ verb, name }) => `${verb} ${name}`)).toEqual([
       "delete one",
     ]);
@@ -65,21 +68,23 @@ describeReal("Pruning beside other stacks", () => {
   });
 
   test("an orphan stays until another stack's workload has stopped using it", async () => {
-    const family = await makeFamily();
+    const family = await makeStackPair();
     const shop = await openFirst(family);
     const billing = await openSecond(family, shop);
     await shop.commit(manifestFiles(KEPT, ONE));
-    await billing.commit(manifestFiles(using("one")));
+    await billing.commit(manifestFiles(deploymentUsing("one")));
     await Promise.all([shop.sync(), billing.sync()]);
     const mark = await auditMark();
     shop.start();
     billing.start();
-    await drop(shop, "one");
+    await removeFromGit(shop, "one");
     await shop.until("the other stack's manifests hold the prune", ({ orphans }) =>
       orphans.some(({ reason }) => reason.includes("which depends on it in Git")),
     );
-    await billing.commit(manifestFiles(using(undefined, { "test.lockstep.dev/ready": "never" })));
-    const web = idIn(shop.namespace, using(undefined));
+    await billing.commit(
+      manifestFiles(deploymentUsing(undefined, { "test.lockstep.dev/ready": "never" })),
+    );
+    const web = idIn(shop.namespace, deploymentUsing(undefined));
     await shop.until("its pods hold the prune", ({ orphans }) =>
       orphans.some(
         ({ reason }) =>
@@ -88,7 +93,7 @@ describeReal("Pruning beside other stacks", () => {
       ),
     );
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
-    await billing.commit(manifestFiles(using(undefined)));
+    await billing.commit(manifestFiles(deploymentUsing(undefined)));
     await shop.until("it is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
     await Promise.all([shop.stop(), billing.stop()]);
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeUndefined();
@@ -98,15 +103,15 @@ describeReal("Pruning beside other stacks", () => {
   });
 
   test("a sync of all stacks waits until the other stack's rollout frees the orphan", async () => {
-    const family = await makeFamily();
+    const family = await makeStackPair();
     const shop = await openFirst(family);
     const billing = await openSecond(family, shop);
     await shop.commit(manifestFiles(KEPT, ONE));
-    await billing.commit(manifestFiles(using("one")));
+    await billing.commit(manifestFiles(deploymentUsing("one")));
     await Promise.all([shop.sync(), billing.sync()]);
-    await drop(shop, "one");
+    await removeFromGit(shop, "one");
     await billing.commit(
-      manifestFiles(using(undefined, { "test.lockstep.dev/ready-after": "1s" })),
+      manifestFiles(deploymentUsing(undefined, { "test.lockstep.dev/ready-after": "1s" })),
     );
     const mark = await auditMark();
     const all = await Promise.all([shop.sync(), billing.sync()]);
@@ -116,7 +121,7 @@ describeReal("Pruning beside other stacks", () => {
     ]);
     const entries = await auditSince(mark, { namespace: shop.namespace, isWrite: true });
     const events = entries.flatMap((entry) => {
-      if (isPodEnd(entry)) return ["old pod gone"];
+      if (isFinalPodDelete(entry)) return ["old pod gone"];
       const isAgent = [shop.user.name, billing.user.name].includes(entry.user);
       return isAgent && entry.resource !== "events" ? [`${entry.verb} ${entry.name}`] : [];
     });

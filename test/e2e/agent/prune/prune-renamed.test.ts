@@ -17,14 +17,14 @@ const WEB = deployment("web", {
   metadata: { annotations: { "lockstep.dev/after": "Deployment.apps/database" } },
 });
 
-async function open(): Promise<TestStack> {
+async function openSyncedStack(): Promise<TestStack> {
   const stack = await openTestStack();
   await stack.commit(manifestFiles(KEPT, DATABASE, WEB));
   await stack.sync();
   return stack;
 }
 
-async function renamed(stack: TestStack): Promise<TestStack> {
+async function openRenamedStack(stack: TestStack): Promise<TestStack> {
   const name = `${stack.name}-new`;
   return openTestStack({ like: { ...stack, name }, config: [`renamedFrom: [${stack.name}]`] });
 }
@@ -39,11 +39,11 @@ async function deletesSince(stack: TestStack, mark: number): Promise<readonly st
 
 describeReal("Pruning in a renamed stack", () => {
   test("dropped objects are pruned under the new name, and the others are relabelled in place", async () => {
-    const before = await open();
+    const before = await openSyncedStack();
     const keptUid = uidOf(await admin().get(targetIn(before.namespace, KEPT)));
     await before.commit({ "deployment-database.yaml": null, "deployment-web.yaml": null });
     const mark = await auditMark();
-    const after = await renamed(before);
+    const after = await openRenamedStack(before);
     expect(await after.sync()).toMatchObject({ inSync: true, orphans: [] });
     expect(await deletesSince(after, mark)).toEqual(["web", "database", `lockstep-${before.name}`]);
     expect(after.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);

@@ -9,11 +9,11 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { patchAsX } from "../../../support/ownership/protected-fields.ts";
+import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -41,14 +41,14 @@ async function deletesSince(stack: TestStack, mark: number): Promise<readonly st
     );
 }
 
-async function open(): Promise<TestStack> {
+async function openSyncedStack(): Promise<TestStack> {
   const stack = await openTestStack();
   await stack.commit(manifestFiles(KEPT, DATABASE, WEB));
   await stack.sync();
   return stack;
 }
 
-function using(name: string): ReturnType<typeof deployment> {
+function deploymentUsing(name: string): ReturnType<typeof deployment> {
   const envFrom = [{ configMapRef: { name } }];
   return deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.0", envFrom }] } });
 }
@@ -59,7 +59,7 @@ async function remove(stack: TestStack, ...files: readonly string[]): Promise<vo
 
 describeReal("Prune", () => {
   test("dropped objects are deleted with preconditions and with their pods, dependents first", async () => {
-    const stack = await open();
+    const stack = await openSyncedStack();
     const mark = await auditMark();
     await remove(stack, "deployment-database.yaml", "deployment-web.yaml");
     const status = await stack.sync();
@@ -75,12 +75,12 @@ describeReal("Prune", () => {
   });
 
   test("an object with a finalizer holds later deletes, and their reason names it", async () => {
-    const stack = await open();
+    const stack = await openSyncedStack();
     const web = targetIn(stack.namespace, WEB);
-    await patchAsX(web, { metadata: { finalizers: ["example.com/hold"] } });
+    await patchAsForeignManager(web, { metadata: { finalizers: ["example.com/hold"] } });
     await remove(stack, "deployment-database.yaml", "deployment-web.yaml");
-    const { orphans } = await passUntil(stack, "web is being deleted", (seen) =>
-      seen.orphans.some(({ reason }) => reason.includes("example.com/hold")),
+    const { orphans } = await passUntil(stack, "web is being deleted", (status) =>
+      status.orphans.some(({ reason }) => reason.includes("example.com/hold")),
     );
     expect(orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
       `hold ${idIn(stack.namespace, DATABASE)}`,
@@ -91,18 +91,18 @@ describeReal("Prune", () => {
     );
     await stack.pass();
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeDefined();
-    await patchAsX(web, { metadata: { finalizers: null } });
+    await patchAsForeignManager(web, { metadata: { finalizers: null } });
     await passUntil(stack, "all is gone", ({ inSync }) => inSync);
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
   });
 
   test("a ConfigMap is pruned after the change that stops using it has rolled out", async () => {
     const stack = await openTestStack();
-    await stack.commit(manifestFiles(settings("one", { a: "1" }), using("one")));
+    await stack.commit(manifestFiles(settings("one", { a: "1" }), deploymentUsing("one")));
     await stack.sync();
     const mark = await auditMark();
     await stack.commit({
-      ...manifestFiles(settings("two", { a: "2" }), using("two")),
+      ...manifestFiles(settings("two", { a: "2" }), deploymentUsing("two")),
       "configmap-one.yaml": null,
     });
     await stack.sync();
@@ -119,16 +119,18 @@ describeReal("Prune", () => {
 
   test("a prune above the limit waits until a commit trailer confirms it", async () => {
     const stack = await openTestStack();
-    const many = Array.from({ length: 12 }, (_, index) => settings(`s${index + 10}`, { a: "1" }));
-    await stack.commit(manifestFiles(KEPT, ...many));
+    const configMaps = Array.from({ length: 12 }, (_, index) =>
+      settings(`s${index + 10}`, { a: "1" }),
+    );
+    await stack.commit(manifestFiles(KEPT, ...configMaps));
     await stack.sync();
     const mark = await auditMark();
     const dropped = Object.fromEntries(
-      Object.keys(manifestFiles(...many)).map((file) => [file, null]),
+      Object.keys(manifestFiles(...configMaps)).map((file) => [file, null]),
     );
     await stack.commit(dropped, "Drop them");
     const held = await stack.sync();
-    expect(held.orphans.map(({ action }) => action)).toEqual(many.map(() => "hold"));
+    expect(held.orphans.map(({ action }) => action)).toEqual(configMaps.map(() => "hold"));
     expect(held.orphans[0]?.reason).toContain("prune limit exceeded (12 objects of 13)");
     expect(await deletesSince(stack, mark)).toEqual([]);
     await stack.commit(
@@ -141,7 +143,7 @@ describeReal("Prune", () => {
   test("an object that moves to another stack of the agent is never deleted", async () => {
     const suffix = randomBytes(4).toString("hex");
     const names = [`from-${suffix}`, `to-${suffix}`];
-    const family = { names, open: new StackRegistry() };
+    const family = { names, registry: new StackRegistry() };
     const from = await openTestStack({ name: names[0] ?? "", family });
     const { namespace, agentNamespace } = from;
     const to = await openTestStack({ name: names[1] ?? "", namespace, agentNamespace, family });
@@ -190,7 +192,7 @@ describeReal("Prune", () => {
         storageClassName: "none",
       },
     };
-    const disabled = marked(settings("disabled", {}), {
+    const disabled = withMetadata(settings("disabled", {}), {
       annotations: { "lockstep.dev/prune": "disabled" },
     });
     await stack.commit(manifestFiles(KEPT, claim, disabled));

@@ -26,30 +26,30 @@ describeReal("Drift of overlays and charts on Gitea", () => {
   const gitea = useGitea();
 
   async function open(lines = ["helm: { releaseName: shop }"], files = {}): Promise<GiteaStack> {
-    const opened = await openGiteaStack(gitea(), { lines });
-    await opened.commit({ ...FILES, ...files });
-    await opened.pass();
-    const observer = await opened.reopen([...lines, "mode: observe"]);
+    const giteaStack = await openGiteaStack(gitea(), { lines });
+    await giteaStack.commit({ ...FILES, ...files });
+    await giteaStack.pass();
+    const observer = await giteaStack.reopen([...lines, "mode: observe"]);
     await observer.pass();
     return observer;
   }
 
   test("one pull request edits the overlay, values and plain file, and its merge leaves no drift", async () => {
-    const opened = await open();
+    const giteaStack = await open();
     for (const name of ["built-colours", "shop-app", "plain"]) {
-      await edit(opened, name, { value: "grey" });
+      await edit(giteaStack, name, { value: "grey" });
     }
-    expect((await untilProposed(opened)).title).toMatch(/^Adopt 3 changes/);
-    expect(await editedFiles(opened)).toEqual([
+    expect((await untilProposed(giteaStack)).title).toMatch(/^Adopt 3 changes/);
+    expect(await editedFiles(giteaStack)).toEqual([
       "chart/values.yaml +1 -1",
       "plain.yaml +1 -1",
       "prod/kustomization.yaml +11 -0",
     ]);
 
-    await opened.person.merge(opened.repository, 1);
+    await giteaStack.person.merge(giteaStack.repository, 1);
 
-    expect((await findDifferences(opened.stack.stack)).differences).toEqual([]);
-    const enforcing = await opened.reopen(["helm: { releaseName: shop }"]);
+    expect((await findDifferences(giteaStack.stack.stack)).differences).toEqual([]);
+    const enforcing = await giteaStack.reopen(["helm: { releaseName: shop }"]);
     await enforcing.pass();
     expect((await findDifferences(enforcing.stack.stack)).differences).toEqual([]);
   });
@@ -57,12 +57,12 @@ describeReal("Drift of overlays and charts on Gitea", () => {
   test.runIf(IS_SOAK)(
     "drift that cannot be adopted opens a pull request with the report and the reason",
     async () => {
-      const opened = await open();
-      await edit(opened, "fixed", { value: "grey" });
-      const { title, body } = await untilProposed(opened);
+      const giteaStack = await open();
+      await edit(giteaStack, "fixed", { value: "grey" });
+      const { title, body } = await untilProposed(giteaStack);
       expect(title).toMatch(/^Report 1 change/);
       expect(body).toContain(`${explainUnadopted("no-value")} (\`chart/templates/fixed.yaml\`)`);
-      expect(await editedFiles(opened)).toEqual([]);
+      expect(await editedFiles(giteaStack)).toEqual([]);
     },
   );
 
@@ -76,31 +76,33 @@ describeReal("Drift of overlays and charts on Gitea", () => {
       `decryption: { ageKeyFile: ${join(folder, "key")} }`,
       `substitute: { vars: { DOMAIN: ${domain} } }`,
     ];
-    const opened = await open(lines, {
+    const giteaStack = await open(lines, {
       "chart/prod.yaml": "",
       "chart/secret.yaml": await runTool("sops", `--encrypt --age ${recipient} plain.yaml`, folder),
       "chart/templates/login.yaml": configMap("login", "{{ .Values.password }}"),
       "base/colours.yaml": configMap("colours", "www.${DOMAIN}"),
     });
-    await edit(opened, "login", { value: "rotated-by-hand" });
-    await edit(opened, "built-colours", {
+    await edit(giteaStack, "login", { value: "rotated-by-hand" });
+    await edit(giteaStack, "built-colours", {
       value: `api.${domain}`,
       pasted: btoa(password),
       sky: "grey",
     });
-    await edit(opened, "plain", { value: password, pasted: domain });
-    await edit(opened, "shop-app", { value: "welcome" });
+    await edit(giteaStack, "plain", { value: password, pasted: domain });
+    await edit(giteaStack, "shop-app", { value: "welcome" });
 
-    const { body } = await untilProposed(opened);
+    const { body } = await untilProposed(giteaStack);
 
     expect(body).toContain("Not included: 5 more differences");
-    expect(await editedFiles(opened)).toEqual([
+    expect(await editedFiles(giteaStack)).toEqual([
       "chart/prod.yaml +1 -0",
       "prod/kustomization.yaml +11 -0",
     ]);
-    const branch = `lockstep/test/${opened.stack.name}-adopt`;
+    const branch = `lockstep/test/${giteaStack.stack.name}-adopt`;
     const texts = await Promise.all(
-      (await opened.diffOf(1)).map(async (each) => opened.read(each.replace(/ .*/, ""), branch)),
+      (await giteaStack.diffOf(1)).map(async (each) =>
+        giteaStack.read(each.replace(/ .*/, ""), branch),
+      ),
     );
     const published = [body, ...texts].join("\n");
     expect(published).toContain("(hidden)");
@@ -124,17 +126,17 @@ async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Prom
 
 /** Waits until the pull request includes the drift report, and returns it. */
 async function untilProposed(
-  opened: GiteaStack,
+  giteaStack: GiteaStack,
 ): Promise<{ readonly title: string; readonly body: string }> {
   return eventually("a pull request with the report", async () => {
-    await opened.pass();
-    const [pull] = await opened.pulls();
-    return pull !== undefined && (await opened.diffOf(1)).some(isReport) ? pull : undefined;
+    await giteaStack.pass();
+    const [pull] = await giteaStack.pulls();
+    return pull !== undefined && (await giteaStack.diffOf(1)).some(isReport) ? pull : undefined;
   });
 }
 
-async function editedFiles(opened: GiteaStack): Promise<readonly string[]> {
-  return (await opened.diffOf(1)).filter((each) => !isReport(each)).toSorted();
+async function editedFiles(giteaStack: GiteaStack): Promise<readonly string[]> {
+  return (await giteaStack.diffOf(1)).filter((each) => !isReport(each)).toSorted();
 }
 
 function isReport(path: string): boolean {

@@ -4,19 +4,19 @@ import { isJsonObject, type JsonObject } from "../../../../src/core/model/object
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
-import { briefEntries } from "../../../support/git/report-branch-content.ts";
+import { summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { startInterposingProxy } from "../../../support/network/interposing-proxy.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const FILES = manifestFiles(COLOURS);
-const EVERY_MS = 1_000;
+const REPORT_INTERVAL_MS = 1_000;
 const RETRY_MS = 30_000;
 const RACES = 5;
 const ROUNDS = suiteSize({ sample: 2, soak: 20 });
@@ -34,11 +34,11 @@ describeReal("Drift reports on Gitea", () => {
     options: NonNullable<Parameters<typeof openGiteaStack>[1]> = {},
   ): Promise<ReportingStack> {
     const clock = movableClock();
-    const opened = await openGiteaStack(gitea(), { ...options, clock });
-    const clone = await openGiteaClone(gitea(), opened.repository);
-    await passes(opened.stack, 2);
-    const reportBranch = `lockstep/${options.clusterName ?? "test"}/${opened.stack.name}`;
-    return { ...opened, clock, clone, reportBranch };
+    const giteaStack = await openGiteaStack(gitea(), { ...options, clock });
+    const clone = await openGiteaClone(gitea(), giteaStack.repository);
+    await runPasses(giteaStack.stack, 2);
+    const reportBranch = `lockstep/${options.clusterName ?? "test"}/${giteaStack.stack.name}`;
+    return { ...giteaStack, clock, clone, reportBranch };
   }
 
   async function openWithManifests(through?: string): Promise<ReportingStack> {
@@ -53,62 +53,65 @@ describeReal("Drift reports on Gitea", () => {
     "after losing five push races on %s, the report is on top of all commits, without a merge",
     async (branchState) => {
       const proxy = await startInterposingProxy(gitea().gitea.url);
-      const reported = await openWithManifests(proxy.url);
-      const { clone, reportBranch } = reported;
-      if (branchState === "a branch with a report") await drift(reported, "first");
+      const fixture = await openWithManifests(proxy.url);
+      const { clone, reportBranch } = fixture;
+      if (branchState === "a branch with a report") await causeReportedDrift(fixture, "first");
       const before = await linesOf(clone, ["rev-list", "--all", "--not", "main"]);
-      const foreign: string[] = [];
+      const foreignCommits: string[] = [];
       proxy.before = async (request) => {
-        if (foreign.length === RACES || !isRaceRequest(request, foreign.length)) return;
-        foreign.push(await clone.push(reportBranch, { [`notes/${foreign.length}.md`]: "foreign" }));
+        if (foreignCommits.length === RACES || !isRaceRequest(request, foreignCommits.length))
+          return;
+        foreignCommits.push(
+          await clone.push(reportBranch, { [`notes/${foreignCommits.length}.md`]: "foreign" }),
+        );
       };
 
-      await drift(reported, "raced");
+      await causeReportedDrift(fixture, "raced");
 
-      expect(foreign).toHaveLength(RACES);
+      expect(foreignCommits).toHaveLength(RACES);
       const [newest, ...older] = await linesOf(clone, ["rev-list", reportBranch]);
-      expect(older).toEqual([...foreign.toReversed(), ...before]);
+      expect(older).toEqual([...foreignCommits.toReversed(), ...before]);
       expect(await linesOf(clone, ["rev-list", "--merges", reportBranch])).toEqual([]);
-      expect(await pathsChangedBy(clone, newest ?? "")).toEqual(filesOf(reported));
+      expect(await pathsChangedBy(clone, newest ?? "")).toEqual(reportPathsOf(fixture));
       expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual([
-        ...filesOf(reported),
-        ...foreign.map((_, index) => `notes/${index}.md`),
+        ...reportPathsOf(fixture),
+        ...foreignCommits.map((_, index) => `notes/${index}.md`),
       ]);
-      expect(briefEntries(await reportOf(reported))).toContain(entryOf("raced"));
+      expect(summarizeEntries(await reportOf(fixture))).toContain(entryOf("raced"));
       await clone.git(["fsck", "--strict"]);
-      expect((await reported.pass()).refusals).toEqual([]);
+      expect((await fixture.pass()).refusals).toEqual([]);
     },
   );
 
   test.runIf(IS_SOAK)(
     "a force-pushed report branch keeps its content, and a deleted one is recreated",
     async () => {
-      const reported = await openWithManifests();
-      const { clone, reportBranch } = reported;
-      await drift(reported, "first");
+      const fixture = await openWithManifests();
+      const { clone, reportBranch } = fixture;
+      await causeReportedDrift(fixture, "first");
       const foreignCommit = await clone.push(reportBranch, { "README.md": "begun anew" }, "none");
 
-      await drift(reported, "second");
+      await causeReportedDrift(fixture, "second");
 
       const [newest, ...older] = await linesOf(clone, ["rev-list", reportBranch]);
       expect(older).toEqual([foreignCommit]);
-      expect(await pathsChangedBy(clone, newest ?? "")).toEqual(filesOf(reported));
+      expect(await pathsChangedBy(clone, newest ?? "")).toEqual(reportPathsOf(fixture));
       expect(await clone.git(["show", `${reportBranch}:README.md`])).toBe("begun anew");
-      expect(briefEntries(await reportOf(reported))).toContain(entryOf("second"));
+      expect(summarizeEntries(await reportOf(fixture))).toContain(entryOf("second"));
 
-      await clone.drop(reportBranch);
-      await drift(reported, "third");
+      await clone.deleteBranch(reportBranch);
+      await causeReportedDrift(fixture, "third");
 
       expect(await linesOf(clone, ["rev-list", reportBranch])).toHaveLength(1);
-      expect(briefEntries(await reportOf(reported))).toContain(entryOf("third"));
-      expect((await reported.pass()).refusals).toEqual([]);
+      expect(summarizeEntries(await reportOf(fixture))).toContain(entryOf("third"));
+      expect((await fixture.pass()).refusals).toEqual([]);
     },
   );
 
   test("a rewritten main branch is applied, and reports continue on top of the old ones", async () => {
-    const reported = await openWithManifests();
-    const { clone, reportBranch, stack } = reported;
-    await drift(reported, "first");
+    const fixture = await openWithManifests();
+    const { clone, reportBranch, stack } = fixture;
+    await causeReportedDrift(fixture, "first");
     const before = await linesOf(clone, ["rev-list", reportBranch]);
     const rewritten = await clone.push(
       "main",
@@ -116,8 +119,8 @@ describeReal("Drift reports on Gitea", () => {
       "none",
     );
 
-    await drift(reported, "second");
-    await passes(stack, 2);
+    await causeReportedDrift(fixture, "second");
+    await runPasses(stack, 2);
     const status = await stack.pass();
 
     expect(status).toMatchObject({ inSync: true, revision: rewritten, refusals: [], problems: [] });
@@ -126,7 +129,7 @@ describeReal("Drift reports on Gitea", () => {
     expect(after.slice(-before.length)).toEqual(before);
     expect(after.length).toBeGreaterThan(before.length);
     expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual(
-      filesOf(reported),
+      reportPathsOf(fixture),
     );
     expect(await clone.git(["rev-parse", "main"])).toBe(`${rewritten}\n`);
   });
@@ -140,12 +143,12 @@ describeReal("Drift reports on Gitea", () => {
       const shared = kind === "one branch" ? { reports: { branch } } : {};
       const stacks = await Promise.all(
         ["east", "west"].map(async (clusterName) => {
-          const opened = await open({ at, clusterName, ...shared });
-          return kind === "one branch" ? { ...opened, reportBranch: branch } : opened;
+          const giteaStack = await open({ at, clusterName, ...shared });
+          return kind === "one branch" ? { ...giteaStack, reportBranch: branch } : giteaStack;
         }),
       );
 
-      await Promise.all(stacks.map(async (each) => driftOften(each)));
+      await Promise.all(stacks.map(async (each) => causeRepeatedDrift(each)));
 
       const [first] = stacks;
       if (first === undefined) throw new Error("no stack");
@@ -154,22 +157,22 @@ describeReal("Drift reports on Gitea", () => {
       expect(await linesOf(first.clone, ["rev-list", "--merges", ...reportBranches])).toEqual([]);
       for (const [index, each] of stacks.entries()) {
         const cluster = index === 0 ? "east" : "west";
-        const reported = await each.clone.git([
+        const fixture = await each.clone.git([
           "log",
           "--reverse",
           "--format=",
           "--patch",
           each.reportBranch,
           "--",
-          filesOf(each, cluster)[0] ?? "",
+          reportPathsOf(each, cluster)[0] ?? "",
         ]);
-        const keys = reported.matchAll(/^\+.*"\/data\/(drift-\d+)"/gm);
+        const keys = fixture.matchAll(/^\+.*"\/data\/(drift-\d+)"/gm);
         expect([...new Set([...keys].map(([, key]) => key))]).toEqual(
           Array.from({ length: ROUNDS }, (_, round) => `drift-${round}`),
         );
         const report = await reportOf(each, cluster);
         expect(report).toMatchObject({ cluster, stack: each.stack.name });
-        expect(briefEntries(report)).toContain(entryOf(`drift-${ROUNDS - 1}`));
+        expect(summarizeEntries(report)).toContain(entryOf(`drift-${ROUNDS - 1}`));
         expect(each.stack.stack.status.refusals).toEqual([]);
       }
     },
@@ -187,9 +190,9 @@ function isRaceRequest({ method, url = "" }: IncomingMessage, race: number): boo
 }
 
 /** Adds a key to the ConfigMap, and waits until it is reverted and its report is pushed. */
-async function drift({ stack, clock }: ReportingStack, key: string): Promise<void> {
+async function causeReportedDrift({ stack, clock }: ReportingStack, key: string): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
-  clock.move(EVERY_MS);
+  clock.move(REPORT_INTERVAL_MS);
   await admin().patch(target, { merge: { data: { [key]: "here" } } }, { as: "painter" });
   await untilSeen(stack, target);
   await stack.pass();
@@ -206,9 +209,9 @@ async function drift({ stack, clock }: ReportingStack, key: string): Promise<voi
   });
 }
 
-async function driftOften(reported: ReportingStack): Promise<void> {
+async function causeRepeatedDrift(fixture: ReportingStack): Promise<void> {
   for (let round = 0; round < ROUNDS; round += 1) {
-    await drift(reported, `drift-${round}`);
+    await causeReportedDrift(fixture, `drift-${round}`);
   }
 }
 
@@ -216,14 +219,14 @@ function entryOf(key: string): string {
   return `ConfigMap/colours /data/${key} = "here" by painter: reverted`;
 }
 
-function filesOf({ stack }: ReportingStack, cluster = "test"): readonly string[] {
-  return ["json", "md"].map((ending) => `drift-reports/${cluster}/${stack.name}.${ending}`);
+function reportPathsOf({ stack }: ReportingStack, cluster = "test"): readonly string[] {
+  return ["json", "md"].map((extension) => `drift-reports/${cluster}/${stack.name}.${extension}`);
 }
 
-async function reportOf(reported: ReportingStack, cluster?: string): Promise<JsonObject> {
-  const { clone, reportBranch } = reported;
+async function reportOf(fixture: ReportingStack, cluster?: string): Promise<JsonObject> {
+  const { clone, reportBranch } = fixture;
   const report: unknown = JSON.parse(
-    await clone.git(["show", `${reportBranch}:${filesOf(reported, cluster)[0]}`]),
+    await clone.git(["show", `${reportBranch}:${reportPathsOf(fixture, cluster)[0]}`]),
   );
   if (!isJsonObject(report)) throw new Error("no report");
   return report;

@@ -14,7 +14,7 @@ import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { deployment, manifestFiles, settings } from "../../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../../support/real/free-ports.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -22,18 +22,18 @@ import type { TestStack } from "../../../support/stack/test-stack.ts";
  * Generates unique secret values and records them for the leak search. `live` values exist only in
  * the cluster, `inGit` values also on the source branch.
  */
-class Planted {
+class PlantedSecrets {
   readonly live: Needle[] = [];
   readonly inGit: Needle[] = [];
 
-  text(name: string, into = this.live): string {
+  text(name: string, needles = this.live): string {
     const value = randomBytes(18).toString("hex");
-    into.push(...needlesOf(name, value));
+    needles.push(...needlesOf(name, value));
     return value;
   }
 }
 
-const KINDS = ["changed", "added", "removed", "missing", "coowned"] as const;
+const DRIFT_CLASSES = ["changed", "added", "removed", "missing", "coowned"] as const;
 
 describeReal("Secrets in the agent's output, with Gitea", () => {
   const gitea = useGitea();
@@ -41,55 +41,56 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
   test.each(["enforce", "observe"])(
     "no Secret value, URL credential or token reaches the repository, the pull request or the agent's output (%s)",
     async (mode) => {
-      const planted = new Planted();
-      const opened = await openGiteaStack(gitea());
-      const { stack, repository } = opened;
+      const planted = new PlantedSecrets();
+      const giteaStack = await openGiteaStack(gitea());
+      const { stack, repository } = giteaStack;
       const clone = await openGiteaClone(gitea(), repository);
-      const [page = 0, probes = 0] = await freePorts(2);
+      const [pagePort = 0, probesPort = 0] = await freePorts(2);
       const tip = await clone.push("main", manifestFiles(...manifestsOf(planted)));
-      await passes(stack, 3);
+      await runPasses(stack, 3);
       planted.live.push(...needlesOf("the token", gitea().token));
       const folder = await mkdtemp(join(tmpdir(), "lockstep-leaks-"));
       onTestFinished(async () => rm(folder, { recursive: true, force: true }));
       const agent = await startAgent(await tokenAsUser({ stack, token: gitea().token }, folder), {
-        lines: [`mode: ${mode}`, ...opened.config],
-        ports: { page, probes },
+        lines: [`mode: ${mode}`, ...giteaStack.config],
+        ports: { page: pagePort, probes: probesPort },
       });
-      await untilStatus(page, /"inSync":\s*(true|false)/);
+      await untilStatus(pagePort, /"inSync":\s*(true|false)/);
       await eventually(
         "the first sync",
-        async () => (await opened.person.statusesOf(repository, tip)).length > 0,
+        async () => (await giteaStack.person.statusesOf(repository, tip)).length > 0,
       );
       await causeDrift(stack.namespace, planted);
       const reportBranch = `lockstep/test/${stack.name}`;
       await eventually("all is reported", async () => {
         const text = await objectsOf(clone, [reportBranch, "--not", "main"]);
         return (
-          KINDS.every((kind) => text.includes(`"class": "${kind}"`)) && text.includes("/data/note")
+          DRIFT_CLASSES.every((kind) => text.includes(`"class": "${kind}"`)) &&
+          text.includes("/data/note")
         );
       });
-      await eventually("a pull request", async () => (await opened.pulls()).length > 0);
+      await eventually("a pull request", async () => (await giteaStack.pulls()).length > 0);
 
-      const reported = {
-        page: await fetchText(page, "/"),
-        "status.json": await fetchText(page, "/status.json"),
-        metrics: await fetchText(probes, "/metrics"),
-        log: agent.said(),
-        ...(await inCluster(stack)),
-        ...(await atForge(opened, clone)),
+      const outputs = {
+        page: await fetchText(pagePort, "/"),
+        "status.json": await fetchText(pagePort, "/status.json"),
+        metrics: await fetchText(probesPort, "/metrics"),
+        log: agent.output(),
+        ...(await readClusterOutputs(stack)),
+        ...(await readForgeOutputs(giteaStack, clone)),
         all: await objectsOf(clone, ["--all"]),
       };
-      const withoutMain = { ...reported, all: await objectsOf(clone, ["--all", "--not", "main"]) };
+      const withoutMain = { ...outputs, all: await objectsOf(clone, ["--all", "--not", "main"]) };
 
-      expect(reported.pulls).toContain("harmless");
-      expect(reported.Events.includes("DriftReverted")).toBe(mode === "enforce");
-      expect(reported.metrics).toContain("lockstep_");
-      expect(reported.page).toContain("links");
-      for (const kind of KINDS) expect(withoutMain.all).toContain(`"class": "${kind}"`);
-      expect(findLeaks(planted.live, reported)).toEqual([]);
+      expect(outputs.pulls).toContain("harmless");
+      expect(outputs.Events.includes("DriftReverted")).toBe(mode === "enforce");
+      expect(outputs.metrics).toContain("lockstep_");
+      expect(outputs.page).toContain("links");
+      for (const kind of DRIFT_CLASSES) expect(withoutMain.all).toContain(`"class": "${kind}"`);
+      expect(findLeaks(planted.live, outputs)).toEqual([]);
       expect(findLeaks(planted.inGit, withoutMain)).toEqual([]);
       // Shows that the search can find a leak.
-      expect(findLeaks(planted.inGit, { all: reported.all })).not.toEqual([]);
+      expect(findLeaks(planted.inGit, { all: outputs.all })).not.toEqual([]);
     },
   );
 });
@@ -108,12 +109,12 @@ function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-function manifestsOf(planted: Planted): readonly JsonObject[] {
+function manifestsOf(planted: PlantedSecrets): readonly JsonObject[] {
   function inGit(name: string): string {
     return planted.text(name, planted.inGit);
   }
   return [
-    ...KINDS.map((name) => secret(name, { password: inGit(`${name} in Git`) })),
+    ...DRIFT_CLASSES.map((name) => secret(name, { password: inGit(`${name} in Git`) })),
     settings("links", { wiki: `https://bot:${inGit("URL in Git")}@wiki.example/` }),
     settings("notes", { note: "old" }),
     deployment("web", {
@@ -144,42 +145,48 @@ async function tokenAsUser(
 }
 
 /** Causes every class of drift: changed, added, removed, missing and co-owned. */
-async function causeDrift(namespace: string, planted: Planted): Promise<void> {
-  const where = `--namespace=${namespace}`;
+async function causeDrift(namespace: string, planted: PlantedSecrets): Promise<void> {
+  const namespaceFlag = `--namespace=${namespace}`;
   async function patch(kind: string, name: string, body: JsonObject): Promise<void> {
     await runKubectl([
       "patch",
       kind,
       name,
-      where,
+      namespaceFlag,
       "--type=merge",
       `--patch=${JSON.stringify(body)}`,
     ]);
   }
   const live = await admin().get({ apiVersion: "v1", kind: "Secret", namespace, name: "coowned" });
-  const owned = { ...secret("coowned", {}), data: live["data"] ?? {} };
+  const coownedSecret = { ...secret("coowned", {}), data: live["data"] ?? {} };
   await runKubectl(
     [
       "apply",
-      where,
+      namespaceFlag,
       "--server-side",
       "--field-manager=joiner",
       "--force-conflicts",
       "--filename=-",
     ],
     {
-      input: JSON.stringify(owned),
+      input: JSON.stringify(coownedSecret),
     },
   );
   await patch("secret", "changed", { data: { password: base64(planted.text("changed by hand")) } });
   await patch("secret", "added", { stringData: { more: planted.text("added by hand") } });
   await patch("secret", "removed", { data: { password: null } });
-  await runKubectl(["delete", "secret", "missing", where]);
+  await runKubectl(["delete", "secret", "missing", namespaceFlag]);
   const env = [
     { name: "DB", value: `postgres://web:${planted.text("environment by hand")}@db/web` },
   ];
   const spec = { template: { spec: { containers: [{ name: "web", env }] } } };
-  await runKubectl(["patch", "deployment", "web", where, `--patch=${JSON.stringify({ spec })}`]);
+  await runKubectl([
+    "patch",
+    "deployment",
+    "web",
+    namespaceFlag,
+    `--patch=${JSON.stringify({ spec })}`,
+  ]);
   await patch("configmap", "links", {
     metadata: { annotations: { seen: `Authorization: Bearer ${planted.text("bearer")}` } },
     data: {
@@ -195,17 +202,17 @@ async function fetchText(port: number, path: string): Promise<string> {
   return response.body.text();
 }
 
-async function untilStatus(page: number, shape: RegExp): Promise<void> {
+async function untilStatus(pagePort: number, pattern: RegExp): Promise<void> {
   await eventually(
     "the status matches",
-    async () => shape.test(await fetchText(page, "/status.json")),
+    async () => pattern.test(await fetchText(pagePort, "/status.json")),
     {
       timeoutMs: 40_000,
     },
   );
 }
 
-async function inCluster({
+async function readClusterOutputs({
   namespace,
   agentNamespace,
 }: TestStack): Promise<Record<"Events" | "parent ConfigMap", string>> {
@@ -222,29 +229,29 @@ async function inCluster({
   return { Events: JSON.stringify(events), "parent ConfigMap": JSON.stringify(configMaps) };
 }
 
-async function atForge(
-  opened: GiteaStack,
+async function readForgeOutputs(
+  giteaStack: GiteaStack,
   clone: GiteaClone,
 ): Promise<Record<"pulls" | "comments" | "labels" | "statuses" | "diff", string>> {
-  const { person, repository } = opened;
-  async function ask(path: string): Promise<string> {
-    return JSON.stringify(await person.ask("GET", `/repos/${repository}${path}`));
+  const { person, repository } = giteaStack;
+  async function getJson(path: string): Promise<string> {
+    return JSON.stringify(await person.request("GET", `/repos/${repository}${path}`));
   }
   return {
-    pulls: `${await ask("/pulls?state=all")} ${await ask("/pulls/1/files")}`,
-    comments: `${await ask("/issues/comments")} ${await ask("/issues/1/timeline")}`,
-    labels: await ask("/labels"),
-    statuses: await statusesOf(opened, clone),
+    pulls: `${await getJson("/pulls?state=all")} ${await getJson("/pulls/1/files")}`,
+    comments: `${await getJson("/issues/comments")} ${await getJson("/issues/1/timeline")}`,
+    labels: await getJson("/labels"),
+    statuses: await statusesOf(giteaStack, clone),
     diff: await clone.git(["diff", "main...refs/pull/1/head"]),
   };
 }
 
 async function statusesOf({ person, repository }: GiteaStack, clone: GiteaClone): Promise<string> {
   const commits = (await clone.git(["rev-list", "--all"])).trim().split("\n");
-  const reported = await Promise.all(
+  const outputs = await Promise.all(
     commits.map(async (each) => person.statusesOf(repository, each)),
   );
-  return reported.flat().join("\n");
+  return outputs.flat().join("\n");
 }
 
 /** Every Git object reachable from `refs` as text: commits, trees and files. */

@@ -8,12 +8,12 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { GiteaFixture } from "../../../support/forge/forge-fixture.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
-import { briefEntries } from "../../../support/git/report-branch-content.ts";
+import { summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -42,7 +42,7 @@ interface Outage extends GiteaStack {
   readonly agent: Awaited<ReturnType<GiteaFixture["gitea"]["admin"]["makeUser"]>>;
 }
 
-const STOPPED: Fault = {
+const GITEA_STOPPED: Fault = {
   fault: "Gitea is stopped",
   begin: async ({ forge }) => forge.gitea.stopServer(),
   end: async ({ forge }) => forge.gitea.startServer(),
@@ -51,13 +51,13 @@ const STOPPED: Fault = {
 
 const FULL_DISK: Fault = {
   fault: "the disk of the agent is full",
-  begin: async (_, pid) => limitFiles(pid, "0"),
+  begin: async (_, pid) => limitFileSize(pid, "0"),
   end: async () => undefined,
   errors: [],
 };
 
 const FAULTS: readonly Fault[] = [
-  STOPPED,
+  GITEA_STOPPED,
   {
     fault: "the token is revoked",
     begin: async ({ forge, agent }) => forge.gitea.admin.revokeTokens(agent),
@@ -69,11 +69,11 @@ const FAULTS: readonly Fault[] = [
     fault: "the report branch is protected",
     begin: async ({ person, repository, reportBranch }) => {
       const rule = { rule_name: reportBranch, enable_push: false };
-      await person.ask("POST", `/repos/${repository}/branch_protections`, rule);
+      await person.request("POST", `/repos/${repository}/branch_protections`, rule);
     },
     end: async ({ person, repository, reportBranch }) => {
       const name = encodeURIComponent(reportBranch);
-      await person.ask("DELETE", `/repos/${repository}/branch_protections/${name}`);
+      await person.request("DELETE", `/repos/${repository}/branch_protections/${name}`);
     },
     errors: ["report push-refused"],
   },
@@ -83,53 +83,53 @@ describeReal("Report outages on Gitea", () => {
   const gitea = useGitea();
 
   async function open(options: Parameters<typeof openGiteaStack>[1] = {}): Promise<Outage> {
-    const opened = await openGiteaStack(gitea(), options);
-    const clone = await openGiteaClone(gitea(), opened.repository);
+    const giteaStack = await openGiteaStack(gitea(), options);
+    const clone = await openGiteaClone(gitea(), giteaStack.repository);
     await clone.push("main", manifestFiles(COLOURS));
-    const agent = await gitea().gitea.admin.makeUser(`agent-${opened.stack.name}`);
-    const at = `/repos/${opened.repository}/collaborators/${agent.user}`;
-    await opened.person.ask("PUT", at, { permission: "write" });
-    await opened.setToken(agent.token);
-    const reportBranch = `lockstep/test/${opened.stack.name}`;
-    return { ...opened, forge: gitea(), clone, agent, reportBranch };
+    const agent = await gitea().gitea.admin.makeUser(`agent-${giteaStack.stack.name}`);
+    const collaboratorPath = `/repos/${giteaStack.repository}/collaborators/${agent.user}`;
+    await giteaStack.person.request("PUT", collaboratorPath, { permission: "write" });
+    await giteaStack.setToken(agent.token);
+    const reportBranch = `lockstep/test/${giteaStack.stack.name}`;
+    return { ...giteaStack, forge: gitea(), clone, agent, reportBranch };
   }
 
-  test.each(FAULTS.filter((fault) => IS_SOAK || fault !== STOPPED))(
+  test.each(FAULTS.filter((fault) => IS_SOAK || fault !== GITEA_STOPPED))(
     "$fault for an hour: drift is reverted, the status has the error, and the report and pull request arrive once",
     async ({ begin, end, errors }) => {
       const clock = movableClock();
       const outage = await open({ clock });
       const { stack } = outage;
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       await begin(outage, 0);
 
       await edit(outage, { sky: "grey" });
       for (let quarter = 0; quarter < 4; quarter += 1) {
         clock.move(QUARTER_HOUR_MS);
-        await passSettled(outage);
+        await passAndPublish(outage);
       }
       await edit(outage, { sea: "green" });
       clock.move(RETRY_MS);
-      const status = await passSettled(outage);
+      const status = await passAndPublish(outage);
       expect(await dataOf(outage)).toEqual({ sky: "blue" });
       expect(refusalsOf(status)).toEqual(errors);
       await end(outage);
       clock.move(QUARTER_HOUR_MS);
-      await passSettled(outage);
-      const after = await passSettled(outage);
+      await passAndPublish(outage);
+      const after = await passAndPublish(outage);
 
       expect(after).toMatchObject({ inSync: true, refusals: [] });
-      expect(await reportedBy(outage)).toEqual(BOTH_ONCE);
+      expect(await summarizePublished(outage)).toEqual(TWO_CHANGES_REPORTED);
       clock.move(QUARTER_HOUR_MS);
-      await passSettled(outage);
-      expect(await reportedBy(outage)).toEqual(BOTH_ONCE);
+      await passAndPublish(outage);
+      expect(await summarizePublished(outage)).toEqual(TWO_CHANGES_REPORTED);
     },
   );
 
   test.each(suiteSize({ sample: [FULL_DISK], soak: [FULL_DISK, ...FAULTS] }))(
     "if the agent is killed while $fault, the next agent reports once",
     async (fault) => {
-      expect(await runWithKill(await open(), fault)).toEqual(ONCE);
+      expect(await runWithKill(await open(), fault)).toEqual(ONE_CHANGE_REPORTED);
     },
   );
 
@@ -141,19 +141,19 @@ describeReal("Report outages on Gitea", () => {
       const { stack, config } = outage;
       const agent = await startAgent(stack, { lines: config });
       await untilStatus(outage, '"inSync":true');
-      await limitFiles(agent.pid, "0");
+      await limitFileSize(agent.pid, "0");
       await patch(outage, { sky: "grey" });
       await eventually(
         "the drift is reverted",
         async () => textAt(await dataOf(outage), "sky") === "blue",
       );
       await untilStatus(outage, "no-work-folder");
-      await limitFiles(agent.pid, "unlimited");
+      await limitFileSize(agent.pid, "unlimited");
       await eventually("the report is pushed", async () => (await commitsOf(outage)).length > 0, {
         timeoutMs: 50_000,
       });
       await untilStatus(outage, '"pullRequest"');
-      expect(await reportedBy(outage)).toEqual(ONCE);
+      expect(await summarizePublished(outage)).toEqual(ONE_CHANGE_REPORTED);
     },
   );
 });
@@ -172,7 +172,7 @@ async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<reado
   await untilState(outage, (data) => (textAt(data, "queue") ?? "").includes("/data/sky"));
   // The report is queued in the state ConfigMap before the push fails.
   await eventually("the failed push is logged", () =>
-    first.said().includes("the drift report is queued: "),
+    first.output().includes("the drift report is queued: "),
   );
   await first.kill();
   await releaseLease(stack);
@@ -185,8 +185,8 @@ async function runWithKill(outage: Outage, { begin, end }: Fault): Promise<reado
     (data) =>
       data["queue"] === undefined && (textAt(data, "status.json") ?? "").includes('"pullRequest"'),
   );
-  expect(second.said()).not.toContain("is queued");
-  return reportedBy(outage);
+  expect(second.output()).not.toContain("is queued");
+  return summarizePublished(outage);
 }
 
 /** Releases a killed agent's Lease, so that the next agent need not wait for it to expire. */
@@ -200,7 +200,7 @@ async function releaseLease({ agentNamespace: namespace, name }: Outage["stack"]
 async function edit(outage: Outage, data: JsonObject): Promise<void> {
   await patch(outage, data);
   await untilSeen(outage.stack, targetIn(outage.stack.namespace, COLOURS));
-  await passSettled(outage);
+  await passAndPublish(outage);
 }
 
 async function patch({ stack }: Outage, data: JsonObject): Promise<void> {
@@ -208,15 +208,15 @@ async function patch({ stack }: Outage, data: JsonObject): Promise<void> {
   await runKubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...change]);
 }
 
-async function passSettled({ stack }: Outage): Promise<StackStatus> {
+async function passAndPublish({ stack }: Outage): Promise<StackStatus> {
   await stack.pass();
   await settle(stack);
   return stack.pass();
 }
 
 /** Sets the process's file size limit. 0 simulates a full disk. */
-async function limitFiles(pid: number, soft: string): Promise<void> {
-  await promisify(execFile)("prlimit", [`--pid=${pid}`, `--fsize=${soft}:unlimited`]);
+async function limitFileSize(pid: number, softLimit: string): Promise<void> {
+  await promisify(execFile)("prlimit", [`--pid=${pid}`, `--fsize=${softLimit}:unlimited`]);
 }
 
 function refusalsOf({ refusals }: StackStatus): readonly string[] {
@@ -241,11 +241,16 @@ async function untilStatus(outage: Outage, part: string): Promise<void> {
 
 async function untilState({ stack }: Outage, check: (data: JsonObject) => boolean): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
-  const parent = { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
+  const stateConfigMap = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    namespace,
+    name: `lockstep-${name}`,
+  };
   await eventually(
     "the state ConfigMap passes the check",
     async () => {
-      const data = (await admin().find(parent))?.["data"];
+      const data = (await admin().find(stateConfigMap))?.["data"];
       return isJsonObject(data) && check(data);
     },
     { timeoutMs: 40_000 },
@@ -263,12 +268,12 @@ async function commitsOf({ clone, reportBranch }: Outage): Promise<readonly stri
 }
 
 /** The number of report commits, the reported paths and the pull requests, one line each. */
-async function reportedBy(outage: Outage): Promise<readonly string[]> {
+async function summarizePublished(outage: Outage): Promise<readonly string[]> {
   const { clone, reportBranch, stack } = outage;
   const commits = await commitsOf(outage);
   const text = await clone.git(["show", `${reportBranch}:drift-reports/test/${stack.name}.json`]);
   const report: unknown = JSON.parse(text);
-  const entries = isJsonObject(report) ? briefEntries(report) : [];
+  const entries = isJsonObject(report) ? summarizeEntries(report) : [];
   const pulls = await outage.pulls();
   return [
     `${commits.length} commit`,
@@ -278,5 +283,5 @@ async function reportedBy(outage: Outage): Promise<readonly string[]> {
 }
 
 /** The expected result: one report commit and one pull request, each with all changes. */
-const ONCE = ["1 commit", "/data/sky", "1 open: Adopt 1 change"];
-const BOTH_ONCE = ["1 commit", "/data/sea", "/data/sky", "1 open: Adopt 2 changes"];
+const ONE_CHANGE_REPORTED = ["1 commit", "/data/sky", "1 open: Adopt 1 change"];
+const TWO_CHANGES_REPORTED = ["1 commit", "/data/sea", "/data/sky", "1 open: Adopt 2 changes"];

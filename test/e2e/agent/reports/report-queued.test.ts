@@ -8,9 +8,9 @@ import {
   type HostedRepository,
   hostRepository,
 } from "../../../support/git/hosted-repository.ts";
-import { briefEntries, readReportBranch } from "../../../support/git/report-branch-content.ts";
+import { summarizeEntries, readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -85,13 +85,13 @@ describeReal("A repository that rejects drift reports", () => {
       const { folder, source } = repository;
       const stack = await openTestStack({ repository: folder, source, clock });
       await stack.commit(manifestFiles(COLOURS));
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       await begin(repository);
 
-      await paint(stack, { sky: "green" });
-      await paint(stack, { sea: "grey" });
+      await editConfigMap(stack, { sky: "green" });
+      await editConfigMap(stack, { sea: "grey" });
       clock.move(RETRY_MS);
-      const status = await passSettled(stack);
+      const status = await passAndPublish(stack);
 
       expect(await dataOf(stack)).toEqual({ sky: "blue" });
       expect(status.refusals.map(({ id, code }) => `${id}${code}`).toSorted()).toEqual(errors);
@@ -100,15 +100,15 @@ describeReal("A repository that rejects drift reports", () => {
       );
       await end(repository);
       clock.move(RETRY_MS);
-      await passSettled(stack);
+      await passAndPublish(stack);
 
       const { commits, report } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
-      expect(briefEntries(report)).toEqual([
+      expect(summarizeEntries(report)).toEqual([
         'ConfigMap/colours /data/sea = "grey" by painter: reverted',
         'ConfigMap/colours /data/sky = "green" by painter: reverted',
       ]);
-      expect(await passSettled(stack)).toMatchObject({ refusals: [], inSync: true });
+      expect(await passAndPublish(stack)).toMatchObject({ refusals: [], inSync: true });
       expect((await readReportBranch(stack)).commits).toEqual(commits);
     },
   );
@@ -119,25 +119,25 @@ describeReal("A repository that rejects drift reports", () => {
     const { folder, source, server } = repository;
     const stack = await openTestStack({ repository: folder, source, clock });
     await stack.commit(manifestFiles(COLOURS));
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     await repository.refusePushes("no reports on Fridays");
     server?.requests.splice(0);
 
     for (const sky of ["green", "grey", "red", "white"]) {
-      await paint(stack, { sky });
-      await passSettled(stack);
+      await editConfigMap(stack, { sky });
+      await passAndPublish(stack);
     }
 
     const pushes = server?.requests.filter((each) => each.endsWith("/git-receive-pack"));
     expect(pushes).toHaveLength(1);
     await repository.refusePushes(undefined);
     clock.move(RETRY_MS);
-    await passSettled(stack);
+    await passAndPublish(stack);
     expect((await readReportBranch(stack)).report["entries"]).toHaveLength(4);
   });
 });
 
-async function paint(stack: TestStack, data: JsonObject): Promise<void> {
+async function editConfigMap(stack: TestStack, data: JsonObject): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
   await admin().patch(target, { merge: { data } }, { as: "painter" });
   await untilSeen(stack, target);
@@ -145,7 +145,7 @@ async function paint(stack: TestStack, data: JsonObject): Promise<void> {
 }
 
 /** Runs a pass, waits for its report attempt, and runs another pass to update the status. */
-async function passSettled(stack: TestStack): Promise<StackStatus> {
+async function passAndPublish(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
   await stack.stack.reports.settle();
   return stack.pass();

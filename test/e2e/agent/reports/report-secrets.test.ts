@@ -6,7 +6,7 @@ import { GIT_TOKEN, HOSTS, hostRepository } from "../../../support/git/hosted-re
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -26,7 +26,7 @@ const PLANTED = {
 const LOGIN = secret("login", { password: base64(PLANTED.inGit) });
 const LINKS = settings("links", { wiki: "https://wiki.example/" });
 /** Two Secrets that the server rejects with errors that quote their values. */
-const REFUSED = [
+const INVALID_SECRETS = [
   secret("wrong-type", { token: [PLANTED.wrongType] }),
   secret("not-base64", { token: PLANTED.notBase64 }),
 ];
@@ -43,15 +43,15 @@ function base64(text: string): string {
  * Makes foreign changes to sensitive values: a Secret's data, its last-applied annotation, a URL
  * and a header.
  */
-async function changeAll(stack: TestStack): Promise<void> {
+async function changeSensitiveValues(stack: TestStack): Promise<void> {
   const login = targetIn(stack.namespace, LOGIN);
   const links = targetIn(stack.namespace, LINKS);
-  const where = `--namespace=${stack.namespace}`;
-  await kubectl(["apply", where, "--filename=-"], {
+  const namespaceFlag = `--namespace=${stack.namespace}`;
+  await kubectl(["apply", namespaceFlag, "--filename=-"], {
     input: JSON.stringify(secret("login", { password: base64(PLANTED.byHand) })),
   });
   const added = { stringData: { added: PLANTED.added } };
-  await kubectl(["patch", "secret", "login", where, `--patch=${JSON.stringify(added)}`]);
+  await kubectl(["patch", "secret", "login", namespaceFlag, `--patch=${JSON.stringify(added)}`]);
   const data = {
     wiki: `https://bot:${PLANTED.ofUrl}@wiki.example/?q=1`,
     header: `Authorization: Bearer ${PLANTED.bearer}`,
@@ -74,7 +74,7 @@ async function allOutput(stack: TestStack): Promise<string> {
       admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace }),
     ),
   );
-  const own = await admin().list({
+  const agentConfigMaps = await admin().list({
     apiVersion: "v1",
     kind: "ConfigMap",
     namespace: stack.agentNamespace,
@@ -82,7 +82,7 @@ async function allOutput(stack: TestStack): Promise<string> {
   const preview = await stack.preview();
   const branch = `lockstep/test/${stack.name}`;
   const reportBranch = await git(stack.repository, ["log", "--patch", "--format=fuller", branch]);
-  const parts = [events.flat(), own, preview, stack.stack.status, stack.logged];
+  const parts = [events.flat(), agentConfigMaps, preview, stack.stack.status, stack.logLines];
   return `${parts.map((part) => JSON.stringify(part)).join("\n")}\n${reportBranch}`;
 }
 
@@ -95,39 +95,39 @@ describeReal("The agent's output", () => {
       const clock = movableClock();
       const stack = await openTestStack({ repository: folder, source, clock });
       await stack.commit(manifestFiles(LOGIN, LINKS));
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       await refuseReports(repository);
-      await changeAll(stack);
+      await changeSensitiveValues(stack);
       await stack.pass();
       await stack.stack.reports.settle();
-      await stack.commit(manifestFiles(...REFUSED));
-      await passes(stack, 2);
+      await stack.commit(manifestFiles(...INVALID_SECRETS));
+      await runPasses(stack, 2);
       if (server !== undefined) {
         server.intercept = (_, response) => {
           response.writeHead(401, { "x-echo": GIT_TOKEN }).end(`no such token: ${GIT_TOKEN}`);
           return true;
         };
-        await passes(stack, 2);
+        await runPasses(stack, 2);
         server.intercept = () => false;
       }
       await repository.refusePushes(undefined);
       clock.move(60_000);
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       const { report } = await readReportBranch(stack);
 
-      const reported = await allOutput(stack);
+      const output = await allOutput(stack);
 
       expect(report["entries"]).not.toHaveLength(0);
       for (const what of ["DriftReverted", "/data/password", "/data/added", "(secret)", "linker"]) {
-        expect(reported).toContain(what);
+        expect(output).toContain(what);
       }
-      expect(reported).toContain(server === undefined ? "Secret/" : "push-refused");
+      expect(output).toContain(server === undefined ? "Secret/" : "push-refused");
       expect(stack.stack.status.refusals.map(({ id, code }) => `${id} ${code}`)).toEqual([
         expect.stringMatching(/not-base64 invalid$/),
         expect.stringMatching(/wrong-type invalid$/),
       ]);
       const leaks = Object.entries(PLANTED).filter(
-        ([, value]) => reported.includes(value) || reported.includes(base64(value)),
+        ([, value]) => output.includes(value) || output.includes(base64(value)),
       );
       expect(leaks).toEqual([]);
     },

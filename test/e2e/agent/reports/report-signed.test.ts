@@ -9,7 +9,7 @@ import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts
 import { makeSshKey, verifyCommit } from "../../../support/git/make-ssh-key.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
@@ -25,27 +25,27 @@ describeReal("A signed drift report", () => {
       const folder = await mkdtemp(join(tmpdir(), "lockstep-key-"));
       onTestFinished(async () => rm(folder, { recursive: true }));
       const key = await makeSshKey(folder, ["-t", "ed25519"], { email: EMAIL });
-      const kept = `${key.path}.kept`;
-      await rename(key.path, kept);
+      const backupPath = `${key.path}.kept`;
+      await rename(key.path, backupPath);
       await writeFile(key.path, "no key\n");
       const clock = movableClock();
       const { folder: repository, source } = await hostRepository(host);
-      const written = {
+      const reportsConfig = {
         author: { name: "Drift of the team", email: EMAIL },
         trailers: ["Skip-CI: true"],
         signingKeyFile: key.path,
       };
-      const config = [`reports: ${JSON.stringify(written)}`];
+      const config = [`reports: ${JSON.stringify(reportsConfig)}`];
       const stack = await openTestStack({ repository, source, clock, config });
       await stack.commit(manifestFiles(COLOURS));
-      await passes(stack, 2);
+      await runPasses(stack, 2);
 
       const target = targetIn(stack.namespace, COLOURS);
       await admin().patch(target, { merge: { data: { sky: "green" } } }, { as: "painter" });
       await untilSeen(stack, target);
-      const refused = await passSettled(stack);
+      const failedStatus = await passAndPublish(stack);
       expect((await admin().get(target))["data"]).toEqual({ sky: "blue" });
-      expect(refused.refusals).toEqual([
+      expect(failedStatus.refusals).toEqual([
         {
           id: "",
           service: "reports",
@@ -54,9 +54,9 @@ describeReal("A signed drift report", () => {
         },
       ]);
 
-      await rename(kept, key.path);
+      await rename(backupPath, key.path);
       clock.move(RETRY_MS);
-      await passSettled(stack);
+      await passAndPublish(stack);
       const { commits } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
       const branch = stack.stack.setup.config.reports.branch;
@@ -65,14 +65,14 @@ describeReal("A signed drift report", () => {
       expect((await git(repository, ["log", `--format=${format}`, branch])).trim()).toBe(
         `Drift of the team <${EMAIL}>|Drift of the team <${EMAIL}>|Skip-CI: true`,
       );
-      expect(await passSettled(stack)).toMatchObject({ refusals: [], inSync: true });
-      expect(stack.logged.join("\n")).not.toMatch(/PRIVATE KEY/);
+      expect(await passAndPublish(stack)).toMatchObject({ refusals: [], inSync: true });
+      expect(stack.logLines.join("\n")).not.toMatch(/PRIVATE KEY/);
     },
   );
 });
 
 /** Runs a pass, waits for its report attempt, and runs another pass to update the status. */
-async function passSettled(stack: TestStack): Promise<StackStatus> {
+async function passAndPublish(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
   await stack.stack.reports.settle();
   return stack.pass();

@@ -7,7 +7,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { git } from "../../../support/git/git-repository.ts";
 import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
 import {
-  briefEntries,
+  summarizeEntries,
   readBranch,
   readReportBranch,
 } from "../../../support/git/report-branch-content.ts";
@@ -19,7 +19,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import {
   openTestStack,
   type TestStack,
@@ -28,7 +28,7 @@ import {
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
-const EVERY_MS = 5 * 60_000;
+const REPORT_INTERVAL_MS = 5 * 60_000;
 const COLOURS = settings("colours", { sky: "blue" });
 
 interface ReportingStack {
@@ -38,7 +38,7 @@ interface ReportingStack {
 }
 
 /** A stack in sync with one ConfigMap, whose clock the test moves. */
-async function openReported(
+async function openReportingStack(
   host: (typeof HOSTS)[number],
   options: TestStackOptions = {},
 ): Promise<ReportingStack> {
@@ -46,12 +46,12 @@ async function openReported(
   const clock = movableClock();
   const stack = await openTestStack({ repository: folder, source, clock, ...options });
   await stack.commit(manifestFiles(COLOURS));
-  await passes(stack, 2);
+  await runPasses(stack, 2);
   return { stack, clock, target: targetIn(stack.namespace, COLOURS) };
 }
 
 /** Changes the ConfigMap as another manager, and runs a pass that sees the change. */
-async function paint(
+async function editConfigMap(
   { stack, target }: ReportingStack,
   data: JsonObject,
   as = "painter",
@@ -62,32 +62,32 @@ async function paint(
 }
 
 /** Runs passes without drift, and advances the clock until the "No drift" commit is pushed. */
-async function runUntilClosed({ stack, clock, target }: ReportingStack): Promise<void> {
+async function runUntilNoDriftReported({ stack, clock, target }: ReportingStack): Promise<void> {
   await untilSeen(stack, target);
-  await passes(stack, 2);
-  clock.move(EVERY_MS);
-  await passes(stack, 2);
+  await runPasses(stack, 2);
+  clock.move(REPORT_INTERVAL_MS);
+  await runPasses(stack, 2);
 }
 
 describeReal("The drift report in the repository", () => {
   test.each(HOSTS)(
     "drift creates one commit with a JSON and a Markdown report, and resolving it creates another (%s)",
     async (host) => {
-      const reported = await openReported(host);
-      const { stack, target } = reported;
+      const fixture = await openReportingStack(host);
+      const { stack, target } = fixture;
       expect(await readReportBranch(stack)).toMatchObject({ commits: [] });
 
-      await paint(reported, { sky: "green" });
+      await editConfigMap(fixture, { sky: "green" });
 
-      const found = await readReportBranch(stack);
-      expect(found.messages).toEqual([
+      const driftReport = await readReportBranch(stack);
+      expect(driftReport.messages).toEqual([
         `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by painter\n\n1 reverted\n\nLockstep-Report: test/${stack.name}`,
       ]);
-      expect(found.files).toEqual([
+      expect(driftReport.files).toEqual([
         `drift-reports/test/${stack.name}.json`,
         `drift-reports/test/${stack.name}.md`,
       ]);
-      expect(found.report).toMatchObject({
+      expect(driftReport.report).toMatchObject({
         revision: stack.stack.source.tip,
         drift: "found",
         entries: [
@@ -105,66 +105,62 @@ describeReal("The drift report in the repository", () => {
           },
         ],
       });
-      expect(found.markdown).toContain("painter");
+      expect(driftReport.markdown).toContain("painter");
       expect(textAt(await admin().get(target), "data", "sky")).toBe("blue");
 
-      await runUntilClosed(reported);
+      await runUntilNoDriftReported(fixture);
 
-      const closed = await readReportBranch(stack);
-      expect(closed.commits).toEqual([...found.commits, expect.any(String)]);
-      expect(closed.messages[1]).toMatch(`No drift of ${stack.name} on test`);
-      expect(closed.report).toMatchObject({ drift: "none" });
-      await runUntilClosed(reported);
-      expect((await readReportBranch(stack)).commits).toEqual(closed.commits);
+      const noDriftReport = await readReportBranch(stack);
+      expect(noDriftReport.commits).toEqual([...driftReport.commits, expect.any(String)]);
+      expect(noDriftReport.messages[1]).toMatch(`No drift of ${stack.name} on test`);
+      expect(noDriftReport.report).toMatchObject({ drift: "none" });
+      await runUntilNoDriftReported(fixture);
+      expect((await readReportBranch(stack)).commits).toEqual(noDriftReport.commits);
     },
   );
 
   test.each(["observe", "enforce"])(
     "repeated drift creates no second commit (mode %s)",
     async (mode) => {
-      const enforced = await openReported("a folder");
+      const enforced = await openReportingStack("a folder");
       const clock = movableClock();
       const stack = await openTestStack({ like: enforced.stack, clock, config: [`mode: ${mode}`] });
-      const reported = { ...enforced, clock, stack };
+      const fixture = { ...enforced, clock, stack };
       await stack.pass();
-      await paint(reported, { sky: "green" });
+      await editConfigMap(fixture, { sky: "green" });
       const { commits } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
 
-      clock.move(EVERY_MS);
+      clock.move(REPORT_INTERVAL_MS);
       // Waits for the next second: the repeated drift needs a new `managedFields` timestamp.
-      const second = secondNow();
-      await eventually("the next second", () => secondNow() > second);
-      await admin().patch(
-        reported.target,
-        { merge: { data: { sky: "white" } } },
-        { as: "painter" },
-      );
-      await paint(reported, { sky: "green" });
-      await passes(stack, 3);
+      const second = epochSeconds();
+      await eventually("the next second", () => epochSeconds() > second);
+      await admin().patch(fixture.target, { merge: { data: { sky: "white" } } }, { as: "painter" });
+      await editConfigMap(fixture, { sky: "green" });
+      await runPasses(stack, 3);
 
       expect((await readReportBranch(stack)).commits).toEqual(commits);
     },
   );
 
   test("fifty drifts in a minute create two commits, and none is lost", async () => {
-    const reported = await openReported("a folder");
-    const { stack, clock } = reported;
+    const fixture = await openReportingStack("a folder");
+    const { stack, clock } = fixture;
     for (let round = 0; round < 10; round += 1) {
       const names = Array.from({ length: 5 }, (_, each) => `drift-${round * 5 + each}`);
-      const five = Object.fromEntries(names.map((name) => [name, "here"] as const));
-      await paint(reported, five, `painter-${round}`);
+      const addedKeys = Object.fromEntries(names.map((name) => [name, "here"] as const));
+      await editConfigMap(fixture, addedKeys, `painter-${round}`);
       clock.move(6_000);
     }
     const first = await readReportBranch(stack);
     expect(first.commits).toHaveLength(1);
-    expect(briefEntries(first.report)).toHaveLength(5);
+    expect(summarizeEntries(first.report)).toHaveLength(5);
 
-    await runUntilClosed(reported);
+    await runUntilNoDriftReported(fixture);
 
     const second = await readReportBranch(stack);
     expect(second.commits).toHaveLength(2);
-    const published = [...briefEntries(first.report), ...briefEntries(second.report)];
+    const published = [...summarizeEntries(first.report), ...summarizeEntries(second.report)];
     expect(new Set(published)).toEqual(
       new Set(
         Array.from(
@@ -203,24 +199,24 @@ describeReal("The drift report in the repository", () => {
   });
 
   test("merging a report into the source branch changes nothing", async () => {
-    const reported = await openReported("a folder", { config: ["reports: { every: 1s }"] });
-    const { stack } = reported;
-    await paint(reported, { sky: "green" });
-    await untilSeen(stack, reported.target);
+    const fixture = await openReportingStack("a folder", { config: ["reports: { every: 1s }"] });
+    const { stack } = fixture;
+    await editConfigMap(fixture, { sky: "green" });
+    await untilSeen(stack, fixture.target);
     const { commits } = await readReportBranch(stack);
     expect(commits).toHaveLength(1);
-    await passes(stack, 2);
+    await runPasses(stack, 2);
     const [mark, tip] = [await auditMark(), stack.stack.source.tip];
     const before = await stack.preview();
 
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     const after = await stack.preview();
 
     expect(after).toEqual(before);
     expect(stack.stack.source.tip).toBe(tip);
     expect(await writesSince(stack, mark)).toEqual([]);
     await mergeReportBranch(stack);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     const merged = await stack.preview();
     expect(merged.revision).not.toBe(tip);
     expect(merged).toMatchObject({ inSync: true, problems: [], lints: before.lints });
@@ -229,13 +225,15 @@ describeReal("The drift report in the repository", () => {
   });
 
   test("files under reports.path on the source branch are never applied", async () => {
-    const { stack } = await openReported("a folder", { config: ["reports: { path: notes }"] });
+    const { stack } = await openReportingStack("a folder", {
+      config: ["reports: { path: notes }"],
+    });
     const stray = manifestFiles(settings("stray", { a: "1" }));
     const files = Object.entries(stray).map(
       ([path, text]) => [`notes/deep/${path}`, text] as const,
     );
     await stack.commit({ ...Object.fromEntries(files), "notes/broken.yaml": "a: [" });
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     const status = await stack.preview();
     expect(status).toMatchObject({ inSync: true, problems: [], revision: stack.stack.source.tip });
     expect(planOf(status)).toEqual([`${idIn(stack.namespace, COLOURS)} keep`]);
@@ -244,7 +242,7 @@ describeReal("The drift report in the repository", () => {
   });
 });
 
-function secondNow(): number {
+function epochSeconds(): number {
   return Math.floor(Date.now() / 1_000);
 }
 

@@ -4,18 +4,18 @@ import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.t
 import {
   countRollouts,
   create,
-  givenContents,
+  contentAnnotationKeys,
   openInSync,
   passUntilRolled,
-  reader,
+  secretConsumer,
   SHORT_WINDOW,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 const DB = secret("db", { password: "one" });
 
 describeReal("Changes that restart nothing", () => {
@@ -25,18 +25,21 @@ describeReal("Changes that restart nothing", () => {
     await create(stack, WEB);
     await stack.commit(manifestFiles(WEB));
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
-    await passes(stack, 3);
-    expect([await countRollouts(stack, WEB), await givenContents(stack, WEB)]).toEqual([1, []]);
+    await runPasses(stack, 3);
+    expect([await countRollouts(stack, WEB), await contentAnnotationKeys(stack, WEB)]).toEqual([
+      1,
+      [],
+    ]);
     await setData(stack, "db", { password: "two" });
     await passUntilRolled(stack, [WEB], 2);
-    expect(await givenContents(stack, WEB)).toHaveLength(1);
+    expect(await contentAnnotationKeys(stack, WEB)).toHaveLength(1);
   });
 });
 
 describeReal("Restart marks within the size limits of the API server", () => {
   test("only the first 200 of a workload's 250 Secrets are watched, with a warning", async () => {
     const names = Array.from({ length: 250 }, (_, index) => `db-${index}`);
-    const web = reader("web", ...names);
+    const web = secretConsumer("web", ...names);
     const stack = await openInSync([web], [secret("db-199", { a: "one" })]);
     expect(stack.stack.status.lints?.map(({ what }) => what)).toEqual([
       `${idIn(stack.namespace, web)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last 50 that it references do not restart pods`,
@@ -47,11 +50,13 @@ describeReal("Restart marks within the size limits of the API server", () => {
 
   test("a Secret with a 253-character name restarts both of its consumers", async () => {
     const name = `${"a".repeat(62)}.`.repeat(4).slice(0, 252).padEnd(253, "z");
-    const both = [reader("one", name), reader("two", name)];
-    const stack = await openInSync(both, [secret(name, { x: "one" })]);
+    const consumers = [secretConsumer("one", name), secretConsumer("two", name)];
+    const stack = await openInSync(consumers, [secret(name, { x: "one" })]);
     await setData(stack, name, { x: "two" });
-    await passUntilRolled(stack, both, 2);
-    const [first, second] = await Promise.all(both.map(async (each) => givenContents(stack, each)));
+    await passUntilRolled(stack, consumers, 2);
+    const [first, second] = await Promise.all(
+      consumers.map(async (each) => contentAnnotationKeys(stack, each)),
+    );
     expect([first?.length, second]).toEqual([1, first]);
   });
 });

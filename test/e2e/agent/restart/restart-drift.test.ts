@@ -10,30 +10,30 @@ import { targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   openInSync,
   passUntilRolled,
-  reader,
+  secretConsumer,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
 import { watchTemplates } from "../../../support/rollout/template-watch.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 
 /** A workload that has been restarted once. */
 async function openRestarted(): Promise<TestStack> {
   const stack = await openInSync([WEB], [secret("db", { a: "one" })]);
   await setData(stack, "db", { a: "two" });
   await passUntilRolled(stack, [WEB], 2);
-  await passes(stack, 2);
+  await runPasses(stack, 2);
   return stack;
 }
 
 /** Rewrites `managedFields`, like a tool that is unaware of server-side apply. */
-async function rewriteOwners(
+async function rewriteManagedFields(
   stack: TestStack,
   rewrite: (entries: readonly JsonObject[]) => readonly JsonObject[],
 ): Promise<void> {
@@ -46,12 +46,12 @@ async function rewriteOwners(
 }
 
 /** Runs passes until they write nothing. */
-async function untilQuiet(stack: TestStack): Promise<void> {
+async function untilNoWrites(stack: TestStack): Promise<void> {
   await eventually("passes write nothing", async () => {
     const { writes, inSync } = await stack.pass();
     await untilSeen(stack, targetIn(stack.namespace, WEB));
-    const again = await stack.pass();
-    return inSync && again.writes === writes;
+    const secondPass = await stack.pass();
+    return inSync && secondPass.writes === writes;
   });
 }
 
@@ -60,7 +60,7 @@ describeReal("Changes of ownership only", () => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
-    await rewriteOwners(stack, (entries) =>
+    await rewriteManagedFields(stack, (entries) =>
       entries.map((entry) =>
         textAt(entry, "manager") === "lockstep" ? { ...entry, manager: "oldstep" } : entry,
       ),
@@ -71,7 +71,7 @@ describeReal("Changes of ownership only", () => {
       config: ["secrets: { window: 300ms }"],
     });
     await passUntil(renamed, "it is in sync", ({ inSync }) => inSync);
-    await untilQuiet(renamed);
+    await untilNoWrites(renamed);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(1);
     await setData(renamed, "db", { a: "three" });
@@ -96,8 +96,8 @@ describeReal("Changes of ownership only", () => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
-    await rewriteOwners(stack, rewrite);
-    await untilQuiet(stack);
+    await rewriteManagedFields(stack, rewrite);
+    await untilNoWrites(stack);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(1);
     await setData(stack, "db", { a: "three" });
@@ -114,10 +114,13 @@ describeReal("A foreign change to a Secret in Git", () => {
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await setData(stack, "db", { a: "two" });
     await admin().delete(targetIn(stack.namespace, WEB));
-    const next = await openTestStack({ like: stack, config: ["secrets: { window: 300ms }"] });
-    await passUntil(next, "it is in sync", ({ inSync }) => inSync);
-    await untilQuiet(next);
-    await passes(next, 2);
+    const restartedStack = await openTestStack({
+      like: stack,
+      config: ["secrets: { window: 300ms }"],
+    });
+    await passUntil(restartedStack, "it is in sync", ({ inSync }) => inSync);
+    await untilNoWrites(restartedStack);
+    await runPasses(restartedStack, 2);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(2);
   });

@@ -21,7 +21,11 @@ import {
   type NumberedRequests,
   numberRequests,
 } from "../../../support/stack/number-requests.ts";
-import { openTestStack, type TestStack, type WhenDone } from "../../../support/stack/test-stack.ts";
+import {
+  openTestStack,
+  type TestStack,
+  type RegisterCleanup,
+} from "../../../support/stack/test-stack.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 /**
@@ -29,7 +33,7 @@ import { type MovableClock, movableClock } from "../../../support/time/movable-c
  * restarts.
  */
 const CONFIG = ["secrets: { window: 300ms, budget: 100 }"];
-const CONTENT = "lockstep.dev/content-";
+const CONTENT_PREFIX = "lockstep.dev/content-";
 
 /** A safety limit, far above the number of requests in one restart. */
 const REQUESTS_MAX = 60;
@@ -46,7 +50,7 @@ const COMMIT = "a commit changes a Secret and its consumers";
 interface Fault {
   readonly what: string;
   /** Runs instead of the request. */
-  readonly inject: (stage: Stage, send: () => Promise<unknown>) => Promise<void>;
+  readonly inject: (state: TestState, send: () => Promise<unknown>) => Promise<void>;
   /** The most pod templates that one change may cause. */
   readonly templatesMax: number;
   /** The change that the default run combines this fault with. The soak run has all combinations. */
@@ -56,7 +60,7 @@ interface Fault {
 const FAULTS: readonly Fault[] = [
   {
     what: "does not reach the server",
-    inject: async () => refuse("unreachable"),
+    inject: async () => throwClusterError("unreachable"),
     templatesMax: 1,
   },
   {
@@ -64,11 +68,11 @@ const FAULTS: readonly Fault[] = [
     sampledWith: LIVE_EDIT,
     async inject(_stage, send) {
       await send();
-      refuse("unreachable");
+      throwClusterError("unreachable");
     },
     templatesMax: 1,
   },
-  { what: "gets a conflict", inject: async () => refuse("conflict"), templatesMax: 1 },
+  { what: "gets a conflict", inject: async () => throwClusterError("conflict"), templatesMax: 1 },
   {
     what: "is not sent, because the agent is killed",
     inject: async ({ requests }) => kill(requests),
@@ -85,34 +89,34 @@ const FAULTS: readonly Fault[] = [
   },
   {
     what: "comes just after the content changed once more",
-    inject: async (stage) => stage.change(),
+    inject: async (state) => state.change(),
     templatesMax: 2,
   },
 ];
 
-function refuse(code: "unreachable" | "conflict"): never {
+function throwClusterError(code: "unreachable" | "conflict"): never {
   throw new ClusterError(code, "a fault of the test");
 }
 
 function kill(requests: NumberedRequests): never {
-  requests.cut();
+  requests.kill();
   throw new Killed();
 }
 
 /** The state of one test. Its stack is reopened whenever the agent is killed. */
-interface Stage {
-  readonly whenDone: WhenDone;
+interface TestState {
+  readonly registerCleanup: RegisterCleanup;
   readonly clock: MovableClock;
   readonly templates: WatchedTemplates;
   stack: TestStack;
   requests: NumberedRequests;
-  value: number;
+  contentVersion: number;
   /** Gives the Secret a content that it has never had. */
   change(): Promise<void>;
 }
 
 /** A change, and the workloads that it restarts. */
-interface Fixture {
+interface ChangeCase {
   readonly what: string;
   readonly manifests: (value: number) => readonly JsonObject[];
   readonly change: (stack: TestStack, value: number) => Promise<void>;
@@ -129,7 +133,7 @@ function web(name: string, tag: number): JsonObject {
   });
 }
 
-const FIXTURES: readonly Fixture[] = [
+const CHANGE_CASES: readonly ChangeCase[] = [
   {
     what: LIVE_EDIT,
     manifests: () => [web("web", 0), web("api", 0)],
@@ -141,103 +145,117 @@ const FIXTURES: readonly Fixture[] = [
     manifests: (value) => [secret("db", { a: `${value}` }), web("web", value), web("api", value)],
     outsideGit: [],
     async change(stack, value) {
-      const { manifests } = FIXTURES[1] ?? { manifests: () => [] };
+      const { manifests } = CHANGE_CASES[1] ?? { manifests: () => [] };
       await stack.commit(manifestFiles(...manifests(value)));
     },
   },
 ];
 
-const CASES = FIXTURES.flatMap((fixture) =>
-  FAULTS.map((fault) => [fixture.what, fault.what, { fixture, fault }] as const),
+const CASES = CHANGE_CASES.flatMap((changeCase) =>
+  FAULTS.map((fault) => [changeCase.what, fault.what, { fixture: changeCase, fault }] as const),
 );
 
 describeReal("a fault at each request of a restart", () => {
   describe.concurrent("run concurrently", () => {
-    test.for(sampleRows(CASES, ([, , { fixture, fault }]) => fixture.what === fault.sampledWith))(
+    test.for(
+      sampleRows(
+        CASES,
+        ([, , { fixture: changeCase, fault }]) => changeCase.what === fault.sampledWith,
+      ),
+    )(
       "%s, and a request %s: the pods restart once, with the latest content",
       { timeout: 240_000 },
-      async ([, , { fixture, fault }], { onTestFinished }) => {
-        const stage = await openStage(fixture, onTestFinished);
+      async ([, , { fixture: changeCase, fault }], { onTestFinished }) => {
+        const state = await openTestState(changeCase, onTestFinished);
         const faults: string[] = [];
-        for (let at = FAULTS.indexOf(fault) % STRIDE; at < REQUESTS_MAX; at += STRIDE) {
-          const outcome = await runWithFault(stage, fault, at);
+        for (
+          let requestIndex = FAULTS.indexOf(fault) % STRIDE;
+          requestIndex < REQUESTS_MAX;
+          requestIndex += STRIDE
+        ) {
+          const outcome = await runWithFault(state, fault, requestIndex);
           faults.push(...outcome.faults);
           if (!outcome.hasCome) break;
         }
         expect(faults).toEqual([]);
-        expect(stage.value).toBeGreaterThan(5 / STRIDE);
+        expect(state.contentVersion).toBeGreaterThan(5 / STRIDE);
       },
     );
   });
 });
 
-async function openStage(fixture: Fixture, whenDone: WhenDone): Promise<Stage> {
+async function openTestState(
+  changeCase: ChangeCase,
+  registerCleanup: RegisterCleanup,
+): Promise<TestState> {
   const clock = movableClock();
   const requests = numberRequests();
-  const options = { config: CONFIG, clock, wrapCluster: requests.wrap, whenDone };
-  const stack = await openInSync(fixture.manifests(0), fixture.outsideGit, options);
-  const templates = await watchTemplates(stack.namespace, whenDone);
-  const stage: Stage = {
-    whenDone,
+  const options = { config: CONFIG, clock, wrapCluster: requests.wrap, registerCleanup };
+  const stack = await openInSync(changeCase.manifests(0), changeCase.outsideGit, options);
+  const templates = await watchTemplates(stack.namespace, registerCleanup);
+  const state: TestState = {
+    registerCleanup,
     clock,
     templates,
     stack,
     requests,
-    value: 0,
+    contentVersion: 0,
     async change() {
-      stage.value += 1;
-      await fixture.change(stage.stack, stage.value);
+      state.contentVersion += 1;
+      await changeCase.change(state.stack, state.contentVersion);
     },
   };
-  await untilQuiet(stage);
-  return stage;
+  await untilSettled(state);
+  return state;
 }
 
 async function runWithFault(
-  stage: Stage,
+  state: TestState,
   { inject, templatesMax }: Fault,
-  at: number,
+  requestIndex: number,
 ): Promise<{ readonly hasCome: boolean; readonly faults: readonly string[] }> {
-  const before = await countTemplates(stage);
-  await stage.change();
-  const { requests } = stage;
-  requests.arm(at, async (send) => inject(stage, send));
-  await untilQuiet(stage);
-  const after = await countTemplates(stage);
-  const wanted = await wantedDigest(stage.stack);
+  const before = await countTemplates(state);
+  await state.change();
+  const { requests } = state;
+  requests.arm(requestIndex, async (send) => inject(state, send));
+  await untilSettled(state);
+  const after = await countTemplates(state);
+  const wanted = await expectedDigest(state.stack);
   const faults = await Promise.all(
     ["web", "api"].map(async (name) => {
       const count = (after.get(name) ?? 0) - (before.get(name) ?? 0);
-      const isRight = count >= 1 && count <= templatesMax;
-      const digest = await templateDigest(stage.stack, name);
+      const isCountInRange = count >= 1 && count <= templatesMax;
+      const digest = await templateDigest(state.stack, name);
       return [
-        ...(isRight ? [] : [`request ${at}: ${name} got ${count} pod templates`]),
-        ...(digest === wanted ? [] : [`request ${at}: ${name} has ${digest}, not ${wanted}`]),
+        ...(isCountInRange ? [] : [`request ${requestIndex}: ${name} got ${count} pod templates`]),
+        ...(digest === wanted
+          ? []
+          : [`request ${requestIndex}: ${name} has ${digest}, not ${wanted}`]),
       ];
     }),
   );
-  return { hasCome: requests.hasCome(), faults: faults.flat() };
+  return { hasCome: requests.hasIntercepted(), faults: faults.flat() };
 }
 
 /** Runs passes until the stack settles, and replaces the agent if it is killed. */
-async function untilQuiet(stage: Stage): Promise<void> {
+async function untilSettled(state: TestState): Promise<void> {
   await eventually("passes write nothing", async () => {
     try {
-      const { writes } = await stage.stack.pass();
+      const { writes } = await state.stack.pass();
       // Skips the backoff of failed requests.
-      stage.clock.move(5_000);
-      if (!isAtRest(stage) || !(await hasCaughtUp(stage.stack))) return undefined;
-      const again = await stage.stack.pass();
-      return isAtRest(stage) && again.writes === writes;
+      state.clock.move(5_000);
+      if (!isSettled(state) || !(await hasCaughtUp(state.stack))) return undefined;
+      const secondPass = await state.stack.pass();
+      return isSettled(state) && secondPass.writes === writes;
     } catch (error) {
       if (!(error instanceof Killed)) throw error;
-      await replaceAgent(stage);
+      await replaceAgent(state);
       return undefined;
     }
   });
 }
 
-function isAtRest({ stack: { stack } }: Stage): boolean {
+function isSettled({ stack: { stack } }: TestState): boolean {
   const { inSync, objects, refusals } = stack.status;
   const isDue = objects.some(({ conditions }) =>
     conditions.some(({ type }) => type === "RestartDue"),
@@ -245,15 +263,18 @@ function isAtRest({ stack: { stack } }: Stage): boolean {
   return inSync && !isDue && refusals.length === 0;
 }
 
-async function replaceAgent(stage: Stage): Promise<void> {
-  const { stack: like, clock, whenDone } = stage;
+async function replaceAgent(state: TestState): Promise<void> {
+  const { stack: like, clock, registerCleanup } = state;
   await like.stack.close();
-  stage.requests = numberRequests();
-  const wrapCluster = stage.requests.wrap;
-  stage.stack = await openTestStack({ like, clock, config: CONFIG, wrapCluster, whenDone });
+  state.requests = numberRequests();
+  const wrapCluster = state.requests.wrap;
+  state.stack = await openTestStack({ like, clock, config: CONFIG, wrapCluster, registerCleanup });
 }
 
-async function countTemplates({ stack, templates }: Stage): Promise<ReadonlyMap<string, number>> {
+async function countTemplates({
+  stack,
+  templates,
+}: TestState): Promise<ReadonlyMap<string, number>> {
   const counts = ["web", "api"].map(async (name): Promise<readonly [string, number]> => {
     await templates.until(await admin().get(targetIn(stack.namespace, web(name, 0))));
     return [name, templates.count(name)];
@@ -261,7 +282,7 @@ async function countTemplates({ stack, templates }: Stage): Promise<ReadonlyMap<
   return new Map(await Promise.all(counts));
 }
 
-async function wantedDigest({ namespace, agentNamespace }: TestStack): Promise<string> {
+async function expectedDigest({ namespace, agentNamespace }: TestStack): Promise<string> {
   const db: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
   const keysSecret = { ...db, namespace: agentNamespace, name: "lockstep-digest-keys" };
   return contentDigest(keysSecret, await admin().get(db));
@@ -270,6 +291,6 @@ async function wantedDigest({ namespace, agentNamespace }: TestStack): Promise<s
 async function templateDigest(stack: TestStack, name: string): Promise<string> {
   const live = await admin().get(targetIn(stack.namespace, web(name, 0)));
   const annotations = objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
-  const digests = Object.entries(annotations).filter(([key]) => key.startsWith(CONTENT));
+  const digests = Object.entries(annotations).filter(([key]) => key.startsWith(CONTENT_PREFIX));
   return digests.map(([, value]) => (typeof value === "string" ? value : "")).join(" ");
 }

@@ -1,24 +1,28 @@
 import { expect, test } from "vitest";
 import { listAt, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, marked, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  manifestFiles,
+  withMetadata,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
   passUntilRolled,
-  reader,
+  secretConsumer,
   SHORT_WINDOW,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-const WEB = reader("web", "db");
-const AUTO = { "reloader.stakater.com/auto": "true" };
+const WEB = secretConsumer("web", "db");
+const RELOADER_ANNOTATIONS = { "reloader.stakater.com/auto": "true" };
 
 /** What Reloader does to a workload, by either of its strategies, as its field manager. */
-const RELOADED = {
+const RELOADER_PATCH = {
   spec: {
     template: {
       metadata: { annotations: { "reloader.stakater.com/last-reloaded-from": "{}" } },
@@ -33,15 +37,15 @@ describeReal("Taking over restarts from another tool", () => {
   test("a workload that Reloader restarted is taken over without a restart, and Lockstep restarts it afterwards", async () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
     await create(stack, secret("db", { a: "one" }, {}));
-    await create(stack, marked(WEB, { annotations: AUTO }));
+    await create(stack, withMetadata(WEB, { annotations: RELOADER_ANNOTATIONS }));
     await admin().patch(
       targetIn(stack.namespace, WEB),
-      { strategic: RELOADED },
+      { strategic: RELOADER_PATCH },
       { as: "Reloader" },
     );
     await stack.commit(manifestFiles(WEB));
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(2);
     const live = await admin().get(targetIn(stack.namespace, WEB));
     expect(objectAt(live, "metadata", "annotations")).not.toHaveProperty([
@@ -49,14 +53,14 @@ describeReal("Taking over restarts from another tool", () => {
     ]);
 
     await stack.commit(
-      manifestFiles(marked(WEB, { annotations: { "lockstep.dev/restart": "on" } })),
+      manifestFiles(withMetadata(WEB, { annotations: { "lockstep.dev/restart": "on" } })),
     );
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(2);
     await setData(stack, "db", { a: "two" });
     await passUntilRolled(stack, [WEB], 3);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(3);
     const [container] = listAt(
       await admin().get(targetIn(stack.namespace, WEB)),

@@ -7,17 +7,17 @@ import {
   countRollouts,
   create,
   passUntilRolled,
-  reader,
+  secretConsumer,
   SHORT_WINDOW,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 
 /**
  * Returns a function that blocks until a second caller arrives. After `meetings` pairs, it no longer
@@ -25,24 +25,24 @@ const WEB = reader("web", "db");
  */
 function barrier(meetings: number): () => Promise<void> {
   let remainingCount = meetings;
-  let other: (() => void) | undefined;
+  let resumeWaiter: (() => void) | undefined;
   return async () => {
     if (remainingCount === 0) return undefined;
-    const first = other;
-    if (first === undefined) {
+    const resume = resumeWaiter;
+    if (resume === undefined) {
       return new Promise((resolve) => {
-        other = resolve;
+        resumeWaiter = resolve;
       });
     }
-    other = undefined;
+    resumeWaiter = undefined;
     remainingCount -= 1;
-    return first();
+    return resume();
   };
 }
 
-async function openBoth(
+async function openTwoStacks(
   agentNamespace: string,
-  meet: () => Promise<void>,
+  waitAtBarrier: () => Promise<void>,
 ): Promise<readonly [TestStack, TestStack]> {
   async function open(): Promise<TestStack> {
     const stack = await openTestStack({
@@ -51,7 +51,7 @@ async function openBoth(
       config: [SHORT_WINDOW],
       wrapCluster: (cluster) =>
         interpose(cluster, {
-          beforeCreate: async ({ id }) => (id.kind === "Secret" ? meet() : undefined),
+          beforeCreate: async ({ id }) => (id.kind === "Secret" ? waitAtBarrier() : undefined),
         }),
     });
     await create(stack, secret("db", { a: "one" }));
@@ -63,8 +63,11 @@ async function openBoth(
 
 async function annotationsOf({ namespace }: TestStack): Promise<JsonObject> {
   const live = await admin().get(targetIn(namespace, WEB));
-  const { "lockstep.dev/revision": _, ...rest } = objectAt(live, "metadata", "annotations") ?? {};
-  return Object.fromEntries(Object.entries(rest).filter(([key]) => key.startsWith("lockstep.dev")));
+  const { "lockstep.dev/revision": _, ...annotations } =
+    objectAt(live, "metadata", "annotations") ?? {};
+  return Object.fromEntries(
+    Object.entries(annotations).filter(([key]) => key.startsWith("lockstep.dev")),
+  );
 }
 
 describeReal("the digest keys that two agents share", () => {
@@ -82,9 +85,9 @@ describeReal("the digest keys that two agents share", () => {
     async ({ meetings, hasNamespace }) => {
       const namespace = await freshNamespace("agent");
       const agentNamespace = hasNamespace ? namespace : `${namespace}-new`;
-      const both = await openBoth(agentNamespace, barrier(meetings));
+      const stacks = await openTwoStacks(agentNamespace, barrier(meetings));
 
-      await Promise.all(both.map(async (stack) => stack.pass()));
+      await Promise.all(stacks.map(async (stack) => stack.pass()));
 
       const keysSecret: Target = {
         apiVersion: "v1",
@@ -94,13 +97,13 @@ describeReal("the digest keys that two agents share", () => {
       };
       const keys = objectAt(await admin().get(keysSecret), "data") ?? {};
       expect(Object.keys(keys)).toEqual(["k1"]);
-      const [first, second] = await Promise.all(both.map(annotationsOf));
-      expect(Object.keys(first ?? {})).toHaveLength(1);
-      expect(second).toEqual(first);
-      expect(both.flatMap(({ stack }) => stack.status.lints)).toEqual([]);
-      for (const stack of both) {
+      const [resume, second] = await Promise.all(stacks.map(annotationsOf));
+      expect(Object.keys(resume ?? {})).toHaveLength(1);
+      expect(second).toEqual(resume);
+      expect(stacks.flatMap(({ stack }) => stack.status.lints)).toEqual([]);
+      for (const stack of stacks) {
         await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
-        await passes(stack, 3);
+        await runPasses(stack, 3);
         expect(await countRollouts(stack, WEB)).toBe(1);
         await setData(stack, "db", { a: "two" });
         await passUntilRolled(stack, [WEB], 2);

@@ -3,25 +3,25 @@ import { findConsumers } from "../../../../src/agent/operations/consumers.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { guestObject, serveGuest } from "../../../support/manifests/guest-kinds.ts";
+import { thirdPartyObject, installThirdPartyCrd } from "../../../support/manifests/guest-kinds.ts";
 import { manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
   fromSecret,
   podWithEnv,
-  reader,
+  secretConsumer,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
 import { elasticObject } from "../../../support/rollout/elastic-objects.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { passes, shortId, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, shortId, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 const POD = podWithEnv(fromSecret("db"));
-const ENGINE = guestObject("Engine", "engine", { machine: { template: { spec: POD } } });
+const ENGINE = thirdPartyObject("Engine", "engine", { machine: { template: { spec: POD } } });
 
 function job(kind: "Job" | "CronJob"): JsonObject {
   const spec = { template: { spec: { ...POD, restartPolicy: "Never" } } };
@@ -33,7 +33,7 @@ function job(kind: "Job" | "CronJob"): JsonObject {
   };
 }
 
-const SEARCH = elasticObject(
+const ELASTICSEARCH = elasticObject(
   "Elasticsearch",
   { name: "main" },
   {
@@ -56,7 +56,7 @@ async function openWith(
     );
     return live.every((each) => each !== undefined) ? true : undefined;
   });
-  await passes(stack, 2);
+  await runPasses(stack, 2);
   return stack;
 }
 
@@ -70,21 +70,21 @@ async function consumersOf(stack: TestStack): Promise<readonly string[]> {
 
 describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
   test("a custom kind restarts through the pod template at its configured path", async () => {
-    await serveGuest("Engine");
+    await installThirdPartyCrd("Engine");
     const stack = await openWith(
       [ENGINE],
       "secrets: { window: 300ms, templates: [{ kind: Engine.machines.example, path: spec.machine.template }] }",
     );
-    expect(await contentsOf(stack)).toHaveLength(1);
-    const before = (await contentsOf(stack))[0];
+    expect(await engineDigests(stack)).toHaveLength(1);
+    const before = (await engineDigests(stack))[0];
     await setData(stack, "db", { a: "two" });
     await eventually("its template changes", async () => {
       await stack.pass();
-      return (await contentsOf(stack))[0] === before ? undefined : true;
+      return (await engineDigests(stack))[0] === before ? undefined : true;
     });
-    expect(await contentsOf(stack)).toHaveLength(1);
+    expect(await engineDigests(stack)).toHaveLength(1);
     const mark = await auditMark();
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
     expect(await consumersOf(stack)).toEqual([
       "Engine/engine restart: it has the label lockstep.dev/watched-by: lockstep",
@@ -92,8 +92,8 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
   });
 
   test("Jobs, CronJobs, Elastic kinds and unconfigured custom kinds are not restarted, and those with a known pod template are listed as consumers", async () => {
-    await serveGuest("Engine");
-    const others = [ENGINE, job("Job"), job("CronJob"), SEARCH];
+    await installThirdPartyCrd("Engine");
+    const others = [ENGINE, job("Job"), job("CronJob"), ELASTICSEARCH];
     const stack = await openWith([WEB, ...others], "secrets: { window: 300ms }");
     const mark = await auditMark();
     await setData(stack, "db", { a: "two" });
@@ -101,7 +101,7 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
       await stack.pass();
       return (await countRollouts(stack, WEB)) === 2 ? true : undefined;
     });
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     const written = (await writesSince(stack, mark)).map(({ resource }) => resource);
     expect(new Set(written)).toEqual(new Set(["deployments"]));
     expect(await consumersOf(stack)).toEqual([
@@ -113,7 +113,7 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
   });
 });
 
-async function contentsOf(stack: TestStack): Promise<readonly string[]> {
+async function engineDigests(stack: TestStack): Promise<readonly string[]> {
   const live = await admin().get(targetIn(stack.namespace, ENGINE));
   const annotations = objectAt(live, "spec", "machine", "template", "metadata", "annotations");
   return Object.entries(annotations ?? {}).flatMap(([key, value]) =>

@@ -3,13 +3,13 @@ import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
-import { auditMark, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { label } from "../../../support/kubectl/metadata-commands.ts";
 import {
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -17,17 +17,17 @@ import {
   create,
   openInSync,
   passUntilRolled,
-  reader,
+  secretConsumer,
   SHORT_WINDOW,
   secret,
   setData,
-  WATCHED,
+  WATCH_LABEL,
 } from "../../../support/plan/restart-fixture.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 /** A Secret that is not watched at first, so the workload has no baseline for it. */
 const DB = secret("db", { password: "one" }, {});
 
@@ -37,12 +37,12 @@ const WINDOW_MS = 400;
 async function watchSecret({ namespace }: TestStack): Promise<void> {
   await admin().patch(
     { apiVersion: "v1", kind: "Secret", namespace, name: "db" },
-    { merge: { metadata: { labels: WATCHED } } },
+    { merge: { metadata: { labels: WATCH_LABEL } } },
     { as: "person" },
   );
 }
 
-function dueText(stack: TestStack, { objects }: StackStatus): string {
+function restartDueMessage(stack: TestStack, { objects }: StackStatus): string {
   const web = objects.find(({ id }) => id === idIn(stack.namespace, WEB));
   const due = web?.conditions.find(({ type }) => type === "RestartDue")?.message ?? "";
   return due.replaceAll(stack.namespace, "shop");
@@ -52,7 +52,7 @@ function dueText(stack: TestStack, { objects }: StackStatus): string {
  * Labels the Secret and then changes it. Returns the status message, the planned message and the
  * writes.
  */
-async function changeWatched(stack: TestStack): Promise<{
+async function watchAndChangeSecret(stack: TestStack): Promise<{
   readonly reported: string;
   readonly planned: string;
   readonly writes: readonly string[];
@@ -61,16 +61,20 @@ async function changeWatched(stack: TestStack): Promise<{
   await watchSecret(stack);
   const id = idIn(stack.namespace, DB);
   await passUntil(stack, "the label is seen", () => isWatched(stack, id));
-  await passes(stack, 1);
+  await runPasses(stack, 1);
   await setData(stack, "db", { password: "two" });
-  const status = await passUntil(stack, "it is reported", (each) => dueText(stack, each) !== "");
+  const status = await passUntil(
+    stack,
+    "it is reported",
+    (each) => restartDueMessage(stack, each) !== "",
+  );
   const windowEndsAt = Date.now() + WINDOW_MS;
   await passUntil(stack, "the window is over", () => Date.now() > windowEndsAt);
-  await passes(stack, 2);
-  const writes = (await writesSince(stack, mark)).map(briefEntry);
+  await runPasses(stack, 2);
+  const writes = (await writesSince(stack, mark)).map(summarizeEntry);
   return {
-    reported: dueText(stack, status),
-    planned: dueText(stack, await stack.preview()),
+    reported: restartDueMessage(stack, status),
+    planned: restartDueMessage(stack, await stack.preview()),
     writes,
   };
 }
@@ -90,13 +94,15 @@ interface Row {
 
 async function reopen(stack: TestStack, ...config: readonly string[]): Promise<TestStack> {
   const next = await openTestStack({ like: stack, config: [SHORT_WINDOW, ...config] });
-  await passes(next, 2);
+  await runPasses(next, 2);
   return next;
 }
 
 async function annotate(stack: TestStack, mode: string): Promise<TestStack> {
-  await stack.commit(manifestFiles(marked(WEB, { annotations: { "lockstep.dev/mode": mode } })));
-  await passes(stack, 2);
+  await stack.commit(
+    manifestFiles(withMetadata(WEB, { annotations: { "lockstep.dev/mode": mode } })),
+  );
+  await runPasses(stack, 2);
   return stack;
 }
 
@@ -149,7 +155,7 @@ describeReal("A Secret that changes while its consumer is not enforced", () => {
     "$what: nothing restarts, and the status reports that",
     async ({ stopEnforcing, reason }) => {
       const stack = await stopEnforcing(await openInSync([WEB], [DB]));
-      const { planned, reported, writes } = await changeWatched(stack);
+      const { planned, reported, writes } = await watchAndChangeSecret(stack);
       const expected = `its pods are not restarted ${reason}: Secret/shop/db changed`;
       expect([reported, planned, writes]).toEqual([expected, expected, []]);
       expect(await countRollouts(stack, WEB)).toBe(1);
@@ -161,8 +167,8 @@ describeReal("A Secret that changes while its consumer is not enforced", () => {
     await create(stack, DB);
     await create(stack, WEB);
     await stack.commit(manifestFiles(WEB));
-    await passes(stack, 2);
-    const { planned, reported, writes } = await changeWatched(stack);
+    await runPasses(stack, 2);
+    const { planned, reported, writes } = await watchAndChangeSecret(stack);
     const expected = "its pods are not restarted in mode observe: Secret/shop/db changed";
     expect([reported, planned, writes]).toEqual([expected, expected, []]);
     const text = renderStatus(
@@ -171,11 +177,11 @@ describeReal("A Secret that changes while its consumer is not enforced", () => {
     );
     expect(text.replaceAll(stack.namespace, "shop")).toContain(`: ${expected}`);
 
-    const enforcer = await reopen(stack);
-    await passUntil(enforcer, "it is in sync", ({ inSync }) => inSync);
-    await passes(enforcer, 3);
+    const enforcingStack = await reopen(stack);
+    await passUntil(enforcingStack, "it is in sync", ({ inSync }) => inSync);
+    await runPasses(enforcingStack, 3);
     expect(await countRollouts(stack, WEB)).toBe(1);
     await setData(stack, "db", { password: "three" });
-    await passUntilRolled(enforcer, [WEB], 2);
+    await passUntilRolled(enforcingStack, [WEB], 2);
   });
 });

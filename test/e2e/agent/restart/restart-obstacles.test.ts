@@ -5,7 +5,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -15,26 +15,26 @@ import {
   openInSync,
   passUntilRolled,
   podWithEnv,
-  reader,
+  secretConsumer,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const SECRETS = [secret("x", { a: "one" }), secret("y", { a: "one" })];
 
-function pausedReader(name: string): JsonObject {
+function pausedConsumer(name: string): JsonObject {
   return deployment(name, { pod: podWithEnv(fromSecret("x")), spec: { paused: true } });
 }
 
-function setReader(name: string, updateStrategy: JsonObject): JsonObject {
-  const like = deployment(name, { pod: podWithEnv(fromSecret("x")) });
-  const spec = { ...objectAt(like, "spec"), serviceName: name, updateStrategy };
-  return { ...like, kind: "StatefulSet", spec };
+function statefulSetConsumer(name: string, updateStrategy: JsonObject): JsonObject {
+  const base = deployment(name, { pod: podWithEnv(fromSecret("x")) });
+  const spec = { ...objectAt(base, "spec"), serviceName: name, updateStrategy };
+  return { ...base, kind: "StatefulSet", spec };
 }
 
 async function openWith(
@@ -69,7 +69,7 @@ async function untilRolled(
   });
 }
 
-async function contentOf(stack: TestStack, workload: JsonObject): Promise<string> {
+async function templateAnnotations(stack: TestStack, workload: JsonObject): Promise<string> {
   const live = await admin().get(targetIn(stack.namespace, workload));
   return JSON.stringify(objectAt(live, "spec", "template", "metadata", "annotations") ?? {});
 }
@@ -78,37 +78,43 @@ describeReal("Workloads that do not count toward rollAtOnce", () => {
   test.each(
     sampleRows(
       [
-        { what: "is paused", halted: pausedReader("halted") },
-        { what: "has the strategy OnDelete", halted: setReader("halted", { type: "OnDelete" }) },
+        { what: "is paused", halted: pausedConsumer("halted") },
+        {
+          what: "has the strategy OnDelete",
+          halted: statefulSetConsumer("halted", { type: "OnDelete" }),
+        },
         {
           what: "has a partition",
-          halted: setReader("halted", { type: "RollingUpdate", rollingUpdate: { partition: 5 } }),
+          halted: statefulSetConsumer("halted", {
+            type: "RollingUpdate",
+            rollingUpdate: { partition: 5 },
+          }),
         },
       ],
       ({ what }) => what === "is paused",
     ),
   )("a workload that $what does not delay the restart of another", async ({ halted }) => {
-    const web = reader("web", "y");
+    const web = secretConsumer("web", "y");
     const stack = await openWith([halted, web], ["secrets: { window: 300ms, rollAtOnce: 1 }"]);
     await untilPhase(stack, [web], "Ready");
-    const before = await contentOf(stack, halted);
+    const before = await templateAnnotations(stack, halted);
     await setData(stack, "x", { a: "two" });
     await eventually("its pod template has changed", async () => {
       await stack.pass();
-      return (await contentOf(stack, halted)) !== before;
+      return (await templateAnnotations(stack, halted)) !== before;
     });
     await setData(stack, "y", { a: "two" });
     await untilRolled(stack, web, 2);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await countRollouts(stack, web)).toBe(2);
   });
 });
 
 describeReal("A dependent of a restarting workload", () => {
   test("a target whose Secret changes in the same commit restarts before its dependent changes", async () => {
-    const db = reader("db", "db");
+    const db = secretConsumer("db", "db");
     const [app, next] = [1, 2].map((replicas) =>
-      marked(deployment("app", { spec: { replicas } }), {
+      withMetadata(deployment("app", { spec: { replicas } }), {
         annotations: { "lockstep.dev/after": "Deployment.apps/db" },
       }),
     );
@@ -124,7 +130,7 @@ describeReal("A dependent of a restarting workload", () => {
     written.length = 0;
     await stack.commit(manifestFiles(secret("db", { a: "two" }), db, next ?? {}));
     await passUntilRolled(stack, [db], 2);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(written).toEqual(["Secret/db", "Deployment/db", "Deployment/app"]);
   });
 });

@@ -8,7 +8,7 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
@@ -19,17 +19,22 @@ import {
   openInSync,
   passUntilRolled,
   podWithEnv,
-  reader,
+  secretConsumer,
   SHORT_WINDOW,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const WEB = reader("web", "db");
-const CONTENT = "lockstep.dev/content-";
+const WEB = secretConsumer("web", "db");
+const CONTENT_PREFIX = "lockstep.dev/content-";
 
 async function annotationsOf(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
   const live = await admin().get(targetIn(stack.namespace, workload));
@@ -39,7 +44,7 @@ async function annotationsOf(stack: TestStack, workload: JsonObject): Promise<Js
 /** The digest in the pod template. */
 async function digestOf(stack: TestStack): Promise<string> {
   const found = Object.entries(await annotationsOf(stack, WEB)).filter(([key]) =>
-    key.startsWith(CONTENT),
+    key.startsWith(CONTENT_PREFIX),
   );
   const [entry] = found;
   return typeof entry?.[1] === "string" ? entry[1] : "";
@@ -69,7 +74,7 @@ describeReal("restarts among other changes", () => {
     await setData(stack, "db", { a: "two" });
     await passUntilRolled(stack, [web], 3);
     const annotations = await annotationsOf(stack, web);
-    const contentKeys = Object.keys(annotations).filter((key) => key.startsWith(CONTENT));
+    const contentKeys = Object.keys(annotations).filter((key) => key.startsWith(CONTENT_PREFIX));
     expect(Object.keys(annotations).filter((key) => !contentKeys.includes(key))).toEqual([
       "kubectl.kubernetes.io/restartedAt",
       "note",
@@ -103,7 +108,7 @@ describeReal("restarts among other changes", () => {
     await passUntilRolled(stack, [WEB], 2);
     const digest = await digestOf(stack);
     const [key = ""] = Object.keys(await annotationsOf(stack, WEB)).filter((each) =>
-      each.startsWith(CONTENT),
+      each.startsWith(CONTENT_PREFIX),
     );
     for (const value of [null, "k1-00.forged"]) {
       const annotations = { [key]: value };
@@ -122,19 +127,19 @@ describeReal("restarts among other changes", () => {
 
   test("a commit that changes a Secret and its consumer writes the Secret first, then rolls out once", async () => {
     const stack = await openInSync(secretAndConsumer("one", "1.0.0"), []);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(1);
     const mark = await auditMark();
     await stack.commit(manifestFiles(...secretAndConsumer("two", "1.1.0")));
     await passUntilRolled(stack, [WEB], 2);
-    await passes(stack, 4);
+    await runPasses(stack, 4);
     expect(await countRollouts(stack, WEB)).toBe(2);
     const written = (await writesSince(stack, mark)).filter(({ isDryRun }) => !isDryRun);
     expect(written.map(({ resource }) => resource)).toEqual(["secrets", "deployments"]);
   });
 
   test("a restart holds dependents until it has rolled out", async () => {
-    const slow = deployment("db", {
+    const slowDb = deployment("db", {
       spec: {
         strategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } },
         template: {
@@ -144,37 +149,37 @@ describeReal("restarts among other changes", () => {
       },
     });
     const after = { "lockstep.dev/after": "Deployment.apps/db" };
-    const app = marked(deployment("app"), { annotations: after });
+    const app = withMetadata(deployment("app"), { annotations: after });
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
     await create(stack, secret("db", { a: "one" }));
-    await stack.commit(manifestFiles(slow, app));
+    await stack.commit(manifestFiles(slowDb, app));
     await eventually("db is there", async () => {
       await stack.pass();
       return (await podsOf(stack.namespace, "db")).length > 0 ? true : undefined;
     });
-    await readyAll(stack);
+    await makePodsReady(stack);
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
     await setData(stack, "db", { a: "two" });
     await eventually("it rolls", async () => {
       await stack.pass();
-      return (await countRollouts(stack, slow)) === 2 ? true : undefined;
+      return (await countRollouts(stack, slowDb)) === 2 ? true : undefined;
     });
-    const next = marked(deployment("app", { spec: { replicas: 2 } }), { annotations: after });
-    await stack.commit(manifestFiles(slow, next));
+    const next = withMetadata(deployment("app", { spec: { replicas: 2 } }), { annotations: after });
+    await stack.commit(manifestFiles(slowDb, next));
     const id = idIn(stack.namespace, app);
     await passUntil(stack, "app is held", () => stack.object(id)?.phase === "DelayingChanges");
     expect(blockersOf(stack, id)[0]).toMatch(/^Deployment\/db RollingOut /);
-    await readyAll(stack);
+    await makePodsReady(stack);
     await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
-    expect(await countRollouts(stack, slow)).toBe(2);
+    expect(await countRollouts(stack, slowDb)).toBe(2);
   });
 });
 
-async function readyAll(stack: TestStack): Promise<void> {
+async function makePodsReady(stack: TestStack): Promise<void> {
   await eventually("all pods are ready", async () => {
     const pods = await podsOf(stack.namespace, "db");
-    const waiting = pods.filter((pod) => textAt(pod, "status", "phase") === "Running");
-    await Promise.all(waiting.map(async (pod) => makeReady(stack.namespace, pod)));
-    return waiting.length === pods.length ? true : undefined;
+    const runningPods = pods.filter((pod) => textAt(pod, "status", "phase") === "Running");
+    await Promise.all(runningPods.map(async (pod) => makeReady(stack.namespace, pod)));
+    return runningPods.length === pods.length ? true : undefined;
   });
 }

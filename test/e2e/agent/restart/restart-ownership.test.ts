@@ -13,10 +13,10 @@ import {
   podWithEnv,
   secret,
   setData,
-  WATCHED,
+  WATCH_LABEL,
 } from "../../../support/plan/restart-fixture.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/follow-stack.ts";
 import { strayWrites } from "../../../support/stack/stray-writes.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -45,8 +45,8 @@ async function createOwned(stack: TestStack): Promise<void> {
   const uid = uidOf(await admin().get(owner));
   const { metadata: _, ...db } = secret("db", { a: "one" });
   const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: "owner", uid }];
-  await create(stack, { ...db, metadata: { name: "db", labels: WATCHED, ownerReferences } });
-  const metadata = { labels: WATCHED, finalizers: ["sea.example/held"] };
+  await create(stack, { ...db, metadata: { name: "db", labels: WATCH_LABEL, ownerReferences } });
+  const metadata = { labels: WATCH_LABEL, finalizers: ["sea.example/held"] };
   await create(stack, settings("colours", { sky: "blue" }, metadata));
 }
 
@@ -74,9 +74,9 @@ describeReal("Secrets and ConfigMaps that are not in Git", () => {
       await stack.commit(manifestFiles(secret("own", { b: "two" })));
       await passUntilRolled(stack, [WEB], 3);
       await addKey(stack, "k2");
-      await passes(stack, 3);
+      await runPasses(stack, 3);
       const next = await openTestStack({ like: stack, config });
-      await passes(next, 3);
+      await runPasses(next, 3);
 
       expect(await readSources(stack)).toEqual(changed);
       expect(await strayWrites(stack, mark, ["secrets/own"])).toEqual([]);

@@ -8,26 +8,26 @@ import {
   countRollouts,
   openInSync,
   passUntilRolled,
-  reader,
+  secretConsumer,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
-const WEB = reader("web", "db");
-const OTHER = reader("other", "db");
+const WEB = secretConsumer("web", "db");
+const OTHER = secretConsumer("other", "db");
 const DB = secret("db", { a: "one" });
 
-async function change(stack: TestStack, content: string): Promise<void> {
+async function changeSecret(stack: TestStack, content: string): Promise<void> {
   await setData(stack, "db", { a: content });
   await untilSeen(stack, targetIn(stack.namespace, DB));
 }
 
 /** Counts the patches of `web` since the audit mark, including dry runs. */
-async function triesSince(stack: TestStack, mark: number): Promise<number> {
+async function countPatchesSince(stack: TestStack, mark: number): Promise<number> {
   const { namespace, user } = stack;
   const entries = await auditSince(mark, { user: user.name, namespace });
   return entries.filter(
@@ -42,8 +42,8 @@ describeReal("a restart that the server refuses", () => {
       config: ["secrets: { window: 0s }"],
       clock,
     });
-    const allow = await denyRollouts(targetIn(stack.namespace, WEB));
-    await change(stack, "two");
+    const removePolicy = await denyRollouts(targetIn(stack.namespace, WEB));
+    await changeSecret(stack, "two");
     const id = idIn(stack.namespace, WEB);
     const other = idIn(stack.namespace, OTHER);
     await passUntil(
@@ -64,17 +64,17 @@ describeReal("a restart that the server refuses", () => {
       ],
     });
     const mark = await auditMark();
-    await passes(stack, 5);
-    expect(await triesSince(stack, mark)).toBe(0);
+    await runPasses(stack, 5);
+    expect(await countPatchesSince(stack, mark)).toBe(0);
     clock.move(MINUTE_MS);
-    await passes(stack, 3);
-    expect(await triesSince(stack, mark)).toBe(1);
+    await runPasses(stack, 3);
+    expect(await countPatchesSince(stack, mark)).toBe(1);
     expect([await countRollouts(stack, WEB), await countRollouts(stack, OTHER)]).toEqual([1, 2]);
 
-    await allow();
+    await removePolicy();
     clock.move(10 * MINUTE_MS);
     await passUntilRolled(stack, [WEB], 2);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect([await countRollouts(stack, WEB), await countRollouts(stack, OTHER)]).toEqual([2, 2]);
     expect(stack.stack.status.refusals).toEqual([]);
   });

@@ -1,35 +1,35 @@
 import { expect, test } from "vitest";
 import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
-import { ownershipOf } from "../../../../src/agent/operations/release/stack.ts";
+import { ownershipOptions } from "../../../../src/agent/operations/release/stack.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
-import { leavingStack } from "../../../support/agent/leaving-stack.ts";
+import { stackToRelease } from "../../../support/agent/leaving-stack.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   manifestFiles,
-  marked,
+  withMetadata,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
-  givenContents,
+  contentAnnotationKeys,
   openInSync,
   passUntilRolled,
-  reader,
+  secretConsumer,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 const DB = secret("db", { a: "one" });
 
 /** The baseline labels and annotations on the workload, outside its pod template. */
-async function marksOf(stack: TestStack): Promise<readonly string[]> {
+async function baselineKeyPrefixes(stack: TestStack): Promise<readonly string[]> {
   const live = await admin().get(targetIn(stack.namespace, WEB));
   return ["annotations", "labels"]
     .flatMap((field) => Object.keys(objectAt(live, "metadata", field) ?? {}))
@@ -45,18 +45,18 @@ async function openReleased(): Promise<TestStack> {
   });
   await setData(stack, "db", { a: "two" });
   await passUntilRolled(stack, [WEB], 2);
-  expect(await marksOf(stack)).toEqual(["lockstep.dev/seen-", "source.lockstep.dev/"]);
-  const off = { annotations: { "lockstep.dev/mode": "off" } };
-  await stack.commit(manifestFiles(marked(WEB, off)));
+  expect(await baselineKeyPrefixes(stack)).toEqual(["lockstep.dev/seen-", "source.lockstep.dev/"]);
+  const modeOff = { annotations: { "lockstep.dev/mode": "off" } };
+  await stack.commit(manifestFiles(withMetadata(WEB, modeOff)));
   await passUntil(stack, "it is off", ({ objects }) =>
     objects.every(({ phase }) => phase === "Skipped"),
   );
-  const leaving = leavingStack(stack);
+  const leaving = stackToRelease(stack);
   const ref = { id: { ...idOf(WEB), namespace: stack.namespace }, apiVersion: "apps/v1" };
-  const options = { ...leaving.ports, ...ownershipOf(leaving), isDryRun: false };
+  const options = { ...leaving.ports, ...ownershipOptions(leaving), isDryRun: false };
   expect(await releaseObject(ref, options)).toMatchObject({ outcome: "released" });
-  expect(await marksOf(stack)).toEqual([]);
-  await passes(stack, 2);
+  expect(await baselineKeyPrefixes(stack)).toEqual([]);
+  await runPasses(stack, 2);
   return stack;
 }
 
@@ -73,26 +73,29 @@ describeReal("lockstep release of a workload that was restarted", () => {
     "releasing it and managing it again with $what restarts nothing, but the next change does",
     async ({ content }) => {
       const stack = await openReleased();
-      const given = await givenContents(stack, WEB);
-      expect([given.length, await countRollouts(stack, WEB)]).toEqual([1, 2]);
+      const initialDigests = await contentAnnotationKeys(stack, WEB);
+      expect([initialDigests.length, await countRollouts(stack, WEB)]).toEqual([1, 2]);
       await setData(stack, "db", { a: content });
       await untilSeen(stack, targetIn(stack.namespace, DB));
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       await stack.commit(manifestFiles(WEB));
       await passUntil(stack, "it is managed again", ({ inSync }) => inSync);
-      await passes(stack, 4);
+      await runPasses(stack, 4);
       expect(await countRollouts(stack, WEB)).toBe(2);
-      expect(await givenContents(stack, WEB)).toEqual(given);
-      expect(await marksOf(stack)).toEqual(["lockstep.dev/seen-", "source.lockstep.dev/"]);
+      expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialDigests);
+      expect(await baselineKeyPrefixes(stack)).toEqual([
+        "lockstep.dev/seen-",
+        "source.lockstep.dev/",
+      ]);
       await setData(stack, "db", { a: "four" });
       await passUntilRolled(stack, [WEB], 3);
-      await passes(stack, 3);
+      await runPasses(stack, 3);
       expect(await countRollouts(stack, WEB)).toBe(3);
-      expect(await givenContents(stack, WEB)).toEqual(given);
+      expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialDigests);
       // Lockstep owns the annotation again, so the next rollout removes it once it is unused.
       await stack.commit(manifestFiles(deployment("web")));
       await passUntilRolled(stack, [WEB], 4);
-      expect(await givenContents(stack, WEB)).toEqual([]);
+      expect(await contentAnnotationKeys(stack, WEB)).toEqual([]);
     },
   );
 });

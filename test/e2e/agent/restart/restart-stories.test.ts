@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { drawScenario } from "../../../support/restarts/scenario-generator.ts";
+import { generateScenario } from "../../../support/restarts/scenario-generator.ts";
 import { runScenario } from "../../../support/restarts/scenario-runner.ts";
 import { scenarioSeeds } from "../../../support/restarts/seeds.ts";
 
@@ -11,7 +11,7 @@ describeReal("Restarts happen exactly once, and only where needed", () => {
       "random changes in stack %i with seeds %j",
       { timeout: 240_000 },
       async ([group, seeds], { onTestFinished }) => {
-        const { faults, trace } = await runScenario(drawScenario(group, seeds), onTestFinished);
+        const { faults, trace } = await runScenario(generateScenario(group, seeds), onTestFinished);
         // The trace is long, so it is printed only on failure.
         if (faults.length > 0) throw new Error([...faults, ...trace].join("\n"));
         expect(trace.length).toBeGreaterThan(0);

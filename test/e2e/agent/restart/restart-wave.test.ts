@@ -7,7 +7,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
@@ -16,20 +16,25 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
-import { create, openInSync, reader, secret } from "../../../support/plan/restart-fixture.ts";
+import {
+  create,
+  openInSync,
+  secretConsumer,
+  secret,
+} from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 
-const WEB = reader("web", "db");
+const WEB = secretConsumer("web", "db");
 const asAdminBecause = "lockstep disown runs with the credentials of its user";
 
 const SECRETS = [secret("db", { a: "one" }), secret("left", { a: "one" })];
 const DB_ID = { group: "", kind: "Secret", namespace: "", name: "db" };
 
 /** An owner reference as Wave writes it. */
-async function ownerOf(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
+async function waveOwnerReference(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
   const live = await admin().get(targetIn(stack.namespace, workload));
   return {
     apiVersion: "apps/v1",
@@ -41,7 +46,7 @@ async function ownerOf(stack: TestStack, workload: JsonObject): Promise<JsonObje
   };
 }
 
-async function own(stack: TestStack, name: string, owners: readonly Json[]): Promise<void> {
+async function setOwners(stack: TestStack, name: string, owners: readonly Json[]): Promise<void> {
   const merge = { metadata: { ownerReferences: [...owners] } };
   const target = targetIn(stack.namespace, secret(name, {}));
   await admin().patch(target, { merge }, { as: "manager" });
@@ -58,14 +63,14 @@ async function ownersOf(stack: TestStack, name: string): Promise<readonly Json[]
 async function writesSince(stack: TestStack, mark: number): Promise<readonly string[]> {
   const { namespace, user } = stack;
   const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
-  return entries.map(briefEntry).filter((each) => each.includes("secrets"));
+  return entries.map(summarizeEntry).filter((each) => each.includes("secrets"));
 }
 
 /**
  * An unrelated owner reference. The owner must exist, or the garbage collector removes the
  * reference.
  */
-async function keeperOf(stack: TestStack): Promise<JsonObject> {
+async function createUnrelatedOwner(stack: TestStack): Promise<JsonObject> {
   await create(stack, settings("keeper", {}));
   const uid = uidOf(await admin().get(targetIn(stack.namespace, settings("keeper", {}))));
   return { apiVersion: "v1", kind: "ConfigMap", name: "keeper", uid };
@@ -78,11 +83,11 @@ async function keeperOf(stack: TestStack): Promise<JsonObject> {
 async function openOwned(): Promise<{ readonly stack: TestStack; readonly others: JsonObject[] }> {
   const stack = await openInSync([WEB], SECRETS, { asAdminBecause });
   await create(stack, deployment("stranger"));
-  const ofStranger = await ownerOf(stack, deployment("stranger"));
-  const web = await ownerOf(stack, WEB);
-  const keeper = await keeperOf(stack);
-  await own(stack, "db", [ofStranger, web, keeper]);
-  return { stack, others: [ofStranger, keeper] };
+  const unmanagedOwner = await waveOwnerReference(stack, deployment("stranger"));
+  const web = await waveOwnerReference(stack, WEB);
+  const unrelatedOwner = await createUnrelatedOwner(stack);
+  await setOwners(stack, "db", [unmanagedOwner, web, unrelatedOwner]);
+  return { stack, others: [unmanagedOwner, unrelatedOwner] };
 }
 
 describeReal("A Secret with Wave's owner references", () => {
@@ -91,13 +96,13 @@ describeReal("A Secret with Wave's owner references", () => {
     const before = await readSecret(stack, "db");
     const mark = await auditMark();
     await stack.pass();
-    const dry = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: true });
+    const dryRunResult = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: true });
     expect(await readSecret(stack, "db")).toEqual(before);
     expect(await writesSince(stack, mark)).toEqual([]);
 
-    const done = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
+    const result = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
     const { namespace } = stack;
-    expect(done).toEqual({
+    expect(result).toEqual({
       name: stack.name,
       id: `Secret/${namespace}/db`,
       source: "present",
@@ -106,7 +111,7 @@ describeReal("A Secret with Wave's owner references", () => {
       finalizers: [],
       kept: [`Deployment.apps/${namespace}/stranger`],
     });
-    expect(dry).toEqual({ ...done, dryRun: true });
+    expect(dryRunResult).toEqual({ ...result, dryRun: true });
     expect(await writesSince(stack, mark)).toEqual(["patch secrets/db 200"]);
     const after = await readSecret(stack, "db");
     expect(listAt(after, "metadata", "ownerReferences")).toEqual(others);
@@ -120,28 +125,28 @@ describeReal("A Secret with Wave's owner references", () => {
 
   test("a concurrent write is not lost", async () => {
     const { stack, others } = await openOwned();
-    const web = await ownerOf(stack, WEB);
-    const late = [...others.toReversed(), web];
-    let isDone = false;
+    const web = await waveOwnerReference(stack, WEB);
+    const concurrentOwners = [...others.toReversed(), web];
+    let hasRaced = false;
     const cluster = interpose(stack.stack.setup.ports.cluster, {
       async beforePatch() {
-        if (isDone) return;
-        isDone = true;
-        await own(stack, "db", late);
+        if (hasRaced) return;
+        hasRaced = true;
+        await setOwners(stack, "db", concurrentOwners);
       },
     });
     const { setup } = stack.stack;
-    const racing = { setup: { ...setup, ports: { ...setup.ports, cluster } } };
-    await removeWaveOwners(racing, DB_ID, { isDryRun: false });
-    expect(isDone).toBe(true);
+    const racingStack = { setup: { ...setup, ports: { ...setup.ports, cluster } } };
+    await removeWaveOwners(racingStack, DB_ID, { isDryRun: false });
+    expect(hasRaced).toBe(true);
     expect(await ownersOf(stack, "db")).toEqual(others.toReversed());
   });
 
   test("a disowned Secret survives its consumer's deletion, and one that Wave still owns does not", async () => {
     const stack = await openInSync([WEB, deployment("other")], SECRETS, { asAdminBecause });
-    const web = await ownerOf(stack, WEB);
-    await own(stack, "db", [web]);
-    await own(stack, "left", [web]);
+    const web = await waveOwnerReference(stack, WEB);
+    await setOwners(stack, "db", [web]);
+    await setOwners(stack, "left", [web]);
     await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
     expect(await ownersOf(stack, "db")).toEqual([]);
     await stack.commit({ ...manifestFiles(deployment("other")), "deployment-web.yaml": null });

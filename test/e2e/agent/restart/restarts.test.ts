@@ -9,23 +9,27 @@ import {
   openInSync,
   passUntilRolled,
   podWithEnv,
-  reader,
+  secretConsumer,
   secret,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
-import { passes, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 
-function ofKind(kind: "StatefulSet" | "DaemonSet", name: string, pod: JsonObject): JsonObject {
-  const like = deployment(name, { pod });
-  const { selector = {}, template = {} } = objectAt(like, "spec") ?? {};
-  const more = kind === "StatefulSet" ? { replicas: 1, serviceName: name } : {};
-  return { ...like, kind, spec: { selector, template, ...more } };
+function workloadOfKind(
+  kind: "StatefulSet" | "DaemonSet",
+  name: string,
+  pod: JsonObject,
+): JsonObject {
+  const base = deployment(name, { pod });
+  const { selector = {}, template = {} } = objectAt(base, "spec") ?? {};
+  const kindFields = kind === "StatefulSet" ? { replicas: 1, serviceName: name } : {};
+  return { ...base, kind, spec: { selector, template, ...kindFields } };
 }
 
-const WEB = reader("web", "db");
-const QUEUE = ofKind("StatefulSet", "queue", podWithEnv(fromSecret("db")));
-const PROBE = ofKind("DaemonSet", "probe", podWithEnv(fromSecret("db")));
+const WEB = secretConsumer("web", "db");
+const QUEUE = workloadOfKind("StatefulSet", "queue", podWithEnv(fromSecret("db")));
+const PROBE = workloadOfKind("DaemonSet", "probe", podWithEnv(fromSecret("db")));
 const OTHER = deployment("other");
 
 async function rolloutsOf(stack: TestStack): Promise<readonly number[]> {
@@ -36,16 +40,16 @@ describeReal("the content of a Secret changes", () => {
   test("each consumer in its namespace rolls once, and no other workload does", async () => {
     const workloads = [WEB, QUEUE, PROBE, OTHER];
     const stack = await openInSync(workloads, [secret("db", { password: "one" })]);
-    const elsewhere = await openInSync([WEB], [secret("db", { password: "one" })]);
+    const otherStack = await openInSync([WEB], [secret("db", { password: "one" })]);
     expect(await rolloutsOf(stack)).toEqual([1, 1, 1, 1]);
     await setData(stack, "db", { password: "two" });
     await passUntilRolled(stack, [WEB, QUEUE, PROBE], 2);
     const mark = await auditMark();
-    await passes(stack, 3);
-    await passes(elsewhere, 3);
+    await runPasses(stack, 3);
+    await runPasses(otherStack, 3);
     expect(await rolloutsOf(stack)).toEqual([2, 2, 2, 1]);
-    expect(await countRollouts(elsewhere, WEB)).toBe(1);
-    expect([...(await writesSince(stack, mark)), ...(await writesSince(elsewhere, mark))]).toEqual(
+    expect(await countRollouts(otherStack, WEB)).toBe(1);
+    expect([...(await writesSince(stack, mark)), ...(await writesSince(otherStack, mark))]).toEqual(
       [],
     );
   });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
-import { auditMark, auditSince, briefEntry } from "../../../support/cluster/audit-log.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -93,7 +93,7 @@ describeReal("a chart that generates values", () => {
     );
     expect(await restarted.sync()).toMatchObject({ inSync: true, drift: [] });
     expect(
-      (await auditSince(mark, { user: user.name, namespace, isWrite: true })).map(briefEntry),
+      (await auditSince(mark, { user: user.name, namespace, isWrite: true })).map(summarizeEntry),
     ).toEqual([]);
     await admin().delete({ ...LOGIN, namespace });
     restarted.start();

@@ -15,7 +15,7 @@ import {
   elasticTarget,
 } from "../../../support/rollout/elastic-objects.ts";
 import { rollOutAll } from "../../../support/rollout/elastic-operator.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 async function openVerifying(): Promise<{
@@ -88,8 +88,8 @@ describeReal("a stack that requires signed commits", () => {
     await sign(elastic("9.1.0", 1));
     const id = elasticId("Kibana", namespace, "ui");
     await passUntil(stack, "Kibana is held", () => stack.object(id)?.phase === "DelayingChanges");
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(valueAt(await admin().get(ui), "spec", "count")).toBe(2);
-    expect(stack.logged.join("\n")).toContain(`commit ${unsigned} is not signed`);
+    expect(stack.logLines.join("\n")).toContain(`commit ${unsigned} is not signed`);
   });
 });

@@ -14,11 +14,11 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const ADDRESS = settings("address", { url: "https://shop.${DOMAIN}/" });
-const FROM = [
+const SUBSTITUTE_CONFIG = [
   "substitute: { from: [{ kind: ConfigMap, name: vars }, { kind: Secret, name: vars, optional: true }] }",
 ];
 
-async function put({ namespace }: TestStack, name: string, data: JsonObject) {
+async function applyConfigMap({ namespace }: TestStack, name: string, data: JsonObject) {
   await admin().apply(settings(name, data, { namespace }), { as: "person", force: true });
 }
 
@@ -48,7 +48,7 @@ describeReal("variables", () => {
     const stack = await holdChange();
     expect(await stack.pass()).toMatchObject({ inSync: false, drift: [] });
     expect(stack.object(idIn(stack.namespace, ADDRESS))?.action).toBe("hold");
-    await put(stack, "address", { url: "edited" });
+    await applyConfigMap(stack, "address", { url: "edited" });
     stack.start();
     const { drift } = await stack.until(
       "reverted",
@@ -71,17 +71,17 @@ describeReal("variables", () => {
   });
 
   test("a ConfigMap of variables is watched, and an unset variable leaves the last good state active", async () => {
-    const stack = await openTestStack({ config: FROM });
+    const stack = await openTestStack({ config: SUBSTITUTE_CONFIG });
     await stack.commit(manifestFiles(ADDRESS));
     stack.start();
     await stack.until("the missing ConfigMap is reported", ({ problems }) =>
       problems[0]?.where.endsWith("/vars"),
     );
     for (const DOMAIN of ["one.example", "two.example"]) {
-      await put(stack, "vars", { DOMAIN });
+      await applyConfigMap(stack, "vars", { DOMAIN });
       await eventually(DOMAIN, async () => (await urlOf(stack)) === `https://shop.${DOMAIN}/`);
     }
-    await put(stack, "vars", { OTHER: "x" });
+    await applyConfigMap(stack, "vars", { OTHER: "x" });
     const rejected = {
       inSync: false,
       problems: [{ what: "variable DOMAIN is not set" }],
@@ -92,15 +92,15 @@ describeReal("variables", () => {
       drift: [],
     });
     await stack.stop();
-    await put(stack, "address", { url: "edited" });
-    const restarted = await openTestStack({ like: stack, config: FROM });
+    await applyConfigMap(stack, "address", { url: "edited" });
+    const restarted = await openTestStack({ like: stack, config: SUBSTITUTE_CONFIG });
     expect(await restarted.sync()).toMatchObject(rejected);
     expect(await urlOf(stack)).toBe("https://shop.two.example/");
   });
 
   test("a variable from a Secret appears in no drift entry and no API error", async () => {
-    const stack = await openTestStack({ config: FROM });
-    await put(stack, "vars", { DOMAIN: "overridden" });
+    const stack = await openTestStack({ config: SUBSTITUTE_CONFIG });
+    await applyConfigMap(stack, "vars", { DOMAIN: "overridden" });
     await admin().create({
       apiVersion: "v1",
       kind: "Secret",
@@ -109,17 +109,17 @@ describeReal("variables", () => {
     });
     await stack.commit(manifestFiles(ADDRESS, service("invalid", { type: "${DOMAIN}" })));
     await stack.sync();
-    await put(stack, "address", { url: "edited" });
+    await applyConfigMap(stack, "address", { url: "edited" });
     stack.start();
     const status = await stack.until("reverted", ({ drift }) => drift[0]?.action === "reverted");
     expect(await urlOf(stack)).toBe("https://shop.classified value!/");
     expect(status.refusals[0]?.message).toContain("(secret)");
-    expect(JSON.stringify([status, stack.logged])).not.toContain("classified");
+    expect(JSON.stringify([status, stack.logLines])).not.toContain("classified");
   });
 
   test("a process that rendered before another process stored the digest key switches to the stored key", async () => {
-    const late = await openTestStack({ config: FROM });
-    await put(late, "vars", {});
+    const late = await openTestStack({ config: SUBSTITUTE_CONFIG });
+    await applyConfigMap(late, "vars", {});
     await admin().create({
       apiVersion: "v1",
       kind: "Secret",
@@ -128,7 +128,7 @@ describeReal("variables", () => {
     });
     await late.commit(manifestFiles(ADDRESS));
     await late.preview();
-    await (await openTestStack({ like: late, config: FROM })).sync();
+    await (await openTestStack({ like: late, config: SUBSTITUTE_CONFIG })).sync();
     const applied = await admin().get(targetIn(late.namespace, ADDRESS));
     await late.pass();
     expect(await late.sync()).toMatchObject({ inSync: true });

@@ -3,13 +3,13 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { freshGroup, reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { operate } from "../../../support/rollout/operator-kinds.ts";
+import { applyOwnedWorkload } from "../../../support/rollout/operator-kinds.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive } from "../../../support/stack/whole-commits.ts";
 
-function running(name: string, tag: string, after?: string): JsonObject {
+function deploymentAt(name: string, tag: string, after?: string): JsonObject {
   const metadata = after === undefined ? {} : { annotations: { "lockstep.dev/after": after } };
   return deployment(name, { metadata, pod: { containers: [{ name, image: `${name}:${tag}` }] } });
 }
@@ -32,14 +32,14 @@ describeReal("Version gates beyond Elastic", () => {
         field === "image"
           ? [`health: [{ kind: database.${group}, version: { declared: spec.image } }]`]
           : [];
-      const stack = await openTestStack({ whenDone: onTestFinished, config });
+      const stack = await openTestStack({ registerCleanup: onTestFinished, config });
       const id = idIn(stack.namespace, deployment("api"));
       async function commit(version: string): Promise<void> {
         await commitOnly(
           stack,
           database("main", { [field]: prefix + version }),
-          running("api", version, `database.${group}/main@lockstep`),
-          running("neighbour", "1.0"),
+          deploymentAt("api", version, `database.${group}/main@lockstep`),
+          deploymentAt("neighbour", "1.0"),
         );
       }
       await commit("16.3");
@@ -50,17 +50,17 @@ describeReal("Version gates beyond Elastic", () => {
         "the version is unknown without pods",
         () => stack.object(id)?.blockers[0]?.reason === "VersionUnknown",
       );
-      await operate(owner, { ...running("db", "16.3-alpine"), kind: via });
+      await applyOwnedWorkload(owner, { ...deploymentAt("db", "16.3-alpine"), kind: via });
       await passUntil(stack, "it is installed", ({ inSync }) => inSync);
       await commit("16.4");
-      await passes(stack, 3);
+      await runPasses(stack, 3);
       expect(blockersOf(stack, id)).toEqual([
         "database/main VersionBehind wants 16.4 has 16.3-alpine",
       ]);
       stack.start();
-      await operate(owner, { ...running("db", "16.4-alpine"), kind: via });
+      await applyOwnedWorkload(owner, { ...deploymentAt("db", "16.4-alpine"), kind: via });
       await stack.until("pod events open the gate", ({ inSync }) => inSync);
-      expect(await findLive(stack, deployment("api"))).toMatchObject(running("api", "16.4"));
+      expect(await findLive(stack, deployment("api"))).toMatchObject(deploymentAt("api", "16.4"));
     },
   );
 
@@ -82,7 +82,7 @@ describeReal("Version gates beyond Elastic", () => {
       { kind: `Topic.${group}`, field: "spec.parentRef", target: `Topic.${group}`, gate: "ready" },
     ];
     const stack = await openTestStack({
-      whenDone: onTestFinished,
+      registerCleanup: onTestFinished,
       config: [`associations: ${JSON.stringify(associations)}`],
     });
     const topics = [
@@ -90,7 +90,7 @@ describeReal("Version gates beyond Elastic", () => {
       topic("b", { parentRef: { kind: "Broker", name: "main" } }),
     ];
     await commitOnly(stack, broker("main", {}), ...topics);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     for (const each of topics) expect(await findLive(stack, each)).toBeUndefined();
     await reportReady(targetIn(stack.namespace, broker("main", {})));
     expect((await stack.sync()).inSync).toBe(true);

@@ -2,23 +2,27 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
-import { rolloutScenario } from "../../../support/rollout/rollout-scenario.ts";
+import {
+  deployment,
+  manifestFiles,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import { rolloutEvents } from "../../../support/rollout/rollout-scenario.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-const GROUP = "kapp.k14s.io/change-group";
-const RULE = "kapp.k14s.io/change-rule";
+const KAPP_CHANGE_GROUP = "kapp.k14s.io/change-group";
+const KAPP_CHANGE_RULE = "kapp.k14s.io/change-rule";
 
-type Marks = (namespace: string) => {
+type OrderAnnotations = (namespace: string) => {
   readonly db: JsonObject;
   readonly mq: JsonObject;
   readonly web: JsonObject;
 };
 
 /** The same order in each tool's annotations: db and mq, then web. */
-const SPELLINGS: Readonly<Record<string, Marks>> = {
+const ANNOTATIONS_BY_TOOL: Readonly<Record<string, OrderAnnotations>> = {
   "lockstep.dev/after": () => ({
     db: {},
     mq: {},
@@ -37,26 +41,26 @@ const SPELLINGS: Readonly<Record<string, Marks>> = {
     web: {},
   }),
   "change rules, after": () => ({
-    db: { [GROUP]: "example.org/base" },
-    mq: { [`${GROUP}.one`]: "example.org/base" },
-    web: { [RULE]: "upsert after upserting example.org/base" },
+    db: { [KAPP_CHANGE_GROUP]: "example.org/base" },
+    mq: { [`${KAPP_CHANGE_GROUP}.one`]: "example.org/base" },
+    web: { [KAPP_CHANGE_RULE]: "upsert after upserting example.org/base" },
   }),
   "change rules, before": () => ({
-    db: { [RULE]: "upsert before upserting example.org/front" },
-    mq: { [RULE]: "upsert before upserting example.org/front" },
-    web: { [GROUP]: "example.org/front" },
+    db: { [KAPP_CHANGE_RULE]: "upsert before upserting example.org/front" },
+    mq: { [KAPP_CHANGE_RULE]: "upsert before upserting example.org/front" },
+    web: { [KAPP_CHANGE_GROUP]: "example.org/front" },
   }),
 };
 
 describeReal("orders written for other tools", () => {
-  test.each(sampleRows(Object.entries(SPELLINGS), ([tool]) => tool === "sync waves"))(
+  test.each(sampleRows(Object.entries(ANNOTATIONS_BY_TOOL), ([tool]) => tool === "sync waves"))(
     "%s: the last object is written after both others have replaced their pods",
-    async (_, marks) => {
+    async (_, orderAnnotations) => {
       const stack = await openTestStack();
-      const written = marks(stack.namespace);
-      const first = await roll(stack, filesOf(written, "1.0.0"));
+      const annotations = orderAnnotations(stack.namespace);
+      const first = await commitAndRollOut(stack, filesOf(annotations, "1.0.0"));
       expect(first).toEqual(["db written", "mq written", "web written"]);
-      const second = await roll(stack, filesOf(written, "2.0.0"));
+      const second = await commitAndRollOut(stack, filesOf(annotations, "2.0.0"));
       expect(second).toEqual([
         "db written",
         "mq written",
@@ -84,18 +88,18 @@ describeReal("orders written for other tools", () => {
         const objects = [
           workload("one", version, first),
           workload("two", "1.0.0"),
-          marked(workload("three", version), { annotations: after }),
+          withMetadata(workload("three", version), { annotations: after }),
         ];
         return manifestFiles(
           ...objects.map((each, wave) =>
-            marked(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
+            withMetadata(each, { annotations: { "argocd.argoproj.io/sync-wave": String(wave) } }),
           ),
         );
       }
       await stack.commit(files("1.0.0", {}));
       await stack.sync();
       await stack.commit(files("2.0.0", { "test.lockstep.dev/ready": "never" }));
-      await passes(stack, 5);
+      await runPasses(stack, 5);
       expect(stack.stack.status.objects.map((each) => each.action)).toEqual([
         "keep",
         "keep",
@@ -107,23 +111,26 @@ describeReal("orders written for other tools", () => {
   );
 });
 
-function filesOf(marks: ReturnType<Marks>, version: string): ReturnType<typeof manifestFiles> {
+function filesOf(
+  orderAnnotations: ReturnType<OrderAnnotations>,
+  version: string,
+): ReturnType<typeof manifestFiles> {
   return manifestFiles(
     ...(["db", "mq", "web"] as const).map((name) =>
-      marked(workload(name, version), { annotations: marks[name] }),
+      withMetadata(workload(name, version), { annotations: orderAnnotations[name] }),
     ),
   );
 }
 
 /** A Deployment with one pod that stops slowly. mq's pod takes longer than db's. */
 function workload(name: string, version: string, annotations: JsonObject = {}): JsonObject {
-  const stops = name === "mq" ? "1500ms" : "700ms";
+  const stopDelay = name === "mq" ? "1500ms" : "700ms";
   return deployment(name, {
     spec: {
       template: {
         metadata: {
           labels: { app: name },
-          annotations: { "test.lockstep.dev/stops-after": stops, ...annotations },
+          annotations: { "test.lockstep.dev/stops-after": stopDelay, ...annotations },
         },
         spec: { containers: [{ name, image: `${name}:${version}` }] },
       },
@@ -135,13 +142,13 @@ function workload(name: string, version: string, annotations: JsonObject = {}): 
  * Commits, syncs, and returns the sequence of events. The first two writes are concurrent, so they
  * are sorted.
  */
-async function roll(
+async function commitAndRollOut(
   stack: TestStack,
   files: ReturnType<typeof manifestFiles>,
 ): Promise<readonly string[]> {
   const mark = await auditMark();
   const revision = await stack.commit(files);
   await passUntil(stack, "in sync", (status) => status.inSync && status.revision === revision);
-  const scenario = await rolloutScenario(stack, mark);
-  return [...scenario.slice(0, 2).toSorted(), ...scenario.slice(2)];
+  const events = await rolloutEvents(stack, mark);
+  return [...events.slice(0, 2).toSorted(), ...events.slice(2)];
 }

@@ -8,15 +8,15 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  marked,
+  withMetadata,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, passes, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** A database, and a CronJob that runs only when the test starts it. */
-function database(version: string): Files {
+function filesAt(version: string): Files {
   return manifestFiles(db(version), cronJob(version));
 }
 
@@ -29,7 +29,7 @@ function db(version: string): JsonObject {
 function cronJob(version: string): JsonObject {
   const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
   const spec = { restartPolicy: "Never", containers: [{ name: "dump", image: `dump:${version}` }] };
-  const written: JsonObject = {
+  const manifest: JsonObject = {
     apiVersion: "batch/v1",
     kind: "CronJob",
     metadata: { name: "dump" },
@@ -39,19 +39,19 @@ function cronJob(version: string): JsonObject {
       jobTemplate: { spec: { template: { metadata: RUNS_LONG, spec } } },
     },
   };
-  return marked(written, { annotations });
+  return withMetadata(manifest, { annotations });
 }
 
-const STARTED = "dump-29412345";
+const JOB_NAME = "dump-29412345";
 
 /** The Job that the CronJob controller would create on schedule. */
-function startedBy(cron: JsonObject): JsonObject {
+function jobOf(cron: JsonObject): JsonObject {
   const { namespace, name } = idOf(cron);
   const owner = { apiVersion: "batch/v1", kind: "CronJob", name, uid: uidOf(cron) };
   return {
     apiVersion: "batch/v1",
     kind: "Job",
-    metadata: { namespace, name: STARTED, ownerReferences: [{ ...owner, controller: true }] },
+    metadata: { namespace, name: JOB_NAME, ownerReferences: [{ ...owner, controller: true }] },
     spec: objectAt(cron, "spec", "jobTemplate", "spec") ?? {},
   };
 }
@@ -61,27 +61,27 @@ describeReal("CronJobs and versions", () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const [target, dependent] = [db("2.0.0"), cronJob("2.0.0")];
-    await stack.commit(database("2.0.0"));
+    await stack.commit(filesAt("2.0.0"));
     await passUntil(stack, "both are there", ({ inSync }) => inSync);
-    const started = startedBy(await admin().get(targetIn(namespace, dependent)));
-    await admin().create(started);
+    const job = jobOf(await admin().get(targetIn(namespace, dependent)));
+    await admin().create(job);
     await eventually("its pod is there", async () => {
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
-      return pods.some((pod) => labelOf(pod, "job-name") === STARTED);
+      return pods.some((pod) => labelOf(pod, "job-name") === JOB_NAME);
     });
 
-    const next = await stack.commit(database("1.0.0"));
+    const next = await stack.commit(filesAt("1.0.0"));
     await passUntil(stack, "the CronJob is downgraded", ({ objects }) =>
       objects.some(({ id, appliedRevision }) => id.includes("CronJob") && appliedRevision === next),
     );
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(blockersOf(stack, idIn(namespace, target))).toEqual([
       "CronJob/dump VersionAhead wants 1.0.0 has 2.0.0",
     ]);
     // An old Job does not hold the CronJob itself, because it ends on its own.
     expect(stack.object(idIn(namespace, dependent))?.phase).toBe("Ready");
 
-    await runKubectl(["delete", "job", STARTED, `--namespace=${namespace}`]);
+    await runKubectl(["delete", "job", JOB_NAME, `--namespace=${namespace}`]);
     await passUntil(stack, "both are downgraded", ({ inSync }) => inSync);
     const image = ["spec", "template", "spec", "containers", 0, "image"];
     expect(valueAt(await admin().get(targetIn(namespace, target)), ...image)).toBe("db:1.0.0");

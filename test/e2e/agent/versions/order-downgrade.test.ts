@@ -4,33 +4,42 @@ import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster
 import { denyDowngrades } from "../../../support/cluster/deny-by-policy.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
-import { deployment, manifestFiles, marked } from "../../../support/manifests/kube-manifests.ts";
+import {
+  deployment,
+  manifestFiles,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
 import { elasticId } from "../../../support/rollout/elastic-objects.ts";
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import {
   elasticFiles,
   NEW,
   OLD,
-  viewElasticStack,
+  wrapElasticStack,
 } from "../../../support/rollout/elastic-stack.ts";
-import { rolloutScenario } from "../../../support/rollout/rollout-scenario.ts";
+import { rolloutEvents } from "../../../support/rollout/rollout-scenario.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 describeReal("Downgrades", () => {
   test("a commit that downgrades everything rolls out dependents first, one at a time", async () => {
     const stack = await openTestStack();
-    const fixture = viewElasticStack(stack);
+    const fixture = wrapElasticStack(stack);
     const { es, kibana, apm } = fixture;
     await stack.commit(elasticFiles(NEW));
     await rollOutAll(stack, [es, kibana, apm]);
 
     const mark = await auditMark();
     await stack.commit(elasticFiles(OLD));
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
     const esId = elasticId("Elasticsearch", stack.namespace, "logs");
     expect(blockersOf(stack, elasticId("Kibana", stack.namespace, "ui"))).toEqual([
@@ -42,12 +51,12 @@ describeReal("Downgrades", () => {
     ]);
     // The status reports the lower version, but the rollout is incomplete.
     await rollOut(apm, { count: 2, availableNodes: 1 });
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
 
     await rollOut(apm);
     await passUntil(stack, "Kibana is written", () => fixture.isApplied("Kibana"));
-    await passes(stack, 5);
+    await runPasses(stack, 5);
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`, `ui ${OLD}`]);
     await rollOut(kibana);
     await passUntil(stack, "Elasticsearch is written", () => fixture.isApplied("Elasticsearch"));
@@ -66,7 +75,7 @@ describeReal("Downgrades", () => {
       "both run the lower version",
       (status) => status.inSync && status.revision === next,
     );
-    expect((await rolloutScenario(stack, mark)).slice(0, 4)).toEqual([
+    expect((await rolloutEvents(stack, mark)).slice(0, 4)).toEqual([
       "api written",
       "a pod of api gone",
       "a pod of api gone",
@@ -88,7 +97,7 @@ describeReal("Downgrades", () => {
       const clock = movableClock();
       const config = [`apply: { preflight: ${preflight} }`];
       const stack = await openTestStack({ clock, config });
-      const fixture = viewElasticStack(stack);
+      const fixture = wrapElasticStack(stack);
       const { es, kibana, apm } = fixture;
       await stack.commit(elasticFiles(NEW));
       await rollOutAll(stack, [es, kibana, apm]);
@@ -105,11 +114,11 @@ describeReal("Downgrades", () => {
       // The backoff starts at 30 s and doubles, up to 10 minutes.
       for (const seconds of [0, 15, 14, 2, 50, 11, 125, 245]) {
         clock.move(seconds * 1000);
-        await passes(stack, 4);
-        attempts.push((await attemptsOf(stack, mark)).length);
+        await runPasses(stack, 4);
+        attempts.push((await rejectedRequests(stack, mark)).length);
       }
       expect(attempts).toEqual([1, 1, 1, 2, 2, 3, 4, 5]);
-      const attempted = await attemptsOf(stack, mark);
+      const attempted = await rejectedRequests(stack, mark);
       expect(attempted.every(({ isDryRun }) => isDryRun === preflight)).toBe(true);
       const others = (await briefWrites(stack, mark)).filter((line) => !line.startsWith("logs"));
       expect(others).toEqual(lowered);
@@ -118,7 +127,7 @@ describeReal("Downgrades", () => {
       const id = elasticId("Elasticsearch", stack.namespace, "logs");
       expect(refusals.map((each) => [each.id, each.code])).toEqual([[id, "invalid"]]);
       expect(refusals[0]?.message).toContain("failed expression");
-      expect(await warningsOf(stack)).toBe(1);
+      expect(await countWarnings(stack)).toBe(1);
       expect(textAt(await admin().get(es), "spec", "version")).toBe(NEW);
     },
   );
@@ -141,7 +150,7 @@ function workloads(version: string): Files {
     }),
   );
   const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
-  return manifestFiles(db ?? {}, marked(api ?? {}, { annotations }));
+  return manifestFiles(db ?? {}, withMetadata(api ?? {}, { annotations }));
 }
 
 /** The agent's writes since the mark: `ui 9.1.0`. */
@@ -151,7 +160,7 @@ async function briefWrites(stack: TestStack, mark: number): Promise<readonly str
 }
 
 /** The agent's rejected downgrade requests, including dry runs. */
-async function attemptsOf(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
+async function rejectedRequests(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
   const { namespace, user } = stack;
   const filter = { namespace, user: user.name, resource: "elasticsearches" };
   const requests = await auditSince(mark, filter);
@@ -159,7 +168,7 @@ async function attemptsOf(stack: TestStack, mark: number): Promise<readonly Audi
 }
 
 /** The number of Warning Events about Elasticsearch. */
-async function warningsOf({ namespace }: TestStack): Promise<number> {
+async function countWarnings({ namespace }: TestStack): Promise<number> {
   const events = await admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace });
   return events.filter(
     (each) =>

@@ -20,7 +20,12 @@ import {
 import { NEW, OLD } from "../../../support/rollout/elastic-stack.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { blockersOf, passes, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import {
+  blockersOf,
+  runPasses,
+  passUntil,
+  writesSince,
+} from "../../../support/stack/follow-stack.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const USERNAME = "outside-reader";
@@ -32,10 +37,10 @@ describeReal("targets outside the cluster", () => {
     server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(OLD));
     stack.start();
-    await stack.until("Kibana is there", () => isAt(stack, OLD));
+    await stack.until("Kibana is there", () => isKibanaAppliedAt(stack, OLD));
     await stack.commit(kibanaFiles(NEW));
     await stack.until("Kibana is held", () =>
-      heldBy(stack).includes(`Secret/outside VersionBehind wants ${NEW} has ${OLD}`),
+      kibanaBlockers(stack).includes(`Secret/outside VersionBehind wants ${NEW} has ${OLD}`),
     );
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
     // Waits until the hold is recorded, so that only the external server changes afterwards.
@@ -49,7 +54,7 @@ describeReal("targets outside the cluster", () => {
     await eventually("Kibana is released", async () => {
       return textAt(await admin().get(kibana), "spec", "version") === NEW;
     });
-    expect(server.requests.every((each) => each === `/ Basic ${basic()}`)).toBe(true);
+    expect(server.requests.every((each) => each === `/ Basic ${basicCredentials()}`)).toBe(true);
   });
 
   test("the server is not polled while nothing waits, and the Secret is only read", async () => {
@@ -57,10 +62,10 @@ describeReal("targets outside the cluster", () => {
     server.handle = respondWithVersion(NEW);
     const mark = await auditMark();
     await stack.commit(kibanaFiles(NEW));
-    await passUntil(stack, "Kibana is applied", () => isAt(stack, NEW));
+    await passUntil(stack, "Kibana is applied", () => isKibanaAppliedAt(stack, NEW));
     const requestCount = server.requests.length;
     expect(requestCount).toBe(1);
-    await passes(stack, 3);
+    await runPasses(stack, 3);
     expect(server.requests).toHaveLength(requestCount);
     const entries = await auditSince(mark, { user: stack.user.name, namespace: stack.namespace });
     const verbs = entries.filter((each) => each.resource === "secrets").map((each) => each.verb);
@@ -94,19 +99,21 @@ describeReal("targets outside the cluster", () => {
       server.handle = handle ?? respondWithVersion(NEW);
       const mark = await auditMark();
       await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(settings()) });
-      const held = `Secret/outside ExternalUnreachable wants ${NEW} has ${have}`;
-      await passUntil(stack, "Kibana is held", () => heldBy(stack).includes(held));
+      const expectedBlocker = `Secret/outside ExternalUnreachable wants ${NEW} has ${have}`;
+      await passUntil(stack, "Kibana is held", () =>
+        kibanaBlockers(stack).includes(expectedBlocker),
+      );
       // Only drift causes a report, which then also lists the held objects.
       const person = { as: "kubectl-edit" };
-      await admin().patch(settingsOf(stack), { merge: { data: { x: "theirs" } } }, person);
+      await admin().patch(settingsTarget(stack), { merge: { data: { x: "theirs" } } }, person);
       await passUntil(stack, "the edit is reverted", ({ drift }) => drift.length > 0);
-      await passes(stack, 2);
+      await runPasses(stack, 2);
       const { markdown, report, messages } = await readReportBranch(stack);
       expect([markdown, JSON.stringify(report)]).toEqual([
         expect.stringContaining("ExternalUnreachable"),
         expect.stringContaining("theirs"),
       ]);
-      expect(heldBy(stack)).toEqual([held]);
+      expect(kibanaBlockers(stack)).toEqual([expectedBlocker]);
       const written = await writesSince(stack, mark);
       expect(written.filter(({ resource }) => resource === "kibanas")).toEqual([]);
       const preview = await stack.preview();
@@ -115,16 +122,22 @@ describeReal("targets outside the cluster", () => {
         kind: "Event",
         namespace: stack.namespace,
       });
-      const parents = await admin().list({
+      const stateConfigMaps = await admin().list({
         apiVersion: "v1",
         kind: "ConfigMap",
         namespace: stack.agentNamespace,
       });
       const reportBranch = [markdown, report, messages];
       const status = [stack.stack.status, preview];
-      const reported = JSON.stringify([status, reportBranch, events, parents, stack.logged]);
+      const reported = JSON.stringify([
+        status,
+        reportBranch,
+        events,
+        stateConfigMaps,
+        stack.logLines,
+      ]);
       expect(reported).toContain("ExternalUnreachable");
-      for (const secret of [USERNAME, PASSWORD, basic(), String(server.port)]) {
+      for (const secret of [USERNAME, PASSWORD, basicCredentials(), String(server.port)]) {
         expect(reported).not.toContain(secret);
       }
     },
@@ -134,8 +147,8 @@ describeReal("targets outside the cluster", () => {
     const { stack, server } = await openFixture({ host: "localhost", allow: "localhost" });
     server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
-    await passUntil(stack, "Kibana is held", () => heldBy(stack).length > 0);
-    expect(heldBy(stack)).toEqual([
+    await passUntil(stack, "Kibana is held", () => kibanaBlockers(stack).length > 0);
+    expect(kibanaBlockers(stack)).toEqual([
       `Secret/outside ExternalUnreachable wants ${NEW} has its host resolves to a loopback or link-local address, or to the API server`,
     ]);
     expect(server.requests).toEqual([]);
@@ -145,11 +158,11 @@ describeReal("targets outside the cluster", () => {
     const { stack, server, createSecret } = await openFixture({ hasSecret: false, poll: "1h" });
     server.handle = respondWithVersion(NEW);
     await stack.commit(kibanaFiles(NEW));
-    await passUntil(stack, "Kibana is held", () => heldBy(stack).length > 0);
-    expect(heldBy(stack)[0]).toContain("Secret/outside TargetNotFound");
+    await passUntil(stack, "Kibana is held", () => kibanaBlockers(stack).length > 0);
+    expect(kibanaBlockers(stack)[0]).toContain("Secret/outside TargetNotFound");
     stack.start();
     await createSecret();
-    await stack.until("Kibana is applied", () => isAt(stack, NEW));
+    await stack.until("Kibana is applied", () => isKibanaAppliedAt(stack, NEW));
   });
 
   test("a Secret in Git is applied first, both initially and when its URL changes", async () => {
@@ -157,7 +170,7 @@ describeReal("targets outside the cluster", () => {
     const other = await startVersionServer();
     server.handle = respondWithVersion(OLD);
     await stack.commit({ ...kibanaFiles(OLD), ...manifestFiles(secret) });
-    await passUntil(stack, "Kibana is applied", () => isAt(stack, OLD));
+    await passUntil(stack, "Kibana is applied", () => isKibanaAppliedAt(stack, OLD));
     other.handle = respondWithVersion(NEW);
     const url = `https://127.0.0.1:${other.port}`;
     const moved = {
@@ -165,7 +178,7 @@ describeReal("targets outside the cluster", () => {
       data: { ...objectAt(secret, "data"), ...secretData({ url, "ca.crt": other.ca }) },
     };
     await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(moved) });
-    await passUntil(stack, "Kibana is released", () => isAt(stack, NEW));
+    await passUntil(stack, "Kibana is released", () => isKibanaAppliedAt(stack, NEW));
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
     expect(other.requests.length).toBeGreaterThan(0);
   });
@@ -206,13 +219,13 @@ async function openFixture({
 } = {}): Promise<Fixture> {
   const server = await startVersionServer();
   const namespace = await freshNamespace();
-  const trusted = ca === undefined ? server : await startVersionServer();
+  const caServer = ca === undefined ? server : await startVersionServer();
   const url = `https://${host}:${server.port}`;
   const secret = {
     apiVersion: "v1",
     kind: "Secret",
     metadata: { name: "outside", namespace },
-    data: secretData({ url, username: USERNAME, password: PASSWORD, "ca.crt": trusted.ca }),
+    data: secretData({ url, username: USERNAME, password: PASSWORD, "ca.crt": caServer.ca }),
   };
   async function createSecret(): Promise<void> {
     await admin().create(secret);
@@ -241,24 +254,24 @@ function settings(): JsonObject {
   };
 }
 
-function settingsOf({ namespace }: TestStack): Target {
+function settingsTarget({ namespace }: TestStack): Target {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "settings" };
 }
 
-function idOf(stack: TestStack): string {
+function kibanaId(stack: TestStack): string {
   return elasticId("Kibana", stack.namespace, "ui");
 }
 
-function heldBy(stack: TestStack): readonly string[] {
-  return blockersOf(stack, idOf(stack));
+function kibanaBlockers(stack: TestStack): readonly string[] {
+  return blockersOf(stack, kibanaId(stack));
 }
 
 /** Whether Kibana is applied at the latest commit and declares this version. */
-function isAt(stack: TestStack, version: string): boolean {
-  const object = stack.object(idOf(stack));
+function isKibanaAppliedAt(stack: TestStack, version: string): boolean {
+  const object = stack.object(kibanaId(stack));
   return object?.appliedRevision === stack.stack.source.tip && object.version.declared === version;
 }
 
-function basic(): string {
+function basicCredentials(): string {
   return Buffer.from(`${USERNAME}:${PASSWORD}`, "utf8").toString("base64");
 }

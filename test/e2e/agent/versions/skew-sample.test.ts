@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { sampleSeeds } from "../../../support/sample/sample-seeds.ts";
-import { briefScenario, drawScenario } from "../../../support/sample/scenario-generator.ts";
+import { briefScenario, generateScenario } from "../../../support/sample/scenario-generator.ts";
 import { runScenario } from "../../../support/sample/scenario-runner.ts";
 
 const SCENARIOS = sampleSeeds().map((seed) => {
-  const scenario = drawScenario(seed);
+  const scenario = generateScenario(seed);
   return [seed, briefScenario(scenario), scenario] as const;
 });
 
@@ -16,10 +16,10 @@ describeReal("Random version scenarios", () => {
       "seed %i on the real server: %s",
       { timeout: 240_000 },
       async ([_seed, _brief, scenario], { onTestFinished }) => {
-        const { faults, judged, trace } = await runScenario(scenario, onTestFinished);
+        const { faults, checkedCount, trace } = await runScenario(scenario, onTestFinished);
         // The trace is long, so it is printed only on failure.
         if (faults.length > 0) throw new Error([...faults, ...trace].join("\n"));
-        expect(judged).toBeGreaterThan(0);
+        expect(checkedCount).toBeGreaterThan(0);
       },
     );
   });

@@ -6,10 +6,10 @@ import type { Json } from "../../../../src/core/model/object/json.ts";
 import { CHART, OVERLAYS } from "../../../support/adopt/built-repository.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import {
-  EVERY_MS,
+  REPORT_INTERVAL_MS,
   PROPOSAL_CONFIG,
   pass,
-  revert,
+  publishReverted,
 } from "../../../support/agent/proposal-fixture.ts";
 import {
   chart,
@@ -22,15 +22,15 @@ const WEB = "/spec/template/spec/containers/[name=web]";
 const PROXY = "/spec/template/spec/containers/[name=proxy]";
 const PROD = "prod/kustomization.yaml";
 const VALUES = "chart/values-prod.yaml";
-const SCALED = web("/spec/replicas", 3);
+const REPLICAS_DRIFT = webDrift("/spec/replicas", 3);
 
-function web(path: string, live: Json | undefined): AdoptableDrift {
+function webDrift(path: string, live: Json | undefined): AdoptableDrift {
   const id = { group: "apps", kind: "Deployment", namespace: "shop", name: "shop-web" };
   return { id, class: "changed", path, live, desired: undefined };
 }
 
-function map(name: string, path: string, live: Json | undefined): AdoptableDrift {
-  return { ...web(path, live), id: { group: "", kind: "ConfigMap", namespace: "shop", name } };
+function configMapDrift(name: string, path: string, live: Json | undefined): AdoptableDrift {
+  return { ...webDrift(path, live), id: { group: "", kind: "ConfigMap", namespace: "shop", name } };
 }
 
 interface Case {
@@ -38,7 +38,7 @@ interface Case {
   readonly files?: Files;
   readonly valuesFiles?: readonly string[];
   /** Whether another stack has the same settings. */
-  readonly hasTwin?: boolean;
+  readonly hasIdenticalStack?: boolean;
   readonly isCancelled?: () => boolean;
 }
 
@@ -48,7 +48,13 @@ interface Case {
  */
 async function adopt(
   file: string,
-  { drifts = [SCALED], valuesFiles = ["values-prod.yaml"], files, hasTwin, ...rest }: Case,
+  {
+    drifts = [REPLICAS_DRIFT],
+    valuesFiles = ["values-prod.yaml"],
+    files,
+    hasIdenticalStack,
+    ...otherOptions
+  }: Case,
 ): Promise<string> {
   const { stack, source } = openFakeStack();
   const { renderers } = await openRenderStack();
@@ -60,8 +66,13 @@ async function adopt(
     source: { ...stack.setup.config.source, path: file.replace(/\/.*/, "") },
   };
   const adoption = await adoptRenderedDrift({
-    ...rest,
-    setup: { ...stack.setup, config, renderers, stacksOnBranch: hasTwin === true ? [config] : [] },
+    ...otherOptions,
+    setup: {
+      ...stack.setup,
+      config,
+      renderers,
+      stacksOnBranch: hasIdenticalStack === true ? [config] : [],
+    },
     inputs: {
       helm,
       capabilities: async () => undefined,
@@ -104,42 +115,47 @@ test.each<[string, Case, string]>([
   ],
   [
     "a new image",
-    { drifts: [web(`${WEB}/image`, "registry.example:5000/web:1.10")] },
+    { drifts: [webDrift(`${WEB}/image`, "registry.example:5000/web:1.10")] },
     `${PROD} - name: registry.example:5000/web newTag: "1.10"`,
   ],
   [
     "an existing image",
-    { drifts: [web(`${PROXY}/image`, "proxy:2.0.0")] },
+    { drifts: [webDrift(`${PROXY}/image`, "proxy:2.0.0")] },
     `${PROD} newTag: 2.0.0 # pinned`,
   ],
   [
     "an image that changed in one of its two containers",
-    { files: SAME_IMAGE, drifts: [web(`${PROXY}/image`, "proxy:2.0.0")] },
+    { files: SAME_IMAGE, drifts: [webDrift(`${PROXY}/image`, "proxy:2.0.0")] },
     "side-effects",
   ],
   [
     "an image that changed in both of its containers",
-    { files: SAME_IMAGE, drifts: [WEB, PROXY].map((at) => web(`${at}/image`, "proxy:2.0.0")) },
+    {
+      files: SAME_IMAGE,
+      drifts: [WEB, PROXY].map((containerPath) =>
+        webDrift(`${containerPath}/image`, "proxy:2.0.0"),
+      ),
+    },
     `${PROD} newTag: 2.0.0 # pinned`,
   ],
   [
     "a field of an existing patch",
-    { drifts: [web(`${WEB}/resources/limits/memory`, "1Gi")] },
+    { drifts: [webDrift(`${WEB}/resources/limits/memory`, "1Gi")] },
     "prod/memory.yaml memory: 1Gi # measured",
   ],
   [
     "two fields share one new patch",
     {
       drifts: [
-        map("shop-settings", "/data/colour", "no"),
-        map("shop-settings", "/data/size", undefined),
+        configMapDrift("shop-settings", "/data/colour", "no"),
+        configMapDrift("shop-settings", "/data/size", undefined),
       ],
     },
     `${PROD} - target: kind: ConfigMap name: settings patch: | apiVersion: v1 kind: ConfigMap metadata: name: settings data: colour: "no" size: null`,
   ],
   [
     "a list keeps its order",
-    { drifts: [web(`${WEB}/env/[name=REGION]/value`, "south")] },
+    { drifts: [webDrift(`${WEB}/env/[name=REGION]/value`, "south")] },
     expect.stringMatching(
       /op: test \S+ \S+env\/1\/name value: REGION - op: replace .* value: south$/,
     ),
@@ -148,18 +164,21 @@ test.each<[string, Case, string]>([
     "a generator's literal",
     {
       files: withProd(`${GENERATOR}    options: { disableNameSuffixHash: true }\n`),
-      drifts: [map("shop-flags", "/data/a", "2")],
+      drifts: [configMapDrift("shop-flags", "/data/a", "2")],
     },
     `${PROD} literals: [a=2]`,
   ],
   [
     "a literal that is hashed into the name",
-    { files: withProd(GENERATOR), drifts: [map("shop-flags-h29d89cmmt", "/data/a", "2")] },
+    {
+      files: withProd(GENERATOR),
+      drifts: [configMapDrift("shop-flags-h29d89cmmt", "/data/a", "2")],
+    },
     "side-effects",
   ],
   [
     "a label that the overlay forces",
-    { drifts: [web("/metadata/labels/stage", "test")] },
+    { drifts: [webDrift("/metadata/labels/stage", "test")] },
     "kustomize",
   ],
   [
@@ -168,12 +187,12 @@ test.each<[string, Case, string]>([
     "shared-base",
   ],
   ["an overlay behind a symlink", { files: { eu: { symlink: "prod" } } }, "shared-base"],
-  ["an overlay of two stacks", { hasTwin: true }, "shared-base"],
+  ["an overlay of two stacks", { hasIdenticalStack: true }, "shared-base"],
   [
     "a shared patch is overridden",
     {
       files: { "staging/memory.yaml": { symlink: "../prod/memory.yaml" } },
-      drifts: [web(`${WEB}/resources/limits/memory`, "1Gi")],
+      drifts: [webDrift(`${WEB}/resources/limits/memory`, "1Gi")],
     },
     expect.stringMatching(/^prod\/kustomization.yaml .* memory: 1Gi$/),
   ],
@@ -188,17 +207,17 @@ test.each<[string, Case, string]>([
   ],
   [
     "a live value that would be substituted",
-    { drifts: [web("/metadata/labels/team", "${COUNT}")] },
+    { drifts: [webDrift("/metadata/labels/team", "${COUNT}")] },
     "kustomize",
   ],
-  ["a value that is already in Git", { drifts: [web("/spec/replicas", 1)] }, "already"],
+  ["a value that is already in Git", { drifts: [webDrift("/spec/replicas", 1)] }, "already"],
   ["a broken build", { files: withProd("  - path: missing.yaml\n") }, "render-failed"],
   [
     "text that ends in a line break",
     {
       drifts: [
-        map("shop-settings", "/data/colour", "a\nb\n"),
-        map("shop-settings", "/data/size", "c\n"),
+        configMapDrift("shop-settings", "/data/colour", "a\nb\n"),
+        configMapDrift("shop-settings", "/data/size", "c\n"),
       ],
     },
     expect.stringMatching(/^prod.* colour: \| a b size: \| c # [^#]*$/),
@@ -208,7 +227,7 @@ test.each<[string, Case, string]>([
   expect(await adopt(PROD, input)).toEqual(expected);
 });
 
-const RANDOM = {
+const RANDOM_VALUE_TEMPLATE = {
   "chart/templates/key.yaml":
     "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: key }\ndata: { key: a{{ randAlpha 20 }} }\n",
 };
@@ -216,12 +235,12 @@ const RANDOM = {
 test.each<[string, Case, string]>([
   [
     "a default is overridden, beside a generated field",
-    { files: RANDOM },
+    { files: RANDOM_VALUE_TEMPLATE },
     `${VALUES} replicaCount: 3`,
   ],
   [
     "the generated field itself",
-    { files: RANDOM, drifts: [map("key", "/data/key", "mine")] },
+    { files: RANDOM_VALUE_TEMPLATE, drifts: [configMapDrift("key", "/data/key", "mine")] },
     "generated",
   ],
   [
@@ -231,32 +250,36 @@ test.each<[string, Case, string]>([
   ],
   [
     "an empty tag",
-    { drifts: [web(`${WEB}/image`, "registry.example:5000/web:1.10")] },
+    { drifts: [webDrift(`${WEB}/image`, "registry.example:5000/web:1.10")] },
     `${VALUES} image: tag: "1.10"`,
   ],
   [
     "part of an argument",
-    { drifts: [web(`${WEB}/args`, ["serve", "--workers=8"])] },
+    { drifts: [webDrift(`${WEB}/args`, ["serve", "--workers=8"])] },
     `${VALUES} workers: 8`,
   ],
   [
     "a removed default",
-    { drifts: [map("shop-settings", "/data/size", undefined)] },
+    { drifts: [configMapDrift("shop-settings", "/data/size", undefined)] },
     `${VALUES} settings: size: null`,
   ],
   [
     "an item of a default list",
-    { drifts: [web(`${WEB}/env/[name=REGION]/value`, "south")] },
+    { drifts: [webDrift(`${WEB}/env/[name=REGION]/value`, "south")] },
     `${VALUES} extraEnv: - name: REGION value: south`,
   ],
-  ["a value with two uses", { drifts: [web("/metadata/labels/stage", "test")] }, "side-effects"],
+  [
+    "a value with two uses",
+    { drifts: [webDrift("/metadata/labels/stage", "test")] },
+    "side-effects",
+  ],
   [
     "a value hard-coded in the template",
-    { drifts: [web("/metadata/labels/team", "green")] },
+    { drifts: [webDrift("/metadata/labels/team", "green")] },
     "no-value",
   ],
   ["defaults that other environments use", { valuesFiles: [] }, "no-values-file"],
-  ["a values file of two stacks", { hasTwin: true }, "no-values-file"],
+  ["a values file of two stacks", { hasIdenticalStack: true }, "no-values-file"],
 ])("Helm: %s", async (_, input, expected) => {
   expect(await adopt("chart/Chart.yaml", input)).toEqual(expected);
 });
@@ -266,7 +289,7 @@ test("Helm: a packaged dependency's default is overridden in the chart that wrap
     ...chart("app", "app", { dependencies: [{ name: "db", version: "1.0.0" }] }),
     "app/charts/db-1.0.0.tgz": await packageChart("db"),
   };
-  const drifts = [map("shop-db", "/data/value", "hi")];
+  const drifts = [configMapDrift("shop-db", "/data/value", "hi")];
   expect(await adopt("app/Chart.yaml", { files, drifts, valuesFiles: [] })).toBe(
     "app/values.yaml db: greeting: hi",
   );
@@ -287,9 +310,9 @@ test("polling an unchanged pull request renders nothing", async () => {
     "a.yaml": 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndata: { x: "1" }\n',
   });
   await pass(fixture);
-  await revert(fixture, "2");
+  await publishReverted(fixture, "2");
   renders = 0;
-  await fixture.clock.pass(EVERY_MS);
+  await fixture.clock.pass(REPORT_INTERVAL_MS);
   await fixture.stack.pullRequests.settle();
   expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
   expect(renders).toBe(0);

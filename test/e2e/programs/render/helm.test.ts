@@ -13,10 +13,10 @@ import {
   runTool,
 } from "../../../support/stack/render-stack.ts";
 
-const WORDS = chart("app", "words");
+const BASE_CHART = chart("app", "words");
 
-function printing(expression: string): Files {
-  return { ...WORDS, "app/templates/map.yaml": configMap("a", `{{ ${expression} | quote }}`) };
+function chartPrinting(expression: string): Files {
+  return { ...BASE_CHART, "app/templates/map.yaml": configMap("a", `{{ ${expression} | quote }}`) };
 }
 
 describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
@@ -54,7 +54,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
 
   test("passes the cluster's version and APIs, and renders again when they change", async () => {
     const { render } = await openRenderStack({ variables });
-    const files = printing(
+    const files = chartPrinting(
       'cat .Capabilities.KubeVersion.Minor (.Capabilities.APIVersions.Has "a.test/v1/B")',
     );
     const before = await render(files, { kubeVersion: "v1.31.2-eks-1", apiVersions: [] });
@@ -73,7 +73,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     ["nosuch", /^app\/templates\/map.yaml:6: helm failed: .*"nosuch" not defined$/],
     ['required "set a host" .Values.host', /^app\/templates\/map.yaml:6:\d+: .*set a host$/],
   ])("names the file and line of the error in %s", async (expression, error) => {
-    expect((await renderOnce(printing(expression), { variables })).errors).toEqual([
+    expect((await renderOnce(chartPrinting(expression), { variables })).errors).toEqual([
       expect.stringMatching(error),
     ]);
   });
@@ -81,7 +81,10 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   test.each(["randAlphaNum 16", 'now | date "2006"', "now | unixEpoch"])(
     "detects that %s generates a value",
     async (expression) => {
-      const files = { ...printing(expression), "app/templates/fixed.yaml": configMap("fixed") };
+      const files = {
+        ...chartPrinting(expression),
+        "app/templates/fixed.yaml": configMap("fixed"),
+      };
       const rendered = await renderOnce(files, { variables });
       expect(rendered.files.filter((file) => "secondText" in file)).toMatchObject([
         { path: "app/templates/map.yaml" },
@@ -92,7 +95,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
 
 test("applies values files in order, then inline values", async () => {
   const files = {
-    ...printing("cat .Release.Name .Values.a .Values.b .Values.c"),
+    ...chartPrinting("cat .Release.Name .Values.a .Values.b .Values.c"),
     "app/one,1.yaml": "{ a: 1, b: 1, c: 1 }",
     "env/two.yaml": "{ b: 2, c: 2 }",
   };
@@ -115,7 +118,7 @@ test.each([">=1.40.0-0", ">= 1.21.3, < 1.22.0"])(
 
 test("uses the last of two duplicate keys, but rejects two objects without a separator", async () => {
   const { files } = await renderOnce({
-    ...WORDS,
+    ...BASE_CHART,
     "app/templates/map.yaml": `${configMap("a", "first")}  value: last`,
     "app/templates/two.yaml": configMap("b") + configMap("c"),
   });
@@ -162,7 +165,7 @@ test.each([
   ["broken.yaml", "app/broken.yaml: helm failed"],
 ])("rejects the values file %s", async (file, error) => {
   const { errors } = await renderOnce(
-    { ...WORDS, "app/broken.yaml": "a: [" },
+    { ...BASE_CHART, "app/broken.yaml": "a: [" },
     { config: { helm: { valuesFiles: [file] } } },
   );
   expect(errors).toEqual([expect.stringContaining(error)]);
@@ -186,7 +189,7 @@ test.each<[string, Files]>([
     },
   ],
 ])("reports an input that %s", async (error, files) => {
-  expect((await renderOnce({ ...WORDS, ...files })).errors).toEqual([
+  expect((await renderOnce({ ...BASE_CHART, ...files })).errors).toEqual([
     expect.stringContaining(error),
   ]);
 });

@@ -10,7 +10,7 @@ import {
   renderOnce,
 } from "../../../support/stack/render-stack.ts";
 
-const BUILT = {
+const EXPECTED_BUILD = {
   errors: [],
   objects: [{ metadata: { name: "prod-a" }, data: { value: "tagged" } }],
 };
@@ -50,9 +50,9 @@ test.each(["v1", "refs/tags/v1", "commit"])(
   "builds a base at %s, and needs no server after a restart",
   async (pin) => {
     const files = overlay(`${server.url}/bases.git//web?ref=${pin === "commit" ? commit : pin}`);
-    expect(await renderOnce(files, options)).toMatchObject(BUILT);
+    expect(await renderOnce(files, options)).toMatchObject(EXPECTED_BUILD);
     server.requests.length = 0;
-    expect(await renderOnce(files, options)).toMatchObject(BUILT);
+    expect(await renderOnce(files, options)).toMatchObject(EXPECTED_BUILD);
     expect(server.requests).toEqual([]);
   },
 );
@@ -63,13 +63,13 @@ test("fetches a base over SSH with the stack's key", async () => {
   const { sshKeyFile, knownHostsFile } = ssh;
   const url = ssh.urlOf(repository);
   const source = { url, sshKeyFile, knownHostsFile, allowHosts: [new URL(url).host] };
-  expect(await renderOnce(overlay(`${url}/web?ref=v1`), { source })).toMatchObject(BUILT);
+  expect(await renderOnce(overlay(`${url}/web?ref=v1`), { source })).toMatchObject(EXPECTED_BUILD);
 });
 
 test("downloads a release file", async () => {
   server.intercept = (_, response) => Boolean(response.end(configMap("a", "tagged")));
   expect(await renderOnce(overlay(`${server.url}/v1.2.0/install.yaml`), options)).toMatchObject(
-    BUILT,
+    EXPECTED_BUILD,
   );
 });
 

@@ -19,37 +19,39 @@ import {
   runTool,
 } from "../../../support/stack/render-stack.ts";
 
-const BASIC = `Basic ${btoa("robot:open-sesame")}`;
-const BOTH = {
+const BASIC_AUTH = `Basic ${btoa("robot:open-sesame")}`;
+const BOTH_CHARTS_RENDERED = {
   errors: [],
   objects: [{ metadata: { name: "shop-db" } }, { metadata: { name: "shop-words" } }],
 };
 
-function dependingOn(repository: string, version = "1.0.0"): Files {
+function chartDependingOn(repository: string, version = "1.0.0"): Files {
   return chart("app", "words", { dependencies: [{ name: "db", version, repository }] });
 }
 
-function login(
+function loginOptions(
   host: string,
-  more: { others?: string[]; caFile?: string } = {},
+  options: { others?: string[]; caFile?: string } = {},
 ): { source: object; variables: Record<string, string> } {
-  const credentials = [{ host, username: "robot", tokenEnv: "TOKEN", caFile: more.caFile }];
+  const credentials = [{ host, username: "robot", tokenEnv: "TOKEN", caFile: options.caFile }];
   return {
-    source: { allowHosts: [host, ...(more.others ?? [])], credentials },
+    source: { allowHosts: [host, ...(options.others ?? [])], credentials },
     variables: { TOKEN: "open-sesame" },
   };
 }
 
 /** Starts an HTTP server. `authorizations` records the Authorization header of each request. */
-async function serve(listener: RequestListener): Promise<{ host: string; seen: unknown[] }> {
-  const seen: unknown[] = [];
+async function serve(
+  listener: RequestListener,
+): Promise<{ host: string; authorizations: unknown[] }> {
+  const authorizations: unknown[] = [];
   const server = createServer(listener).on("request", ({ headers }) =>
-    seen.push(headers.authorization),
+    authorizations.push(headers.authorization),
   );
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => server.close().closeAllConnections());
   const address = server.address();
-  return { host: `127.0.0.1:${typeof address === "string" ? 0 : address?.port}`, seen };
+  return { host: `127.0.0.1:${typeof address === "string" ? 0 : address?.port}`, authorizations };
 }
 
 /** Starts a password-protected chart repository with an index that Helm wrote. */
@@ -63,13 +65,13 @@ async function serveRepository(
   });
   await runTool("helm", "repo index .", folder);
   const index = await readFile(join(folder, "index.yaml"));
-  const custom = await onArchive?.(archive);
+  const archiveListener = await onArchive?.(archive);
   return serve((request, response) => {
-    if (request.headers.authorization !== BASIC) response.writeHead(401).end();
+    if (request.headers.authorization !== BASIC_AUTH) response.writeHead(401).end();
     else if (request.url === "/stable/index.yaml") response.end(index);
     else if (request.url !== "/stable/db-1.0.0.tgz") response.writeHead(404).end();
-    else if (custom === undefined) response.end(archive);
-    else custom(request, response);
+    else if (archiveListener === undefined) response.end(archive);
+    else archiveListener(request, response);
   });
 }
 
@@ -108,8 +110,8 @@ async function startRegistry(): Promise<{ host: string; caFile: string }> {
 test("pulls dependencies and helmCharts from an OCI registry with credentials", async () => {
   const { host, caFile } = await startRegistry();
   const repo = `oci://${host}/team`;
-  const options = login(host, { caFile });
-  expect(await renderOnce(dependingOn(repo), options)).toMatchObject(BOTH);
+  const options = loginOptions(host, { caFile });
+  expect(await renderOnce(chartDependingOn(repo), options)).toMatchObject(BOTH_CHARTS_RENDERED);
   const helmCharts = [
     { name: "db", repo, version: "1.0.0", releaseName: "a", valuesInline: { greeting: "hi" } },
   ];
@@ -120,7 +122,8 @@ test("pulls dependencies and helmCharts from an OCI registry with credentials", 
     objects: [{ metadata: { name: "a-db" }, data: { value: "hi" } }],
   });
   expect(
-    (await renderOnce(dependingOn(repo), { ...options, variables: { TOKEN: "wrong" } })).errors,
+    (await renderOnce(chartDependingOn(repo), { ...options, variables: { TOKEN: "wrong" } }))
+      .errors,
   ).toEqual([
     `app/Chart.yaml:5: cannot download https://${host}/v2/team/db/manifests/1.0.0: HTTP 401; check source.credentials for ${host}`,
   ]);
@@ -137,7 +140,7 @@ test("exchanges credentials for a registry token, and does not send it to a redi
   ];
   const { host } = await serve(({ url, headers }, response) => {
     const challenge = `Bearer realm="http://${headers.host}/token",service="s",scope="pull"`;
-    if (url === "/token?service=s&scope=pull" && headers.authorization === BASIC) {
+    if (url === "/token?service=s&scope=pull" && headers.authorization === BASIC_AUTH) {
       response.end('{"token":"t"}');
     } else if (headers.authorization !== "Bearer t") {
       response.writeHead(401, { "www-authenticate": challenge }).end();
@@ -145,32 +148,39 @@ test("exchanges credentials for a registry token, and does not send it to a redi
     else response.writeHead(307, { location: `http://${storage.host}/blob` }).end();
   });
   expect(
-    await renderOnce(dependingOn(`oci://${host}`), login(host, { others: [storage.host] })),
-  ).toMatchObject(BOTH);
-  expect(storage.seen).toEqual([undefined]);
+    await renderOnce(
+      chartDependingOn(`oci://${host}`),
+      loginOptions(host, { others: [storage.host] }),
+    ),
+  ).toMatchObject(BOTH_CHARTS_RENDERED);
+  expect(storage.authorizations).toEqual([undefined]);
 });
 
 test("pins a range by Chart.lock, and downloads again only if the cache is damaged", async () => {
-  const { host, seen } = await serveRepository();
+  const { host, authorizations } = await serveRepository();
   const repository = `http://${host}/stable`;
-  const { render, workDir } = await openRenderStack(login(host));
+  const { render, workDir } = await openRenderStack(loginOptions(host));
   const lock = {
     "app/Chart.lock": stringify({ dependencies: [{ name: "db", repository, version: "1.0.0" }] }),
   };
-  expect((await render({ ...dependingOn(repository, "2.x"), ...lock })).errors).toEqual([
+  expect((await render({ ...chartDependingOn(repository, "2.x"), ...lock })).errors).toEqual([
     'app/Chart.yaml:5: chart db is not pinned: its version is "2.x"',
   ]);
-  const files = { ...dependingOn(repository, "1.x"), ...lock };
-  expect(await render(files)).toMatchObject(BOTH);
-  expect(await renderOnce(files, { ...login(host), workDir })).toMatchObject(BOTH);
+  const files = { ...chartDependingOn(repository, "1.x"), ...lock };
+  expect(await render(files)).toMatchObject(BOTH_CHARTS_RENDERED);
+  expect(await renderOnce(files, { ...loginOptions(host), workDir })).toMatchObject(
+    BOTH_CHARTS_RENDERED,
+  );
   expect((await renderOnce(files, { workDir })).errors).toEqual([
     `app/Chart.yaml:5: downloads from ${host} are not allowed`,
   ]);
-  expect(seen).toHaveLength(2);
+  expect(authorizations).toHaveLength(2);
   const [entry = ""] = await readdir(join(workDir, "downloads"));
   await truncate(join(workDir, "downloads", entry), 100);
-  expect(await renderOnce(files, { ...login(host), workDir })).toMatchObject(BOTH);
-  expect(seen).toHaveLength(4);
+  expect(await renderOnce(files, { ...loginOptions(host), workDir })).toMatchObject(
+    BOTH_CHARTS_RENDERED,
+  );
+  expect(authorizations).toHaveLength(4);
 });
 
 test("follows a redirect only to an allowed host, and without the credentials", async () => {
@@ -181,13 +191,13 @@ test("follows a redirect only to an allowed host, and without the credentials", 
     return (_, response) =>
       response.writeHead(302, { location: `http://${storage.host}/db` }).end();
   });
-  const files = dependingOn(`http://${host}/stable`);
-  const options = login(host, { others: [storage.host] });
-  expect((await renderOnce(files, login(host))).errors).toEqual([
+  const files = chartDependingOn(`http://${host}/stable`);
+  const options = loginOptions(host, { others: [storage.host] });
+  expect((await renderOnce(files, loginOptions(host))).errors).toEqual([
     `app/Chart.yaml:5: downloads from ${storage.host} are not allowed`,
   ]);
-  expect(await renderOnce(files, options)).toMatchObject(BOTH);
-  expect(storage.seen).toEqual([undefined]);
+  expect(await renderOnce(files, options)).toMatchObject(BOTH_CHARTS_RENDERED);
+  expect(storage.authorizations).toEqual([undefined]);
   content = await packageChart("other");
   expect((await renderOnce(files, options)).errors).toEqual([
     expect.stringContaining("does not match its published digest"),
@@ -200,7 +210,10 @@ test.each<[string, string, number, RequestListener]>([
   ["never answers", "timed-out", 100, () => undefined],
 ])("a registry that %s fails with %s", async (_, code, timeoutMs, listener) => {
   const { host } = await serve(listener);
-  const rendering = renderOnce(dependingOn(`oci://${host}`), { ...login(host), timeoutMs });
+  const rendering = renderOnce(chartDependingOn(`oci://${host}`), {
+    ...loginOptions(host),
+    timeoutMs,
+  });
   await expect(rendering).rejects.toThrow(`app/Chart.yaml:5: cannot download http://${host}/`);
   await expect(rendering).rejects.toMatchObject({ code });
 });

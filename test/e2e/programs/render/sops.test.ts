@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { copyFile, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { findUnadoptable } from "../../../../src/core/drift/adopt/eligibility.ts";
+import { findUnadoptableReason } from "../../../../src/core/drift/adopt/eligibility.ts";
 import { markRendering } from "../../../../src/core/manifests/inputs/rendering.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { programPath } from "../../../support/real/programs.ts";
@@ -111,19 +111,21 @@ test("without a key, names each encrypted input and renders none of them", async
     "app/mail/kustomization.yaml": "secretGenerator: [{ name: a, envs: [a.env] }]",
     "app/mail/a.env": await encrypt("a.env", "A=1"),
   });
-  const what = "the file is encrypted with SOPS, and the stack has no decryption key";
-  expect(errors).toEqual([`app/a.yaml:6: ${what}`, `app/mail/a.env:1: ${what}`]);
+  const message = "the file is encrypted with SOPS, and the stack has no decryption key";
+  expect(errors).toEqual([`app/a.yaml:6: ${message}`, `app/mail/a.env:1: ${message}`]);
   expect(objects.filter((each) => "kind" in each)).toEqual([]);
 });
 
 test("names the key that is needed, and recovers when the key file is replaced", async () => {
-  const right = await makeKey();
-  const files = { "app/a.yaml": await encrypt("a.yaml", configMap("a"), ".", right.recipient) };
+  const matchingKey = await makeKey();
+  const files = {
+    "app/a.yaml": await encrypt("a.yaml", configMap("a"), ".", matchingKey.recipient),
+  };
   const { render } = await openRenderStack({ config });
   expect((await render(files)).errors).toEqual([
-    expect.stringContaining(`none of its keys is available (${right.recipient})`),
+    expect.stringContaining(`none of its keys is available (${matchingKey.recipient})`),
   ]);
-  await copyFile(right.file, key.file);
+  await copyFile(matchingKey.file, key.file);
   expect((await render(files)).objects).toMatchObject([{ kind: "ConfigMap" }]);
 });
 
@@ -156,10 +158,10 @@ test("decrypts a Helm template, and evaluates only the expressions that were not
 test.each([
   ["app/map.yaml", {}],
   ["app/templates/map.yaml", chart("app", "words")],
-])("never adopts drift into the encrypted %s", async (path, others) => {
+])("never adopts drift into the encrypted %s", async (path, otherFiles) => {
   // The value equals the name, so no search for secret values would find it.
   const { files } = await renderOnce(
-    { ...others, [path]: await encrypt("a.yaml", configMap("a", "a"), "^data$") },
+    { ...otherFiles, [path]: await encrypt("a.yaml", configMap("a", "a"), "^data$") },
     { config },
   );
   const drift = { class: "changed", path: "/data/value", desired: "a", live: "b" } as const;
@@ -167,7 +169,7 @@ test.each([
     .map((file) => markRendering(file, parseFile(file), parseFile(file)))
     .flatMap((parsed) => (parsed.ok ? parsed.value.manifests : []))
     .map((manifest) =>
-      findUnadoptable({ ...drift, id: manifest.id }, { manifest, includesRights: false }),
+      findUnadoptableReason({ ...drift, id: manifest.id }, { manifest, includesRights: false }),
     );
   expect(reasons).toEqual(["encrypted"]);
 });

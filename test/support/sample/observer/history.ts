@@ -2,12 +2,12 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Observation } from "./observation.ts";
 
 /** The lowest and the highest version that an object runs. */
-export interface Running {
+export interface VersionRange {
   readonly lowest: number;
   readonly highest: number;
 }
 
-const ABSENT: Running = {
+const ABSENT: VersionRange = {
   lowest: Number.NEGATIVE_INFINITY,
   highest: Number.NEGATIVE_INFINITY,
 };
@@ -66,24 +66,24 @@ export class History {
 
   /** The object at an etcd revision, or `undefined` if it did not exist. */
   at(name: string, revision: number): Observation | undefined {
-    return standing(this.observationsOf(name), revision);
+    return observationAt(this.observationsOf(name), revision);
   }
 
   /** The object's pods at a revision, including terminating ones. */
   podsAt(name: string, revision: number): readonly Observation[] {
-    return [...this.#podsOf(name).values()].flatMap((list) => standing(list, revision) ?? []);
+    return [...this.#podsOf(name).values()].flatMap((list) => observationAt(list, revision) ?? []);
   }
 
-  runningAt(name: string, revision: number): Running {
+  runningAt(name: string, revision: number): VersionRange {
     const object = this.at(name, revision);
     if (object === undefined) return ABSENT;
     return hasHiddenPods(object)
-      ? this.#hiddenAt(object, revision)
+      ? this.#rangeFromStatus(object, revision)
       : boundsOf([object.version, ...this.podsAt(name, revision).map((pod) => pod.version)]);
   }
 
   /** `from`, and every revision up to `to` at which the object or its pods changed. */
-  momentsOf(name: string, from: number, to: number): readonly number[] {
+  revisionsBetween(name: string, from: number, to: number): readonly number[] {
     const revisions = this.changesOf(name).map(({ revision }) => revision);
     return [from, ...revisions.filter((each) => each > from && each <= to)];
   }
@@ -99,17 +99,17 @@ export class History {
    * version immediately, but the highest only when the rollout ends. Until then, a pod may run any
    * version that was requested since the object last settled.
    */
-  #hiddenAt(object: Observation, revision: number): Running {
+  #rangeFromStatus(object: Observation, revision: number): VersionRange {
     const observations = this.observationsOf(object.name).filter(
       (each) => each.revision <= revision,
     );
     const since = observations.slice(Math.max(0, observations.findLastIndex(isSettled)));
     const lowest = object.reportedVersion ?? Number.NEGATIVE_INFINITY;
-    const asked = since.flatMap(({ version, reportedVersion: saidVersion = version }) => [
+    const requestedVersions = since.flatMap(({ version, reportedVersion = version }) => [
       version,
-      saidVersion,
+      reportedVersion,
     ]);
-    return { lowest: Math.min(object.version, lowest), highest: Math.max(...asked) };
+    return { lowest: Math.min(object.version, lowest), highest: Math.max(...requestedVersions) };
   }
 
   #podsOf(app: string): Map<string, Observation[]> {
@@ -133,11 +133,14 @@ export function isSettled(object: Observation): boolean {
   );
 }
 
-function standing(observations: readonly Observation[], revision: number): Observation | undefined {
+function observationAt(
+  observations: readonly Observation[],
+  revision: number,
+): Observation | undefined {
   const last = observations.findLast((each) => each.revision <= revision);
   return last?.isGone === true ? undefined : last;
 }
 
-function boundsOf(versions: readonly number[]): Running {
+function boundsOf(versions: readonly number[]): VersionRange {
   return { lowest: Math.min(...versions), highest: Math.max(...versions) };
 }

@@ -41,9 +41,9 @@ export async function watchNamespace(
   const agent = new Agent({ connect: { ca: address.ca } });
   const history = new History();
   const faults: string[] = [];
-  let isOver = false;
-  function fail(what: string, why: unknown): void {
-    if (!isOver) faults.push(`the watch of ${what} broke: ${String(why)}`);
+  let isStopped = false;
+  function fail(what: string, cause: unknown): void {
+    if (!isStopped) faults.push(`the watch of ${what} broke: ${String(cause)}`);
   }
   function onLine(what: string, line: string): void {
     try {
@@ -78,7 +78,7 @@ export async function watchNamespace(
     history,
     faults,
     async stop() {
-      isOver = true;
+      isStopped = true;
       await agent.destroy();
     },
   };

@@ -2,7 +2,7 @@ import { z } from "zod";
 
 const IMAGES = z.array(z.object({ image: z.string() }));
 
-const STATED = z.object({
+const OBJECT_SCHEMA = z.object({
   kind: z.string(),
   metadata: z.object({
     name: z.string(),
@@ -36,9 +36,9 @@ const STATED = z.object({
     .prefault({}),
 });
 
-type Stated = z.infer<typeof STATED>;
+type WatchedObject = z.infer<typeof OBJECT_SCHEMA>;
 
-const EVENT = z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object: STATED });
+const EVENT = z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object: OBJECT_SCHEMA });
 
 /** An object or a pod as the server stored it at one revision. */
 export interface Observation {
@@ -57,8 +57,8 @@ export interface Observation {
   readonly app: string;
   /** The desired minor version or, for a pod, the running one. */
   readonly version: number;
-  readonly size: number | undefined;
-  readonly isMarked: boolean;
+  readonly replicas: number | undefined;
+  readonly hasForeignEdit: boolean;
   /** The names of its lockstep targets. */
   readonly targets: readonly string[];
   /** The commit in its `lockstep.dev/revision` annotation. */
@@ -86,8 +86,9 @@ export function parseObservation(line: string, arrivedAt: number): Observation {
     isGone: type === "DELETED" || isEnded,
     app: metadata.labels["app"] ?? "",
     version: minorOf(spec.version ?? tagOf(object)),
-    size: spec.count ?? spec.replicas,
-    isMarked: metadata.labels["edited"] !== undefined || spec.revisionHistoryLimit === EDITED_LIMIT,
+    replicas: spec.count ?? spec.replicas,
+    hasForeignEdit:
+      metadata.labels["edited"] !== undefined || spec.revisionHistoryLimit === EDITED_LIMIT,
     targets: targetsOf(object),
     commit: metadata.annotations["lockstep.dev/revision"],
     generation: metadata.generation,
@@ -97,7 +98,7 @@ export function parseObservation(line: string, arrivedAt: number): Observation {
   };
 }
 
-function tagOf({ spec }: Stated): string {
+function tagOf({ spec }: WatchedObject): string {
   const [first] = spec.containers ?? spec.template?.spec.containers ?? [];
   return first?.image.split(":")[1] ?? "";
 }
@@ -106,10 +107,14 @@ function tagOf({ spec }: Stated): string {
  * Reads targets from references and from `Deployment.apps/o1@lockstep, …`. Names are unique within
  * a scenario.
  */
-function targetsOf({ metadata, spec }: Stated): readonly string[] {
+function targetsOf({ metadata, spec }: WatchedObject): readonly string[] {
   const after = metadata.annotations["lockstep.dev/after"];
-  const named = [...after.matchAll(/\/([\w-]+)@lockstep/g)].flatMap(([, name]) => name ?? []);
-  return [spec.elasticsearchRef, spec.kibanaRef].flatMap((each) => each?.name ?? []).concat(named);
+  const annotatedTargets = [...after.matchAll(/\/([\w-]+)@lockstep/g)].flatMap(
+    ([, name]) => name ?? [],
+  );
+  return [spec.elasticsearchRef, spec.kibanaRef]
+    .flatMap((each) => each?.name ?? [])
+    .concat(annotatedTargets);
 }
 
 /** A `revisionHistoryLimit` that only foreign edits write. */

@@ -25,7 +25,7 @@ export interface AgentRequest {
   /** When the server received it, in epoch milliseconds. */
   readonly receivedAt: number;
   /** The resourceVersion that guards a write. Empty if the write may create the object. */
-  readonly guard: string;
+  readonly resourceVersion: string;
 }
 
 /**
@@ -34,24 +34,25 @@ export interface AgentRequest {
  */
 export async function readRequests(
   log: { readonly path: string; readonly from: number },
-  asked: { readonly user: string; readonly namespace: string },
+  filter: { readonly user: string; readonly namespace: string },
 ): Promise<readonly AgentRequest[]> {
   const requests: AgentRequest[] = [];
   const lines = createInterface({ input: createReadStream(log.path, { start: log.from }) });
   for await (const line of lines) {
     // Most lines belong to other tests and are slow to parse.
-    if (!line.includes(asked.namespace)) continue;
+    if (!line.includes(filter.namespace)) continue;
     const entry = ENTRY.parse(JSON.parse(line));
     const { user, objectRef, verb, requestURI } = entry;
-    const isOurs = user.username === asked.user && objectRef.namespace === asked.namespace;
-    if (!isOurs || objectRef.name === "" || requestURI.includes("dryRun=")) continue;
+    const isAgentRequest =
+      user.username === filter.user && objectRef.namespace === filter.namespace;
+    if (!isAgentRequest || objectRef.name === "" || requestURI.includes("dryRun=")) continue;
     if (verb !== "get" && verb !== "patch") continue;
     const body = BODY.safeParse(entry.requestObject);
     requests.push({
       isRead: verb === "get",
       name: objectRef.name,
       receivedAt: Date.parse(entry.requestReceivedTimestamp),
-      guard: body.success ? body.data.metadata.resourceVersion : "",
+      resourceVersion: body.success ? body.data.metadata.resourceVersion : "",
     });
   }
   return requests;

@@ -3,11 +3,11 @@ import type { Observation } from "./observation.ts";
 import type { AgentRequest } from "./read-requests.ts";
 
 /** The input of the observer's checks. */
-export interface Evidence {
+export interface CheckInput {
   readonly history: History;
   readonly requests: readonly AgentRequest[];
   /** The revisions that foreign edits produced. */
-  readonly foreign: ReadonlySet<number>;
+  readonly foreignRevisions: ReadonlySet<number>;
   /** For each commit, the names of each object's lockstep targets. */
   readonly commits: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>;
 }
@@ -22,7 +22,7 @@ interface Write {
 /** The violations, and the number of checked writes that had a target or a dependent. */
 export interface CheckResult {
   readonly faults: readonly string[];
-  readonly judged: number;
+  readonly checkedCount: number;
 }
 
 /**
@@ -38,29 +38,29 @@ export interface CheckResult {
  * own later write, up to the checked write. Old pods never return by themselves, so this tolerance
  * matters only after a foreign edit.
  */
-export function checkWrites(evidence: Evidence): CheckResult {
-  const { history } = evidence;
+export function checkWrites(input: CheckInput): CheckResult {
+  const { history } = input;
   const faults: string[] = [];
-  let judged = 0;
+  let checkedCount = 0;
   for (const name of history.names()) {
     const observations = history.observationsOf(name);
     for (const [index, after] of observations.entries()) {
       const before = observations[index - 1];
       if (after.isGone || before?.version === after.version) continue;
-      const request = findRequest(evidence.requests, before, after);
+      const request = findRequest(input.requests, before, after);
       if (request === undefined) {
-        if (!evidence.foreign.has(after.revision)) {
+        if (!input.foreignRevisions.has(after.revision)) {
           faults.push(`${describeWrite(after)}: no known writer`);
         }
         continue;
       }
-      const found = checkWrite({ before, after, request }, evidence);
-      judged += found.length > 0 ? 1 : 0;
-      const wrong = found.filter((fault) => fault !== undefined);
-      faults.push(...wrong.map((fault) => `${describeWrite(after)}: ${fault}`));
+      const findings = checkWrite({ before, after, request }, input);
+      checkedCount += findings.length > 0 ? 1 : 0;
+      const violations = findings.filter((fault) => fault !== undefined);
+      faults.push(...violations.map((fault) => `${describeWrite(after)}: ${fault}`));
     }
   }
-  return { faults, judged };
+  return { faults, checkedCount };
 }
 
 function findRequest(
@@ -73,7 +73,7 @@ function findRequest(
     (each) =>
       !each.isRead &&
       each.name === after.name &&
-      each.guard === guard &&
+      each.resourceVersion === guard &&
       each.receivedAt <= after.arrivedAt,
   );
 }
@@ -81,27 +81,27 @@ function findRequest(
 /** The violation of one edge, or `undefined` if there is none. */
 type Finding = string | undefined;
 
-function checkWrite(write: Write, evidence: Evidence): readonly Finding[] {
+function checkWrite(write: Write, input: CheckInput): readonly Finding[] {
   const { name, version } = write.after;
-  const own = statesOf(name, write, evidence);
-  const ceil = Math.max(...own.map(({ highest }) => highest));
-  const floor = Math.min(...own.map(({ lowest }) => lowest));
-  if (version > ceil) return checkUpgrade(write, evidence);
-  return version < floor ? checkDowngrade(write, evidence) : [];
+  const ownStates = statesOf(name, write, input);
+  const highestVersion = Math.max(...ownStates.map(({ highest }) => highest));
+  const lowestVersion = Math.min(...ownStates.map(({ lowest }) => lowest));
+  if (version > highestVersion) return checkUpgrade(write, input);
+  return version < lowestVersion ? checkDowngrade(write, input) : [];
 }
 
 /**
  * Checks an upgrade: each target must run at least that version everywhere, and must have observed
  * its spec.
  */
-function checkUpgrade(write: Write, evidence: Evidence): readonly Finding[] {
+function checkUpgrade(write: Write, input: CheckInput): readonly Finding[] {
   const { after } = write;
   return after.targets.map((target) => {
-    const states = statesOf(target, write, evidence);
-    const floor = Math.max(...states.map(({ lowest }) => lowest));
-    if (floor < after.version) return `rises above ${target}, which runs ${floor}`;
-    const isSeen = states.some(({ object }) => object !== undefined && isSettled(object));
-    return isSeen || !mustSettle(target, write, evidence)
+    const states = statesOf(target, write, input);
+    const lowestVersion = Math.max(...states.map(({ lowest }) => lowest));
+    if (lowestVersion < after.version) return `rises above ${target}, which runs ${lowestVersion}`;
+    const hasSettled = states.some(({ object }) => object !== undefined && isSettled(object));
+    return hasSettled || !mustSettle(target, write, input)
       ? undefined
       : `is written before ${target} has observed its spec`;
   });
@@ -114,37 +114,41 @@ function checkUpgrade(write: Write, evidence: Evidence): readonly Finding[] {
 function mustSettle(
   target: string,
   { before, after }: Write,
-  { history, foreign }: Evidence,
+  { history, foreignRevisions }: CheckInput,
 ): boolean {
   const isPending = before?.commit !== after.commit;
   const since = history
     .observationsOf(target)
     .filter((each) => each.commit === after.commit && each.revision < after.revision);
-  const isLeftAlone = since.every(({ revision }) => !foreign.has(revision));
-  return isPending && isLeftAlone && since.length > 0 && since.every(hasHiddenPods);
+  const hasNoForeignEdit = since.every(({ revision }) => !foreignRevisions.has(revision));
+  return isPending && hasNoForeignEdit && since.length > 0 && since.every(hasHiddenPods);
 }
 
 /**
  * Checks a downgrade: no dependent may run a higher version. Dependents are found in live objects
  * and in Git.
  */
-function checkDowngrade(write: Write, evidence: Evidence): readonly Finding[] {
+function checkDowngrade(write: Write, input: CheckInput): readonly Finding[] {
   const { after } = write;
-  const newestFirst = [...evidence.commits].toReversed();
+  const newestFirst = [...input.commits].toReversed();
   // A revert carries an old commit, whose edge may be gone in the commit that the dependent has by now.
   function targetsInGit(name: string, commit: string | undefined): readonly string[] {
     return newestFirst.find(([id]) => id === commit || id === after.commit)?.[1].get(name) ?? [];
   }
-  return evidence.history.names().flatMap((name) => {
-    const states = statesOf(name, write, evidence);
+  return input.history.names().flatMap((name) => {
+    const states = statesOf(name, write, input);
     const isDependent = states.every(
       ({ object }) =>
         object?.targets.includes(after.name) === true ||
         targetsInGit(name, object?.commit).includes(after.name),
     );
     if (!isDependent) return [];
-    const ceil = Math.min(...states.map(({ highest }) => highest));
-    return [ceil > after.version ? `falls below ${name}, which runs ${ceil}` : undefined];
+    const highestVersion = Math.min(...states.map(({ highest }) => highest));
+    return [
+      highestVersion > after.version
+        ? `falls below ${name}, which runs ${highestVersion}`
+        : undefined,
+    ];
   });
 }
 
@@ -155,25 +159,26 @@ interface State {
 }
 
 /** Every state of an object on which the agent may have based a write. */
-function statesOf(name: string, { after, request }: Write, evidence: Evidence): readonly State[] {
-  const { history, requests } = evidence;
+function statesOf(name: string, { after, request }: Write, input: CheckInput): readonly State[] {
+  const { history, requests } = input;
   const last = after.revision - 1;
   const readAt = requests.findLast(
     (each) => each.isRead && each.name === name && each.receivedAt <= request.receivedAt,
   )?.receivedAt;
   const changes = history.changesOf(name).filter(({ revision }) => revision <= last);
-  const known = changes.findLast(({ arrivedAt }) => arrivedAt < (readAt ?? 0))?.revision ?? 0;
-  const written = history
+  const observedRevision =
+    changes.findLast(({ arrivedAt }) => arrivedAt < (readAt ?? 0))?.revision ?? 0;
+  const writtenRevision = history
     .observationsOf(name)
-    .findLast((each) => each.revision <= last && isOwn(each, evidence))?.revision;
-  const from = Math.max(known, written ?? 0);
-  return history.momentsOf(name, from, last).map((revision) => {
+    .findLast((each) => each.revision <= last && isAgentWrite(each, input))?.revision;
+  const from = Math.max(observedRevision, writtenRevision ?? 0);
+  return history.revisionsBetween(name, from, last).map((revision) => {
     const object = history.at(name, revision);
     return { object, ...history.runningAt(name, revision) };
   });
 }
 
-function isOwn(observation: Observation, { history, requests }: Evidence): boolean {
+function isAgentWrite(observation: Observation, { history, requests }: CheckInput): boolean {
   const before = history
     .observationsOf(observation.name)
     .findLast((each) => each.revision < observation.revision);

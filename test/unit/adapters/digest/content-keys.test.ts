@@ -15,9 +15,9 @@ const K1 = { k1: randomBytes(32).toString("base64") };
 const K2 = { k2: randomBytes(32).toString("base64") };
 const KEYS = open(K1);
 
-function secret(data: Readonly<Record<string, string>>, more: JsonObject = {}): JsonObject {
+function secret(data: Readonly<Record<string, string>>, overrides: JsonObject = {}): JsonObject {
   const encoded = Object.entries(data).map(([key, text]) => [key, base64(text)] as const);
-  return { kind: "Secret", type: "Opaque", data: Object.fromEntries(encoded), ...more };
+  return { kind: "Secret", type: "Opaque", data: Object.fromEntries(encoded), ...overrides };
 }
 
 function base64(text: string): string {
@@ -98,15 +98,15 @@ function sorted(data: Readonly<Record<string, string>>): readonly (readonly [str
 
 describe("the key ring", () => {
   test("verifies digests of an older key, and creates new ones with the newest key", () => {
-    const both = open({ ...K1, ...K2 });
-    expect(both.isSame(BASE, KEYS.digest(BASE))).toBe(true);
-    expect(both.isSame(secret({ a: "c" }), KEYS.digest(BASE))).toBe(false);
-    expect(both.digest(BASE)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
+    const bothKeys = open({ ...K1, ...K2 });
+    expect(bothKeys.isSame(BASE, KEYS.digest(BASE))).toBe(true);
+    expect(bothKeys.isSame(secret({ a: "c" }), KEYS.digest(BASE))).toBe(false);
+    expect(bothKeys.digest(BASE)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
   });
 
   test("does not recognize a digest of a different key with the same name", () => {
-    const remade = open({ k1: randomBytes(32).toString("base64") });
-    expect(remade.isSame(BASE, KEYS.digest(BASE))).toBeUndefined();
+    const regeneratedKeys = open({ k1: randomBytes(32).toString("base64") });
+    expect(regeneratedKeys.isSame(BASE, KEYS.digest(BASE))).toBeUndefined();
   });
 
   test("k10 is newer than k9", () => {
@@ -124,7 +124,7 @@ describe("the key ring", () => {
   });
 
   test("creates a different usable key each time", () => {
-    const [one, other] = [contentKeys.make(), contentKeys.make()];
+    const [one, other] = [contentKeys.generate(), contentKeys.generate()];
     expect(open(one).digest(BASE)).not.toBe(open(other).digest(BASE));
   });
 });

@@ -67,8 +67,8 @@ describe("addresses that a host name must not resolve to", () => {
 
   test("the API server's address is recognized in every notation", () => {
     const server = ["10.96.0.1", "fd00::1"];
-    const asked = ["10.96.0.1", "::ffff:10.96.0.1", "::ffff:a60:1", "fd00:0:0::1", "10.96.0.2"];
-    expect(asked.map((address) => includesAddress(address, server))).toEqual([
+    const addresses = ["10.96.0.1", "::ffff:10.96.0.1", "::ffff:a60:1", "fd00:0:0::1", "10.96.0.2"];
+    expect(addresses.map((address) => includesAddress(address, server))).toEqual([
       true,
       true,
       true,
@@ -98,8 +98,8 @@ describe("the host allow list", () => {
     ["https://[::ffff:127.0.0.1]/", "127.0.0.1", false],
     ["https://[::ffff:127.0.0.1]/", "[::ffff:127.0.0.1]", true],
     ["https://localhost/", "127.0.0.1", false],
-  ])("%s with the allow list [%s] is allowed: %s", (url, written, expected) => {
-    const checked = checkExternalHost(written);
+  ])("%s with the allow list [%s] is allowed: %s", (url, allowedHost, expected) => {
+    const checked = checkExternalHost(allowedHost);
     expect(checked.ok && isAllowedHost(new URL(url), [checked.value])).toBe(expected);
   });
 

@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { classifyError } from "../../../../src/adapters/external/client.ts";
 
 /** An error as Node or undici throws it. */
-function errorOf(code: string | undefined, more: object = {}): Error {
-  return Object.assign(new Error("no"), code === undefined ? {} : { code }, more);
+function errorOf(code: string | undefined, properties: object = {}): Error {
+  return Object.assign(new Error("no"), code === undefined ? {} : { code }, properties);
 }
 
-const UNDER_UNDICI = "fetch failed";
+const UNDICI_MESSAGE = "fetch failed";
 
 test.each<{ readonly title: string; readonly error: unknown; readonly fault: string | undefined }>([
   {
@@ -46,7 +46,7 @@ test.each<{ readonly title: string; readonly error: unknown; readonly fault: str
   { title: "an expired certificate", error: errorOf("CERT_HAS_EXPIRED"), fault: "tls-failed" },
   {
     title: "a code in the cause",
-    error: new TypeError(UNDER_UNDICI, { cause: errorOf("ENOBUFS", { errno: -105 }) }),
+    error: new TypeError(UNDICI_MESSAGE, { cause: errorOf("ENOBUFS", { errno: -105 }) }),
     fault: "not-connected",
   },
   {

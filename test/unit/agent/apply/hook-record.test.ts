@@ -41,13 +41,13 @@ async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
  */
 async function runScenario(killAt: number): Promise<{ events: string[]; writes: number }> {
   let fake = openFakeStack();
-  const seen = { events: new Array<string>(), writes: 0 };
+  const log = { events: new Array<string>(), writes: 0 };
   fake.cluster.onRequest = (line) => {
     if (!/^(?:apply|delete) /.test(line)) return;
-    seen.writes += 1;
-    if (seen.writes === killAt) throw KILLED;
+    log.writes += 1;
+    if (log.writes === killAt) throw KILLED;
     if (line.startsWith("apply") && !line.includes("lockstep-")) {
-      seen.events.push(line.replace(/.*\//, ""));
+      log.events.push(line.replace(/.*\//, ""));
     }
   };
   for (const version of ["1", "2", "1"]) {
@@ -59,11 +59,11 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
     for (let pass = 0; pass < 12; pass += 1) {
       fake = await passOrRestart(fake);
       if (pass > 0 && fake.stack.status.inSync) break;
-      if (pass % 2 === 1) finishJobs(fake, seen.events);
+      if (pass % 2 === 1) finishJobs(fake, log.events);
     }
     expect(fake.stack.status.inSync).toBe(true);
   }
-  return seen;
+  return log;
 }
 
 it("runs each hook once and in order, at whichever write the agent is killed", async () => {

@@ -12,42 +12,46 @@ import { appliedAt, NEW } from "../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 
-function asking(): JsonObject {
+function withRevertRequest(): JsonObject {
   const applied = appliedAt(manifest(ID), NEW);
   const annotations = { "lockstep.dev/revert": "all" };
   return editObject(applied, "kubectl-annotate", { metadata: { annotations } });
 }
 
-interface Setting {
+interface Options {
   readonly outcome?: (live: JsonObject) => Outcome;
   readonly mayWrite?: boolean;
   readonly error?: ClusterError["code"];
 }
 
 /** Acknowledges a revert request, and returns the outcome followed by the requests sent. */
-async function answer({ outcome, mayWrite = true, error: refusal }: Setting = {}): Promise<string> {
+async function acknowledge({
+  outcome,
+  mayWrite = true,
+  error: errorCode,
+}: Options = {}): Promise<string> {
   const cluster = new FakeCluster();
-  const live = asking();
+  const live = withRevertRequest();
   cluster.put(live);
-  const sent: string[] = [];
+  const requests: string[] = [];
   cluster.onRequest = (line) => {
-    sent.push(line);
-    if (refusal !== undefined) throw new ClusterError(refusal, "no");
+    requests.push(line);
+    if (errorCode !== undefined) throw new ClusterError(errorCode, "no");
   };
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const step = outcome === undefined ? {} : { step: writeStep(ID) };
   const plan = planOf(objectPlan(ID, { ...step, acknowledge: { ref, live } }));
   const writes = outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
   const options = { cluster, concurrency: 1, mayWrite: () => mayWrite };
-  const done = [...(await acknowledgeRevertRequests(plan.objects, writes, options)).values()];
-  return [...done.map(({ kind }) => kind), ...sent].join(", ");
+  const outcomes = [...(await acknowledgeRevertRequests(plan.objects, writes, options)).values()];
+  return [...outcomes.map(({ kind }) => kind), ...requests].join(", ");
 }
 
-function written(live: JsonObject): Outcome {
+function writtenOutcome(live: JsonObject): Outcome {
   return { kind: "written", object: live };
 }
 
-test.each<[string, Setting, string]>([
+test.each<[string, Options, string]>([
   [
     "the annotation is removed from an object without a step",
     {},
@@ -55,7 +59,7 @@ test.each<[string, Setting, string]>([
   ],
   [
     "the annotation is removed after the object's step",
-    { outcome: written },
+    { outcome: writtenOutcome },
     "written, patch ConfigMap/shop/a",
   ],
   [
@@ -71,21 +75,23 @@ test.each<[string, Setting, string]>([
     "refused, patch ConfigMap/shop/a",
   ],
   ["a forbidden patch is an error", { error: "forbidden" }, "refused, patch ConfigMap/shop/a"],
-])("%s", async (_, setting, line) => {
-  expect(await answer(setting)).toBe(line);
+])("%s", async (_, options, line) => {
+  expect(await acknowledge(options)).toBe(line);
 });
 
 test("removes only the annotation, and only from the version that was read", async () => {
   const cluster = new FakeCluster();
-  const live = asking();
+  const live = withRevertRequest();
   cluster.put(live);
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const plan = planOf(objectPlan(ID, { acknowledge: { ref, live } }));
   const options = { cluster, concurrency: 1, mayWrite: () => true };
-  const [done] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
-  const object = done?.object ?? {};
+  const [outcomes] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
+  const object = outcomes?.object ?? {};
   expect(annotationOf(object, "lockstep.dev/revert")).toBeUndefined();
   expect(annotationOf(object, "lockstep.dev/revision")).toBe(NEW);
-  const [again] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
-  expect(again?.kind).toBe("conflict");
+  const [secondOutcome] = (
+    await acknowledgeRevertRequests(plan.objects, new Map(), options)
+  ).values();
+  expect(secondOutcome?.kind).toBe("conflict");
 });

@@ -21,7 +21,7 @@ function create(name: string, ...after: readonly string[]): WriteStep {
   });
 }
 
-interface Setting {
+interface Options {
   readonly cluster?: FakeCluster;
   readonly concurrency?: number;
   readonly mayWrite?: () => boolean;
@@ -29,7 +29,7 @@ interface Setting {
 
 async function execute(
   steps: readonly WriteStep[],
-  { cluster = new FakeCluster(), concurrency = 4, mayWrite = () => true }: Setting = {},
+  { cluster = new FakeCluster(), concurrency = 4, mayWrite = () => true }: Options = {},
 ): Promise<readonly string[]> {
   const outcomes = await executeSteps(steps, { cluster, concurrency, mayWrite });
   return steps.map((step) => brief(step, outcomes.get(objectKey(step.ref.id))));
@@ -43,15 +43,18 @@ function brief(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome === undefined) return "no outcome";
   const { name } = step.ref.id;
   const isHalfDone = "isHalfDone" in outcome && outcome.isHalfDone;
-  const half = isHalfDone ? ", half done" : "";
-  if (outcome.kind === "refused") return `${name} refused ${outcome.error.code}${half}`;
-  if (outcome.kind === "conflict") return `${name} conflict${half}`;
-  const isTwo = outcome.kind === "written" && countWrites(step, outcome) > 1;
-  return `${name} ${outcome.kind}${isTwo ? ` in ${countWrites(step, outcome)}` : ""}`;
+  const halfDoneSuffix = isHalfDone ? ", half done" : "";
+  if (outcome.kind === "refused") return `${name} refused ${outcome.error.code}${halfDoneSuffix}`;
+  if (outcome.kind === "conflict") return `${name} conflict${halfDoneSuffix}`;
+  const hasSeveralWrites = outcome.kind === "written" && countWrites(step, outcome) > 1;
+  return `${name} ${outcome.kind}${hasSeveralWrites ? ` in ${countWrites(step, outcome)}` : ""}`;
 }
 
 /** A cluster that rejects this request with the error code. */
-function refusing(line: string, code: ConstructorParameters<typeof ClusterError>[0]): FakeCluster {
+function clusterRejecting(
+  line: string,
+  code: ConstructorParameters<typeof ClusterError>[0],
+): FakeCluster {
   const cluster = new FakeCluster();
   cluster.onRequest = (request) => {
     if (request === line) throw new ClusterError(code, `${line}: ${code}`);
@@ -75,10 +78,10 @@ describe("executeSteps, order", () => {
 
   test("independent steps do not wait for each other", async () => {
     const cluster = new FakeCluster();
-    const gate = new Trigger();
+    const trigger = new Trigger();
     cluster.onRequest = async (line) => {
-      if (line.endsWith("/a")) await gate.wait();
-      if (line.endsWith("/c")) gate.fire();
+      if (line.endsWith("/a")) await trigger.wait();
+      if (line.endsWith("/c")) trigger.fire();
     };
     expect(await execute([create("a"), create("b", "a"), create("c")], { cluster })).toEqual([
       "a written",
@@ -91,10 +94,10 @@ describe("executeSteps, order", () => {
   test("concurrent requests stay within the limit", async () => {
     const cluster = new FakeCluster();
     let running = 0;
-    let most = 0;
+    let maxRunning = 0;
     cluster.onRequest = async () => {
       running += 1;
-      most = Math.max(most, running);
+      maxRunning = Math.max(maxRunning, running);
       await new Promise<void>((resolve) => {
         setImmediate(resolve);
       });
@@ -104,7 +107,7 @@ describe("executeSteps, order", () => {
       ["a", "b", "c", "d", "e"].map((name) => create(name)),
       { cluster, concurrency: 2 },
     );
-    expect(most).toBe(2);
+    expect(maxRunning).toBe(2);
   });
 
   test("a step does not wait for an object that the plan does not write", async () => {
@@ -122,7 +125,7 @@ describe("executeSteps, API errors", () => {
   ] as const)(
     "$code: dependent steps are skipped, and the others continue",
     async ({ code, a }) => {
-      const cluster = refusing("apply ConfigMap/shop/a", code);
+      const cluster = clusterRejecting("apply ConfigMap/shop/a", code);
       expect(await execute(steps, { cluster })).toEqual([a, "b skipped", "c skipped", "d written"]);
       expect(cluster.requests).not.toContain("apply ConfigMap/shop/b");
     },
@@ -153,11 +156,11 @@ describe("executeSteps, mayWrite", () => {
 });
 
 describe("executeSteps, existing objects", () => {
-  const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
+  const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
   const live = appliedAt(a, NEW);
 
   /** The step that reverts an edit of `a`. */
-  function reverting(edited: typeof live): WriteStep {
+  function revertStep(edited: typeof live): WriteStep {
     const { plan } = decide(snapshotOf({ git: [a], live: [edited] }));
     const [step] = plan.objects.flatMap((each) => each.step ?? []);
     if (step === undefined) throw new Error("nothing to revert");
@@ -168,7 +171,7 @@ describe("executeSteps, existing objects", () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
     cluster.put(edited);
-    expect(await execute([reverting(edited)], { cluster })).toEqual(["a written in 2"]);
+    expect(await execute([revertStep(edited)], { cluster })).toEqual(["a written in 2"]);
     expect(cluster.requests).toEqual(["patch ConfigMap/shop/a", "apply ConfigMap/shop/a"]);
     expect(cluster.objects.get(keyFrom("ConfigMap/shop/a"))?.["data"]).toEqual({ x: "1" });
   });
@@ -197,20 +200,20 @@ describe("executeSteps, existing objects", () => {
       const edited = editObject(live, "kubectl-edit", yaml(patch));
       cluster.put(edited);
       cluster.onRequest = (request) => {
-        const present = cluster.objects.get(keyFrom("ConfigMap/shop/a"));
-        if (request !== line || present === undefined) return;
-        cluster.put(editObject(present, "kubectl-edit", yaml("data: {z: '3'}")));
+        const current = cluster.objects.get(keyFrom("ConfigMap/shop/a"));
+        if (request !== line || current === undefined) return;
+        cluster.put(editObject(current, "kubectl-edit", yaml("data: {z: '3'}")));
       };
-      expect(await execute([reverting(edited)], { cluster })).toEqual([outcome]);
+      expect(await execute([revertStep(edited)], { cluster })).toEqual([outcome]);
       expect(textAt(cluster.objects.get(keyFrom("ConfigMap/shop/a")), "data", "z")).toBe("3");
     },
   );
 
   test("an apply that fails after the transfer is reported as half done", async () => {
-    const cluster = refusing("apply ConfigMap/shop/a", "webhook-failed");
+    const cluster = clusterRejecting("apply ConfigMap/shop/a", "webhook-failed");
     const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
     cluster.put(edited);
-    expect(await execute([reverting(edited)], { cluster })).toEqual([
+    expect(await execute([revertStep(edited)], { cluster })).toEqual([
       "a refused webhook-failed, half done",
     ]);
   });
@@ -218,7 +221,7 @@ describe("executeSteps, existing objects", () => {
   test("an apply does not recreate an object that was deleted meanwhile", async () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
-    expect(await execute([reverting(edited)], { cluster })).toEqual(["a conflict"]);
+    expect(await execute([revertStep(edited)], { cluster })).toEqual(["a conflict"]);
     expect(cluster.objects.size).toBe(0);
   });
 
@@ -226,7 +229,7 @@ describe("executeSteps, existing objects", () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
     cluster.put(edited);
-    const step = reverting(edited);
+    const step = revertStep(edited);
     await execute([step], { cluster });
     expect(step.desired["metadata"]).not.toHaveProperty("managedFields");
     expect(step.desired["metadata"]).not.toHaveProperty("resourceVersion");

@@ -9,7 +9,7 @@ import {
   runnerAccount,
   syncWave,
 } from "../../../support/manifests/hook-manifests.ts";
-import { marked, settings } from "../../../support/manifests/kube-manifests.ts";
+import { withMetadata, settings } from "../../../support/manifests/kube-manifests.ts";
 
 const PRE = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE);
@@ -146,7 +146,7 @@ test("install hooks run on the install only, and upgrade hooks on upgrades only"
 
 test("taking over a Helm release is an upgrade", async () => {
   const stack = new FakeHookStack();
-  stack.create(marked(app(1), { annotations: { "meta.helm.sh/release-name": "shop" } }));
+  stack.create(withMetadata(app(1), { annotations: { "meta.helm.sh/release-name": "shop" } }));
   stack.create(ON_UPGRADE);
   stack.commit(ON_INSTALL, ON_UPGRADE, app(2));
   expect(await stack.sync()).toEqual(RERUN);

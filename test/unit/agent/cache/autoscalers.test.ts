@@ -10,7 +10,7 @@ const KEDA = "ScaledObject.keda.sh";
 const HPA = "HorizontalPodAutoscaler.autoscaling";
 const WEB = manifest("Deployment.apps/shop/web", { spec: "{}" });
 
-const MADE_BY_KEDA = yaml(`
+const KEDA_OWNED_HPA = yaml(`
 apiVersion: autoscaling/v1
 kind: HorizontalPodAutoscaler
 metadata:
@@ -24,27 +24,27 @@ metadata:
 interface Fixture extends FakeStack {
   readonly autoscalers: Autoscalers;
   /** The kinds that were looked up in discovery. */
-  readonly asked: readonly string[];
+  readonly lookedUpKinds: readonly string[];
   /** Selects and starts the watches, as a pass does. */
-  snapshot(...manifests: readonly (typeof WEB)[]): Promise<readonly string[]>;
+  selectWatches(...manifests: readonly (typeof WEB)[]): Promise<readonly string[]>;
 }
 
 function openFixture(): Fixture {
   const fake = openFakeStack();
   const { cluster, stack } = fake;
-  const asked: string[] = [];
+  const lookedUpKinds: string[] = [];
   const find = cluster.findKind.bind(cluster);
   cluster.findKind = async (kind) => {
-    asked.push(kindKey(kind));
+    lookedUpKinds.push(kindKey(kind));
     return find(kind);
   };
-  cluster.notServed.add(KEDA);
+  cluster.unservedKinds.add(KEDA);
   const autoscalers = new Autoscalers(cluster, stack.cache.watches);
   return {
     ...fake,
     autoscalers,
-    asked,
-    async snapshot(...manifests) {
+    lookedUpKinds,
+    async selectWatches(...manifests) {
       const selections = await autoscalers.select(indexRevision(desiredOf(manifests), stack.setup));
       stack.cache.watches.set(selections);
       return selections.map(({ apiVersion, kind, namespace }) =>
@@ -60,35 +60,35 @@ describe("Autoscalers", () => {
   test("watches autoscalers in the workloads' namespaces, and looks up an unserved kind once", async () => {
     const fixture = openFixture();
     const boat = manifest("Boat.sea.example/port/b", { spec: "{replicas: 2}" });
-    expect(await fixture.snapshot(WEB, boat, manifest("ConfigMap/other/a"))).toEqual([
+    expect(await fixture.selectWatches(WEB, boat, manifest("ConfigMap/other/a"))).toEqual([
       HPA_LINE,
       "autoscaling/v1 HorizontalPodAutoscaler port",
     ]);
-    await fixture.snapshot(WEB, boat);
-    expect(fixture.asked).toEqual([HPA, KEDA]);
+    await fixture.selectWatches(WEB, boat);
+    expect(fixture.lookedUpKinds).toEqual([HPA, KEDA]);
   });
 
   test("a stack without scalable objects looks up no kind", async () => {
     const fixture = openFixture();
-    expect(await fixture.snapshot(manifest("ConfigMap/shop/a"))).toEqual([]);
-    expect(fixture.asked).toEqual([]);
+    expect(await fixture.selectWatches(manifest("ConfigMap/shop/a"))).toEqual([]);
+    expect(fixture.lookedUpKinds).toEqual([]);
   });
 
   test("looks up KEDA again when an autoscaler that KEDA owns appears", async () => {
     const fixture = openFixture();
-    await fixture.snapshot(WEB);
-    fixture.cluster.notServed.delete(KEDA);
-    expect(await fixture.snapshot(WEB)).toEqual([HPA_LINE]);
-    fixture.cluster.put(MADE_BY_KEDA);
-    expect(await fixture.snapshot(WEB)).toEqual([HPA_LINE, "keda.sh/v1 ScaledObject shop"]);
-    expect(fixture.asked).toEqual([HPA, KEDA, KEDA]);
+    await fixture.selectWatches(WEB);
+    fixture.cluster.unservedKinds.delete(KEDA);
+    expect(await fixture.selectWatches(WEB)).toEqual([HPA_LINE]);
+    fixture.cluster.put(KEDA_OWNED_HPA);
+    expect(await fixture.selectWatches(WEB)).toEqual([HPA_LINE, "keda.sh/v1 ScaledObject shop"]);
+    expect(fixture.lookedUpKinds).toEqual([HPA, KEDA, KEDA]);
   });
 
   test("reports the namespace of a list that never succeeded", async () => {
     const fixture = openFixture();
-    fixture.cluster.listForbidden.add(HPA);
-    await fixture.snapshot(WEB);
-    const { live, listFailed: unlisted } = fixture.autoscalers.read();
-    expect([live, [...unlisted.keys()]]).toEqual([[], ["shop"]]);
+    fixture.cluster.unlistableKinds.add(HPA);
+    await fixture.selectWatches(WEB);
+    const { live, listFailed } = fixture.autoscalers.read();
+    expect([live, [...listFailed.keys()]]).toEqual([[], ["shop"]]);
   });
 });

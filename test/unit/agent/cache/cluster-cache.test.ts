@@ -9,7 +9,7 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { desiredOf } from "../../../support/plan/snapshot-builder.ts";
 
-const OPTIONS = { unknownKinds: [], unmanaged: [], mayWrite: false };
+const OPTIONS = { unknownKinds: [], watchByName: [], mayWrite: false };
 const NAME = fc.constantFrom("a", "b", "c");
 
 const CHANGE = fc.record({
@@ -34,23 +34,23 @@ function objectOf(kind: string, name: string, app: string) {
   );
 }
 
-function entries({ observations, rollouts: readings, members, sources }: ObservedState) {
+function entries({ observations, rollouts, members, sources }: ObservedState) {
   const keys = [
     ...observations.keys(),
-    ...readings.keys(),
+    ...rollouts.keys(),
     ...members,
-    ...(sources?.followed.keys() ?? []),
+    ...(sources?.watched.keys() ?? []),
   ];
   return new Map(
     keys.map((key) => [
       key,
-      [observations.get(key), readings.get(key), members.has(key), sources?.followed.get(key)],
+      [observations.get(key), rollouts.get(key), members.has(key), sources?.watched.get(key)],
     ]),
   );
 }
 
 test("an incrementally updated cache equals a new one, and reports each changed object", async () => {
-  const seen = { pods: 0, members: 0, references: 0 };
+  const totals = { pods: 0, members: 0, references: 0 };
   await fc.assert(
     fc.asyncProperty(fc.array(CHANGE, { minLength: 20, maxLength: 30 }), async (changes) => {
       const { cluster, stack } = openFakeStack({ config: ["secrets: { watch: all }"] });
@@ -77,21 +77,21 @@ test("an incrementally updated cache equals a new one, and reports each changed 
           });
         }
         const observed = await stack.cache.observe(desired, OPTIONS);
-        const cold = new ClusterCache(stack.setup, stack.state, new WorkQueue());
+        const freshCache = new ClusterCache(stack.setup, stack.state, new WorkQueue());
         const [earlier, after] = [before, entries(observed)];
-        expect(after).toEqual(entries(await cold.observe(desired, OPTIONS)));
-        cold.watches.set([]);
+        expect(after).toEqual(entries(await freshCache.observe(desired, OPTIONS)));
+        freshCache.watches.set([]);
         const changed = [...earlier.keys(), ...after.keys()].filter(
           (key) => !isDeepStrictEqual(earlier.get(key), after.get(key)),
         );
-        expect(observed.changed).toEqual(new Set(changed));
+        expect(observed.changedKeys).toEqual(new Set(changed));
         before = after;
-        seen.pods += [...observed.rollouts.values()].flatMap(({ pods }) => pods).length;
-        seen.members += observed.members.size;
-        seen.references += observed.sources?.followed.size ?? 0;
+        totals.pods += [...observed.rollouts.values()].flatMap(({ pods }) => pods).length;
+        totals.members += observed.members.size;
+        totals.references += observed.sources?.watched.size ?? 0;
       }
     }),
     { numRuns: 30 },
   );
-  expect(Math.min(...Object.values(seen))).toBeGreaterThan(30);
+  expect(Math.min(...Object.values(totals))).toBeGreaterThan(30);
 });

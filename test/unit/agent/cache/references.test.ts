@@ -11,12 +11,12 @@ const NO_KEYS = { keys: undefined, reason: "" };
 /** Workloads that opt in to restarts, each with 100 Secrets of its own. */
 function optedInWorkloads(count: number): ReturnType<typeof desiredOf> {
   return desiredOf(
-    Array.from({ length: count }, (_, at) => {
+    Array.from({ length: count }, (_, workloadIndex) => {
       const names = Array.from(
         { length: 100 },
-        (__, index) => `{ secretRef: { name: s-${at}-${index} } }`,
+        (__, index) => `{ secretRef: { name: s-${workloadIndex}-${index} } }`,
       );
-      return manifest(`Deployment.apps/shop/web-${at}`, {
+      return manifest(`Deployment.apps/shop/web-${workloadIndex}`, {
         annotations: { "lockstep.dev/restart": "on" },
         spec: `{ template: { spec: { containers: [{ name: web, image: web, envFrom: [${names.join(", ")}] }] } } }`,
       });
@@ -25,25 +25,25 @@ function optedInWorkloads(count: number): ReturnType<typeof desiredOf> {
 }
 
 test.each([
-  { count: 5, named: 500, told: [] },
+  { count: 5, watchedCount: 500, expectedWarnings: [] },
   {
     count: 6,
-    named: 500,
-    told: [expect.stringContaining("changes to 100 of them do not restart pods")],
+    watchedCount: 500,
+    expectedWarnings: [expect.stringContaining("changes to 100 of them do not restart pods")],
   },
 ])(
   "with $count opted-in workloads, $watchedCount Secrets are watched by name, and any others cause one warning per revision",
-  ({ count, named, told }) => {
+  ({ count, watchedCount, expectedWarnings }) => {
     const { stack, warnings } = openFakeStack();
     const desired = optedInWorkloads(count);
     const references = new ReferencedObjects(stack.setup, stack.cache.watches);
     references.select(indexRevision(desired, stack.setup));
-    const followed = references.selections.filter(({ name }) => name !== "");
-    expect(followed).toHaveLength(named);
+    const namedSelections = references.selections.filter(({ name }) => name !== "");
+    expect(namedSelections).toHaveLength(watchedCount);
     const lints = warnOfUnwatchedSources(references.view(NO_KEYS));
     expect(
       lints.map(({ what }) => what).filter((what) => what.includes("to watch individually")),
-    ).toEqual(told);
-    expect(warnings).toEqual(told);
+    ).toEqual(expectedWarnings);
+    expect(warnings).toEqual(expectedWarnings);
   },
 );

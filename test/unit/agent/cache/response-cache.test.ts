@@ -9,11 +9,11 @@ import { CONFIG_MAPS, configMapRef } from "../../../support/cluster/config-maps.
 import { keyOf } from "../../../support/plan/snapshot-builder.ts";
 
 const REF = configMapRef("shop", "a");
-const NAMED: Selection = { ...CONFIG_MAPS, namespace: "shop", name: "a" };
+const SELECTION_BY_NAME: Selection = { ...CONFIG_MAPS, namespace: "shop", name: "a" };
 
 /** The ConfigMap `a` at `<uid>@<resourceVersion>`, such as `u@7`. */
-function objectAt(written: string): JsonObject {
-  const [uid = "", resourceVersion = ""] = written.split("@");
+function objectAt(version: string): JsonObject {
+  const [uid = "", resourceVersion = ""] = version.split("@");
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -24,57 +24,58 @@ function objectAt(written: string): JsonObject {
 interface Watch {
   readonly kind: WatchState["kind"];
   /** The watch's resource version. */
-  readonly at?: string;
+  readonly watchVersion?: string;
   /** The version of `a` in the watch's cache, as `<uid>@<resourceVersion>`. */
-  readonly shows?: string;
+  readonly cachedVersion?: string;
 }
 
 interface Row {
   readonly title: string;
   /** The version of `a` that our own write returned. */
-  readonly written?: string;
+  readonly writtenVersion?: string;
   /** Whether a GET found no `a`. */
   readonly isAbsent?: boolean;
   readonly watch?: Watch;
   /** A watch by name, in addition to the one by label. */
-  readonly named?: Watch;
-  readonly sees: string;
+  readonly watchByName?: Watch;
+  readonly expected: string;
 }
 
-function stateOf({ kind, at = "0", shows }: Watch): WatchState {
-  const objects = shows === undefined ? [] : [objectAt(shows)];
+function stateOf({ kind, watchVersion = "0", cachedVersion }: Watch): WatchState {
+  const objects = cachedVersion === undefined ? [] : [objectAt(cachedVersion)];
   return {
     kind,
     reason: kind === "unreadable" ? "forbidden" : "",
     objects: new Map(objects.map((object) => [keyOf(object), object])),
-    gone: new Map(),
-    resourceVersion: at,
+    deletedJobs: new Map(),
+    resourceVersion: watchVersion,
     version: 1,
     changedAtMs: 0,
   };
 }
 
 function observationOf(row: Row): Observation | undefined {
-  const view = new ResponseCache();
-  const followings: ResourceWatch[] = [];
+  const cache = new ResponseCache();
+  const resourceWatches: ResourceWatch[] = [];
   const watches = [
     [CONFIG_MAPS, row.watch],
-    [NAMED, row.named],
+    [SELECTION_BY_NAME, row.watchByName],
   ] as const;
   for (const [selection, watch] of watches) {
     if (watch === undefined) continue;
     const state = stateOf(watch);
-    const following = {
+    const resourceWatch = {
       selection,
       state: () => state,
       stop: () => undefined,
       relist: () => undefined,
     };
-    followings.push(following);
+    resourceWatches.push(resourceWatch);
   }
-  if (row.isAbsent === true) view.noteAbsent(keyOf(objectAt("u@1")));
-  if (row.written !== undefined) view.noteWritten(objectKey(REF.id), objectAt(row.written));
-  return view.observe(objectKey(REF.id), followings);
+  if (row.isAbsent === true) cache.recordAbsence(keyOf(objectAt("u@1")));
+  if (row.writtenVersion !== undefined)
+    cache.recordWrite(objectKey(REF.id), objectAt(row.writtenVersion));
+  return cache.observe(objectKey(REF.id), resourceWatches);
 }
 
 function brief(observation: Observation | undefined): string {
@@ -88,65 +89,65 @@ describe("an observed object that we have not written", () => {
   test.each<Row>([
     {
       title: "an object in the watch",
-      watch: { kind: "synced", at: "9", shows: "u@7" },
-      sees: "u@7",
+      watch: { kind: "synced", watchVersion: "9", cachedVersion: "u@7" },
+      expected: "u@7",
     },
     {
       title: "an empty watch does not rule out an object without our label",
-      watch: { kind: "synced", at: "9" },
-      sees: "nothing known",
+      watch: { kind: "synced", watchVersion: "9" },
+      expected: "nothing known",
     },
     {
       title: "an object that neither a GET nor a watch found",
       isAbsent: true,
-      watch: { kind: "synced", at: "9" },
-      sees: "absent",
+      watch: { kind: "synced", watchVersion: "9" },
+      expected: "absent",
     },
     {
       title: "a watch overrides an earlier GET that found nothing",
       isAbsent: true,
-      watch: { kind: "synced", at: "9", shows: "u@7" },
-      sees: "u@7",
+      watch: { kind: "synced", watchVersion: "9", cachedVersion: "u@7" },
+      expected: "u@7",
     },
     {
       title: "a failed list does not prove absence",
       isAbsent: true,
       watch: { kind: "unreadable" },
-      sees: "unreadable: forbidden",
+      expected: "unreadable: forbidden",
     },
     {
       title: "a pending list does not prove absence",
       isAbsent: true,
       watch: { kind: "syncing" },
-      sees: "unreadable: its kind has not been listed yet",
+      expected: "unreadable: its kind has not been listed yet",
     },
     {
       title: "a failed list keeps its last known object",
-      watch: { kind: "unreadable", at: "5", shows: "u@5" },
-      sees: "u@5",
+      watch: { kind: "unreadable", watchVersion: "5", cachedVersion: "u@5" },
+      expected: "u@5",
     },
     {
       title: "one list is unreadable, the other shows nothing",
       isAbsent: true,
-      watch: { kind: "synced", at: "9" },
-      named: { kind: "unreadable" },
-      sees: "unreadable: forbidden",
+      watch: { kind: "synced", watchVersion: "9" },
+      watchByName: { kind: "unreadable" },
+      expected: "unreadable: forbidden",
     },
     {
       title: "a kind that is not served",
       watch: { kind: "not-served" },
-      named: { kind: "not-served" },
-      sees: "not-served",
+      watchByName: { kind: "not-served" },
+      expected: "not-served",
     },
-    { title: "no watch at all", sees: "nothing known" },
+    { title: "no watch at all", expected: "nothing known" },
     {
       title: "an object that only the watch by name shows",
-      watch: { kind: "synced", at: "9" },
-      named: { kind: "synced", at: "9", shows: "u@7" },
-      sees: "u@7",
+      watch: { kind: "synced", watchVersion: "9" },
+      watchByName: { kind: "synced", watchVersion: "9", cachedVersion: "u@7" },
+      expected: "u@7",
     },
   ])("$title: $expected", (row) => {
-    expect(brief(observationOf(row))).toBe(row.sees);
+    expect(brief(observationOf(row))).toBe(row.expected);
   });
 });
 
@@ -154,83 +155,87 @@ describe("an observed object after our own write", () => {
   test.each<Row>([
     {
       title: "our write is used while the watch is behind",
-      written: "u@10",
-      watch: { kind: "synced", at: "9", shows: "u@7" },
-      sees: "u@10",
+      writtenVersion: "u@10",
+      watch: { kind: "synced", watchVersion: "9", cachedVersion: "u@7" },
+      expected: "u@10",
     },
     {
       title: "our create is used while the watch is behind and empty",
-      written: "u@10",
-      watch: { kind: "synced", at: "9" },
-      sees: "u@10",
+      writtenVersion: "u@10",
+      watch: { kind: "synced", watchVersion: "9" },
+      expected: "u@10",
     },
     {
       title: "the watch is used once it has caught up",
-      written: "u@10",
-      watch: { kind: "synced", at: "10", shows: "u@10" },
-      sees: "u@10",
+      writtenVersion: "u@10",
+      watch: { kind: "synced", watchVersion: "10", cachedVersion: "u@10" },
+      expected: "u@10",
     },
     {
       title: "the watch is ahead and shows another client's write",
-      written: "u@10",
-      watch: { kind: "synced", at: "12", shows: "u@12" },
-      sees: "u@12",
+      writtenVersion: "u@10",
+      watch: { kind: "synced", watchVersion: "12", cachedVersion: "u@12" },
+      expected: "u@12",
     },
     {
       title: "the watch is ahead and shows that the object was deleted",
-      written: "u@10",
-      watch: { kind: "synced", at: "12" },
-      sees: "nothing known",
+      writtenVersion: "u@10",
+      watch: { kind: "synced", watchVersion: "12" },
+      expected: "nothing known",
     },
     {
       title: "the watch shows an earlier object of the same name",
-      written: "v@10",
-      watch: { kind: "synced", at: "9", shows: "u@7" },
-      sees: "v@10",
+      writtenVersion: "v@10",
+      watch: { kind: "synced", watchVersion: "9", cachedVersion: "u@7" },
+      expected: "v@10",
     },
     {
       title: "versions compare as numbers",
-      written: "u@10",
-      watch: { kind: "synced", at: "9", shows: "u@9" },
-      sees: "u@10",
+      writtenVersion: "u@10",
+      watch: { kind: "synced", watchVersion: "9", cachedVersion: "u@9" },
+      expected: "u@10",
     },
     {
       title: "versions of any length compare correctly",
-      written: "u@99999999999999999999",
-      watch: { kind: "synced", at: "100000000000000000000", shows: "u@100000000000000000000" },
-      sees: "u@100000000000000000000",
+      writtenVersion: "u@99999999999999999999",
+      watch: {
+        kind: "synced",
+        watchVersion: "100000000000000000000",
+        cachedVersion: "u@100000000000000000000",
+      },
+      expected: "u@100000000000000000000",
     },
     {
       title: "a failed list does not hide our write",
-      written: "u@10",
-      watch: { kind: "unreadable", at: "12" },
-      sees: "u@10",
+      writtenVersion: "u@10",
+      watch: { kind: "unreadable", watchVersion: "12" },
+      expected: "u@10",
     },
     {
       title: "our create overrides an earlier GET that found nothing",
       isAbsent: true,
-      written: "u@10",
-      watch: { kind: "synced", at: "9" },
-      sees: "u@10",
+      writtenVersion: "u@10",
+      watch: { kind: "synced", watchVersion: "9" },
+      expected: "u@10",
     },
   ])("$title: $expected", (row) => {
-    expect(brief(observationOf(row))).toBe(row.sees);
+    expect(brief(observationOf(row))).toBe(row.expected);
   });
 
   test("our write is forgotten once the watch has caught up, even if the watch restarts", () => {
-    const view = new ResponseCache();
+    const cache = new ResponseCache();
     const watches: ResourceWatch[] = [];
-    let state = stateOf({ kind: "synced", at: "10", shows: "u@10" });
-    const following = {
+    let state = stateOf({ kind: "synced", watchVersion: "10", cachedVersion: "u@10" });
+    const resourceWatch = {
       selection: CONFIG_MAPS,
       state: () => state,
       stop: () => undefined,
       relist: () => undefined,
     };
-    watches.push(following);
-    view.noteWritten(objectKey(REF.id), objectAt("u@10"));
-    view.observe(objectKey(REF.id), watches);
+    watches.push(resourceWatch);
+    cache.recordWrite(objectKey(REF.id), objectAt("u@10"));
+    cache.observe(objectKey(REF.id), watches);
     state = stateOf({ kind: "syncing" });
-    expect(brief(view.observe(objectKey(REF.id), watches))).toMatch(/^unreadable/);
+    expect(brief(cache.observe(objectKey(REF.id), watches))).toMatch(/^unreadable/);
   });
 });

@@ -15,7 +15,7 @@ function openGroup(stacks: number) {
 
   function add(
     id: string,
-    traits: { group?: string; readable?: number; isStuck?: boolean; isForbidden?: boolean } = {},
+    options: { group?: string; readable?: number; isStuck?: boolean; isForbidden?: boolean } = {},
   ) {
     const events: string[] = [];
     const lease: LeasePort = {
@@ -26,7 +26,7 @@ function openGroup(stacks: number) {
         return holder === id ? { kind: "held" } : { kind: "taken", holder };
       },
       async writeHeartbeats(changes) {
-        if (traits.isForbidden) throw new ClusterError("forbidden", "no");
+        if (options.isForbidden) throw new ClusterError("forbidden", "no");
         for (const [key, value] of changes) {
           if (value === undefined) heartbeats.delete(key);
           else heartbeats.set(key, value);
@@ -38,16 +38,16 @@ function openGroup(stacks: number) {
       lease,
       clock,
       log: { warn: () => events.push("warning") },
-      group: traits.group ?? "shop",
-      countReadable: () => traits.readable ?? stacks,
+      group: options.group ?? "shop",
+      countReadableSources: () => options.readable ?? stacks,
       onPeerWebhook: () => events.push("webhook"),
     });
     const balancer = new StackBalancer(members, stacks, clock);
     async function tick(): Promise<void> {
-      await members.beat();
-      if (traits.isStuck) return;
+      await members.sendHeartbeat();
+      if (options.isStuck) return;
       await Promise.all(names.map(async (name) => balancer.hold(lease, name)));
-      for (const name of names.filter((each) => balancer.shed(each))) {
+      for (const name of names.filter((each) => balancer.dropIfSurplus(each))) {
         holders.delete(name);
         events.push("hand-over");
       }
@@ -59,7 +59,7 @@ function openGroup(stacks: number) {
 
   /** Runs the replicas for that long, and returns the number of Leases that each holds. */
   async function run(seconds: number): Promise<number[]> {
-    for (let passed = 0; passed < seconds; passed += 2) {
+    for (let elapsedSeconds = 0; elapsedSeconds < seconds; elapsedSeconds += 2) {
       for (const replica of replicas) await replica.tick();
       await clock.pass(2_000);
     }
@@ -78,18 +78,18 @@ test.each([
     const { add, run } = openGroup(stacks);
     const first = add("a");
     expect(await run(2)).toEqual([stacks]);
-    const all = [first, add("b"), add("c")];
+    const replicas = [first, add("b"), add("c")];
     expect(await run(60)).toEqual(shares);
-    expect(all.flatMap(({ events }) => events)).toHaveLength(stacks - shares[0]);
+    expect(replicas.flatMap(({ events }) => events)).toHaveLength(stacks - shares[0]);
   },
 );
 
 test.each([{ readable: 3 }, { group: "other" }])(
   "nothing is handed to a replica with %j",
-  async (traits) => {
+  async (options) => {
     const { add, run } = openGroup(4);
     add("a");
-    add("b", traits);
+    add("b", options);
     expect(await run(60)).toEqual([4, 0]);
   },
 );

@@ -28,7 +28,7 @@ function openElection() {
     });
     const killed = new AbortController();
     await elector.acquire(lease);
-    void elector.repeat(async () => elector.tryAcquire(lease), killed.signal);
+    void elector.runRenewLoop(async () => elector.tryAcquire(lease), killed.signal);
     return { elector, kill: () => killed.abort() };
   }
   async function timeUntil(isDone: () => boolean): Promise<number> {

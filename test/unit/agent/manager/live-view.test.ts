@@ -32,7 +32,7 @@ function outcome({
     durationMs: 12,
     steps,
     drifts: [],
-    requeues: false,
+    needsRequeue: false,
     requeueAtMs: undefined,
   };
 }
@@ -43,14 +43,16 @@ function step(name: string, why: PassStep["why"], kind: PassStep["kind"] = "writ
 
 /** Formats a record as `revision state [steps] applied/reverted/refused/held +idle passes`. */
 function brief({ revision, inSync, steps, counts, quietPasses }: PassRecord): string {
-  const done = steps.map((each) => `${each.id.split("/").at(-1) ?? ""} ${each.done}`).join(", ");
+  const stepList = steps
+    .map((each) => `${each.id.split("/").at(-1) ?? ""} ${each.done}`)
+    .join(", ");
   const { applied, reverted, refused, held } = counts;
-  return `${revision} ${inSync ? "in sync" : "open"} [${done}] ${applied}/${reverted}/${refused}/${held} +${quietPasses}`;
+  return `${revision} ${inSync ? "in sync" : "open"} [${stepList}] ${applied}/${reverted}/${refused}/${held} +${quietPasses}`;
 }
 
 function history(...passes: readonly Pass[]): readonly string[] {
   return passes
-    .reduce((all: readonly PassRecord[], pass) => recordHistory(all, outcome(pass)), [])
+    .reduce((records: readonly PassRecord[], pass) => recordHistory(records, outcome(pass)), [])
     .map(brief);
 }
 
@@ -99,15 +101,15 @@ test.each<[string, readonly Pass[], readonly string[]]>([
 
 test("fifty records are kept, and fifty steps of each", () => {
   const steps = Array.from({ length: 80 }, (_, index) => step(`c${index}`, "create"));
-  const all = Array.from({ length: 60 }).reduce(
+  const records = Array.from({ length: 60 }).reduce(
     (before: readonly PassRecord[], _, index) =>
       recordHistory(before, outcome({ steps, revision: `c${index}` })),
     [],
   );
-  expect([all.length, all[0]?.revision, all[0]?.steps.length, all[0]?.counts.applied]).toEqual([
-    50,
-    "c59",
-    50,
-    80,
-  ]);
+  expect([
+    records.length,
+    records[0]?.revision,
+    records[0]?.steps.length,
+    records[0]?.counts.applied,
+  ]).toEqual([50, "c59", 50, 80]);
 });

@@ -17,7 +17,7 @@ function valueOf({ cluster }: FakeStack, id = A): unknown {
 }
 
 /** The manifests of two ConfigMaps with this value. `b` depends on `a`. */
-function pair(value: string): Record<string, string> {
+function twoConfigMaps(value: string): Record<string, string> {
   const after = "{ lockstep.dev/after: ConfigMap/shop/a@exists }";
   return { "a.yaml": configMapText("a", value), "b.yaml": configMapText("b", value, after) };
 }
@@ -25,7 +25,7 @@ function pair(value: string): Record<string, string> {
 describe("runStack", () => {
   test("syncs the cluster, and then sends no more requests", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
+    fake.source.commit(twoConfigMaps("1"));
     const running = run(fake);
     await fake.clock.pass(10_000);
     expect([valueOf(fake), valueOf(fake, "ConfigMap/shop/b")]).toEqual([{ x: "1" }, { x: "1" }]);
@@ -36,7 +36,7 @@ describe("runStack", () => {
 
   test("a scheduled tick sends no API requests for a converged stack", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
+    fake.source.commit(twoConfigMaps("1"));
     const running = run(fake);
     await fake.clock.pass(10_000);
     const before = fake.cluster.requests.length;
@@ -47,7 +47,7 @@ describe("runStack", () => {
 
   test("a foreign edit is seen by the watch and reverted", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
+    fake.source.commit(twoConfigMaps("1"));
     run(fake);
     await fake.clock.pass(10_000);
     const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
@@ -79,9 +79,9 @@ describe("runStack", () => {
       return writesOfA() - before;
     }
     expect(await fight()).toBeGreaterThan(20);
-    const inTheEnd = await fight();
-    expect(inTheEnd).toBeGreaterThan(7);
-    expect(inTheEnd).toBeLessThanOrEqual(21);
+    const laterReverts = await fight();
+    expect(laterReverts).toBeGreaterThan(7);
+    expect(laterReverts).toBeLessThanOrEqual(21);
   });
 
   test.each([
@@ -92,36 +92,41 @@ describe("runStack", () => {
     async ({ request }) => {
       const fake = openFakeStack();
       fake.source.commit({ "a.yaml": configMapText("a", "1") });
-      const { statuses: seen } = run(fake);
+      const { statuses } = run(fake);
       await fake.clock.pass(4_000);
       let round = 0;
-      function writeAgainst(): void {
+      function editAsRival(): void {
         round += 1;
         const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
         fake.cluster.put(editObject(live, "rival", { data: { x: `r${round}` } }));
       }
       fake.cluster.onRequest = (line) => {
-        if (line === request) writeAgainst();
+        if (line === request) editAsRival();
       };
-      seen.length = 0;
-      writeAgainst();
+      statuses.length = 0;
+      editAsRival();
       await fake.clock.pass(4_000);
-      expect(seen.filter(({ inSync }) => inSync)).toEqual([]);
-      expect(seen.at(-1)?.objects[0]?.conditions.map(({ type }) => type)).toContain("Contested");
+      expect(statuses.filter(({ inSync }) => inSync)).toEqual([]);
+      expect(statuses.at(-1)?.objects[0]?.conditions.map(({ type }) => type)).toContain(
+        "Contested",
+      );
 
       fake.cluster.onRequest = () => undefined;
       await fake.clock.pass(3_000);
-      expect([seen.at(-1)?.inSync, seen.at(-1)?.objects[0]?.conditions]).toEqual([true, []]);
+      expect([statuses.at(-1)?.inSync, statuses.at(-1)?.objects[0]?.conditions]).toEqual([
+        true,
+        [],
+      ]);
       expect(valueOf(fake)).toEqual({ x: "1" });
     },
   );
 
   test("a new commit supersedes the running pass between two steps", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
+    fake.source.commit(twoConfigMaps("1"));
     fake.cluster.onRequest = async (line) => {
       if (line !== `apply ${A}` || valueOf(fake) !== undefined) return;
-      fake.source.commit(pair("2"));
+      fake.source.commit(twoConfigMaps("2"));
       await settle();
     };
     run(fake);
@@ -134,7 +139,7 @@ describe("runStack", () => {
 
   test("a commit that arrives during the initial lists is applied without a tick", async () => {
     const before = openFakeStack();
-    before.source.commit(pair("1"));
+    before.source.commit(twoConfigMaps("1"));
     const first = run(before);
     await before.clock.pass(10_000);
     await first.stop();
@@ -142,7 +147,7 @@ describe("runStack", () => {
     fake.cluster.isListing = true;
     run(fake);
     await fake.clock.pass(1_000);
-    fake.source.commit(pair("2"));
+    fake.source.commit(twoConfigMaps("2"));
     await settle();
     fake.cluster.catchUp();
     await fake.clock.pass(10_000);
@@ -157,10 +162,10 @@ describe("runStack", () => {
     };
     const running = run(fake);
     await fake.clock.pass(1_000);
-    const soon = running.passes();
+    const passesInFirstSecond = running.passes();
     await fake.clock.pass(600_000);
-    const perMinute = (running.passes() - soon) / 10;
-    expect(soon).toBeGreaterThan(5);
+    const perMinute = (running.passes() - passesInFirstSecond) / 10;
+    expect(passesInFirstSecond).toBeGreaterThan(5);
     expect(perMinute).toBeGreaterThan(5);
     expect(perMinute).toBeLessThan(8);
   });
@@ -168,10 +173,10 @@ describe("runStack", () => {
   test("a rejected write is retried after its backoff, without a tick", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
-    let refusals = 2;
+    let remainingRejections = 2;
     fake.cluster.onRequest = (line) => {
-      if (line !== `apply ${A}` || refusals === 0) return;
-      refusals -= 1;
+      if (line !== `apply ${A}` || remainingRejections === 0) return;
+      remainingRejections -= 1;
       throw new ClusterError("throttled", "later");
     };
     run(fake);
@@ -183,12 +188,12 @@ describe("runStack", () => {
 
   test("sends no more requests after it is stopped", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
+    fake.source.commit(twoConfigMaps("1"));
     const running = run(fake);
     await fake.clock.pass(10_000);
     await running.stop();
     const before = fake.cluster.requests.length;
-    fake.source.commit(pair("2"));
+    fake.source.commit(twoConfigMaps("2"));
     running.tick();
     await fake.clock.pass(60_000);
     expect(fake.cluster.requests.length).toBe(before);
@@ -196,45 +201,45 @@ describe("runStack", () => {
 });
 
 describe("runStack and the Lease", () => {
-  const taken: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
+  const HELD_BY_OTHER: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
 
   test("writes nothing while another agent holds the Lease, and starts once it is free", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
-    const states: { now: LeaseState | undefined } = { now: taken };
-    run(fake, fakeLease(states));
+    fake.source.commit(twoConfigMaps("1"));
+    const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
+    run(fake, fakeLease(leaseState));
     await fake.clock.pass(10_000);
     expect(fake.cluster.writes()).toEqual([]);
-    states.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
+    leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
     await fake.clock.pass(10_000);
     expect(valueOf(fake)).toEqual({ x: "1" });
   });
 
   test("a Lease that cannot be renewed allows writes until it expires, and no longer", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
-    const states: { now: LeaseState | undefined } = {
+    fake.source.commit(twoConfigMaps("1"));
+    const leaseState: { now: LeaseState | undefined } = {
       now: { kind: "held", renewBeforeMs: fake.clock.now() + 15_000 },
     };
-    run(fake, fakeLease(states));
+    run(fake, fakeLease(leaseState));
     await fake.clock.pass(1_000);
-    states.now = undefined;
-    fake.source.commit(pair("2"));
+    leaseState.now = undefined;
+    fake.source.commit(twoConfigMaps("2"));
     await fake.clock.pass(9_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
     await fake.clock.pass(10_000);
-    fake.source.commit(pair("3"));
+    fake.source.commit(twoConfigMaps("3"));
     await fake.clock.pass(10_000);
     expect(valueOf(fake)).toEqual({ x: "2" });
   });
 
   test("a new leader reads the state ConfigMap again", async () => {
     const fake = openFakeStack();
-    fake.source.commit(pair("1"));
-    const states: { now: LeaseState | undefined } = { now: taken };
-    run(fake, fakeLease(states));
+    fake.source.commit(twoConfigMaps("1"));
+    const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
+    run(fake, fakeLease(leaseState));
     await fake.clock.pass(10_000);
-    states.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
+    leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
     await fake.clock.pass(10_000);
     const reads = fake.cluster.requests.filter(
       (line) => line === "read ConfigMap/agents/lockstep-shop",
@@ -244,7 +249,7 @@ describe("runStack and the Lease", () => {
 
   test("after a restart, no older revision is applied while the tip is being fetched", async () => {
     const before = openFakeStack();
-    before.source.commit(pair("1"));
+    before.source.commit(twoConfigMaps("1"));
     const first = run(before);
     await before.clock.pass(10_000);
     await first.stop();
@@ -255,7 +260,7 @@ describe("runStack and the Lease", () => {
         yaml("data: {x: '9'}"),
       ),
     );
-    before.source.commit(pair("2"));
+    before.source.commit(twoConfigMaps("2"));
     const trigger = new Trigger();
     before.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
     const fake = openFakeStack({ like: before });

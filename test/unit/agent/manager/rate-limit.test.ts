@@ -15,15 +15,15 @@ describe("the rate limit of reverts", () => {
     );
     run(fake);
     await fake.clock.pass(10_000);
-    const late: string[] = [];
+    const unrevertedIds: string[] = [];
     for (const name of names) {
       const id = `ConfigMap/shop/${name}`;
       const live = fake.cluster.objects.get(keyFrom(id)) ?? {};
       fake.cluster.put(editObject(live, "kubectl-edit", { data: { x: "9" } }));
       await fake.clock.pass(100);
       const { data } = fake.cluster.objects.get(keyFrom(id)) ?? {};
-      if (JSON.stringify(data) !== '{"x":"1"}') late.push(id);
+      if (JSON.stringify(data) !== '{"x":"1"}') unrevertedIds.push(id);
     }
-    expect(late).toEqual([]);
+    expect(unrevertedIds).toEqual([]);
   });
 });

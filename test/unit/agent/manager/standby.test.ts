@@ -4,21 +4,21 @@ import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
 
-const taken: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
+const HELD_BY_OTHER: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
 
 describe("Lease ownership", () => {
   test("logs another holder once and a takeover once, but not a failed renewal as a change", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
-    const states: { now: LeaseState | undefined } = { now: taken };
-    const running = run(fake, fakeLease(states));
+    const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };
+    const running = run(fake, fakeLease(leaseState));
     await fake.clock.pass(20_000);
     expect(running.holders).toEqual(["other"]);
-    states.now = undefined;
+    leaseState.now = undefined;
     await fake.clock.pass(10_000);
-    states.now = { kind: "taken", holder: "third", expiresAtMs: 0 };
+    leaseState.now = { kind: "taken", holder: "third", expiresAtMs: 0 };
     await fake.clock.pass(10_000);
-    states.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
+    leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
     await fake.clock.pass(10_000);
     expect(running.holders).toEqual(["other", "third", "none"]);
     expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([

@@ -15,7 +15,7 @@ const PULL_REQUEST = [
 /** A settled stack that is registered with a webhook router. */
 async function openRouted(
   config: readonly string[] = [],
-): Promise<FakeStack & { readonly desk: WebhookRouter }> {
+): Promise<FakeStack & { readonly router: WebhookRouter }> {
   const fake = openFakeStack({ config });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const router = new WebhookRouter();
@@ -23,7 +23,7 @@ async function openRouted(
   runFakeStack(fake);
   await fake.clock.pass(10_000);
   fake.source.requests.length = 0;
-  return { ...fake, desk: router };
+  return { ...fake, router };
 }
 
 describe("a webhook", () => {
@@ -33,9 +33,9 @@ describe("a webhook", () => {
     ["another repository", ["https://git.example/team/other"], 0],
     ["no repository", [], 1],
     ["something that is not a URL", ["team/stack"], 1],
-  ])("that names %s (%j) triggers a fetch only for matching stacks", async (_, named, count) => {
-    const { desk: router, source } = await openRouted();
-    expect(router.trigger(named)).toBe(count);
+  ])("that names %s (%j) triggers a fetch only for matching stacks", async (_, urls, count) => {
+    const { router, source } = await openRouted();
+    expect(router.trigger(urls)).toBe(count);
     await settle();
     expect(source.requests).toEqual(count === 0 ? [] : ["tip"]);
   });
@@ -48,7 +48,7 @@ describe("a webhook", () => {
   });
 
   test("that is repeated causes four fetches a second, and a final one", async () => {
-    const { desk: router, source, clock } = await openRouted();
+    const { router, source, clock } = await openRouted();
     for (let count = 0; count < 200; count += 1) {
       router.trigger([URL]);
       await clock.pass(5);
@@ -58,35 +58,35 @@ describe("a webhook", () => {
   });
 
   test("that arrives during a fetch causes one more fetch after it", async () => {
-    const { desk: router, source, clock } = await openRouted();
-    const waiting: (() => void)[] = [];
+    const { router, source, clock } = await openRouted();
+    const resolvers: (() => void)[] = [];
     source.onRequest = async () =>
       new Promise((resolve) => {
-        waiting.push(resolve);
+        resolvers.push(resolve);
       });
     router.trigger([URL]);
     await clock.pass(1_000);
     router.trigger([URL]);
     await clock.pass(1_000);
     expect(source.requests).toEqual(["tip"]);
-    waiting[0]?.();
+    resolvers[0]?.();
     await settle();
     expect(source.requests).toEqual(["tip", "tip"]);
-    waiting[1]?.();
+    resolvers[1]?.();
   });
 
   test("reads the forge at once, and then at most every ten seconds", async () => {
-    const { desk: router, clock, forge } = await openRouted(PULL_REQUEST);
-    const asked: number[] = [];
-    const began = clock.now();
+    const { router, clock, forge } = await openRouted(PULL_REQUEST);
+    const readTimesMs: number[] = [];
+    const startMs = clock.now();
     forge.onRequest = (name) => {
-      if (name === "find") asked.push(clock.now() - began);
+      if (name === "find") readTimesMs.push(clock.now() - startMs);
     };
     for (let count = 0; count < 50; count += 1) {
       router.trigger([URL]);
       await clock.pass(200);
     }
     await clock.pass(60_000);
-    expect(asked.map((ms) => Math.floor(ms / 1000))).toEqual([0, 10]);
+    expect(readTimesMs.map((ms) => Math.floor(ms / 1000))).toEqual([0, 10]);
   });
 });

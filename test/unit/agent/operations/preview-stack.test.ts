@@ -37,8 +37,8 @@ test("a preview of a missing ref lists no objects, even if a revision is active"
   fake.source.onRequest = (line) => {
     if (line === "tip") throw new SourceError("no-such-branch", "no branch topic");
   };
-  const plain = await previewStack(fake.stack);
-  expect([plain.objects.length, plain.revision === ""]).toEqual([1, false]);
-  const ofRef = await previewStack(fake.stack, { isOfRef: true });
-  expect([ofRef.objects, ofRef.revision]).toEqual([[], ""]);
+  const defaultPreview = await previewStack(fake.stack);
+  expect([defaultPreview.objects.length, defaultPreview.revision === ""]).toEqual([1, false]);
+  const refPreview = await previewStack(fake.stack, { isOfRef: true });
+  expect([refPreview.objects, refPreview.revision]).toEqual([[], ""]);
 });

@@ -10,10 +10,10 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
   cluster.namespaces.add("shop");
   source.commit({ "late.yaml": configMapText("late", "1") });
   const startMs = clock.now();
-  const slow = new Promise<void>((resolve) => {
+  const slowRead = new Promise<void>((resolve) => {
     clock.after(30_000, resolve);
   });
-  source.onRequest = async (line) => (line === "blob" ? slow : undefined);
+  source.onRequest = async (line) => (line === "blob" ? slowRead : undefined);
   const lease = fakeLease({
     get now(): LeaseState {
       return clock.now() - startMs === takenAtMs
@@ -27,7 +27,7 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
     lease,
     isOnePass,
     timeoutMs: 50_000,
-    hasConfirmed: false,
+    hasConfirmedPrune: false,
     onStatus: () => undefined,
   }).then(() => "", String);
   await clock.pass(60_000);

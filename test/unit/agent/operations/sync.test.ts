@@ -18,7 +18,7 @@ async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState) {
     }),
     isOnePass: false,
     timeoutMs: 50_000,
-    hasConfirmed: false,
+    hasConfirmedPrune: false,
     onStatus: () => undefined,
   });
   await clock.pass(60_000);

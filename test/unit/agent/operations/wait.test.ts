@@ -10,17 +10,17 @@ async function openSynced(...config: string[]) {
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   runFakeStack(fake);
   await fake.clock.pass(5_000);
-  const ended = new AbortController();
-  onTestFinished(() => ended.abort());
-  const seen: boolean[] = [];
+  const abortController = new AbortController();
+  onTestFinished(() => abortController.abort());
+  const progress: boolean[] = [];
   async function wait(commit: string): Promise<void> {
     await waitForCommit(fake.stack.setup, {
       commit,
-      signal: ended.signal,
-      onProgress: ({ isRolledOut }) => seen.push(isRolledOut),
+      signal: abortController.signal,
+      onProgress: ({ isRolledOut }) => progress.push(isRolledOut),
     });
   }
-  return { ...fake, seen, wait };
+  return { ...fake, progress, wait };
 }
 
 test.each([
@@ -31,11 +31,11 @@ test.each([
 ] as const)(
   "a commit whose relation to the active revision is %s counts as rolled out: %s",
   async (relation, isRolledOut) => {
-    const { source, clock, seen, wait } = await openSynced();
+    const { source, clock, progress, wait } = await openSynced();
     source.relation = relation;
     void wait("a".repeat(40));
     await clock.pass(3_000);
-    expect(seen.at(-1)).toBe(isRolledOut);
+    expect(progress.at(-1)).toBe(isRolledOut);
   },
 );
 
@@ -44,14 +44,14 @@ test.each([
   ["observe", false],
   ["off", false],
 ])("in mode %s a commit counts as rolled out: %s", async (mode, isRolledOut) => {
-  const { source, clock, seen, wait } = await openSynced(`mode: ${mode}`);
+  const { source, clock, progress, wait } = await openSynced(`mode: ${mode}`);
   void wait(source.tip);
   await clock.pass(3_000);
-  expect(seen.at(-1)).toBe(isRolledOut);
+  expect(progress.at(-1)).toBe(isRolledOut);
 });
 
 test("an outage is retried, and rejected credentials are not", async () => {
-  const { cluster, source, clock, seen, wait } = await openSynced();
+  const { cluster, source, clock, progress, wait } = await openSynced();
   cluster.onRequest = async () => Promise.reject(new ClusterError("unauthorized", "no"));
   await expect(wait(source.tip)).rejects.toMatchObject({ code: "unauthorized" });
   cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
@@ -59,7 +59,7 @@ test("an outage is retried, and rejected credentials are not", async () => {
   await clock.pass(3_000);
   cluster.onRequest = () => undefined;
   await clock.pass(2_000);
-  expect(seen).toEqual([true]);
+  expect(progress).toEqual([true]);
 });
 
 test.each(["wait", "wait --commit 3f2a9c4", "wait --commit main"])("%s is rejected", (line) => {

@@ -5,7 +5,7 @@ import { mergeSource } from "../../../../src/agent/previews/merged-source.ts";
  * Merges three versions of a file. Commas stand for line breaks and `-` for a missing file. Returns
  * the merged text or an error code.
  */
-async function merged(mergeBase: string, tip: string, head: string): Promise<string> {
+async function mergeVersions(mergeBase: string, tip: string, head: string): Promise<string> {
   const texts = { mergeBase, tip, head };
   const repository = {
     readRepositoryTree: async (commit) =>
@@ -36,5 +36,5 @@ test.each([
   ["a", "-", "b", "unsupported"],
   ["-", "a", "b", "unsupported"],
 ])("base %s, tip %s and head %s give %s", async (base, tip, head, expected) => {
-  expect(await merged(base, tip, head)).toBe(expected);
+  expect(await mergeVersions(base, tip, head)).toBe(expected);
 });

@@ -43,7 +43,7 @@ async function open(stack: Parameters<typeof openFakeStack>[0] = {}) {
   };
   const ports = {
     forge,
-    ledger: fake.ledger,
+    reportBranch: fake.reportBranch,
     openSource: () => fake.source,
     openRenderers: () => [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
   };
@@ -106,8 +106,8 @@ test("an error in one pull request does not affect the others, and is retried af
 test("a forge that hangs does not block the sync", async () => {
   const shop = await open();
   shop.propose({ "a.yaml": configMapText("a", "new") });
-  await new Promise((reached) => {
-    shop.forge.comment = async () => new Promise(reached);
+  await new Promise((resolve) => {
+    shop.forge.comment = async () => new Promise(resolve);
     void shop.publish();
   });
   const revision = await shop.sync({ "a.yaml": configMapText("a", "merged") });
@@ -143,8 +143,13 @@ test("an encrypted value appears as a mask", async () => {
 
 test("a secret that was pasted into a live object appears in no preview, plan, blame or status", async () => {
   const value = "ENC[AES256_GCM,data:abcd,iv:aaaaaaaaaaaaaaaaaaaa,tag:a,type:str]";
-  const plain = { bytes: Buffer.from(configMapText("b", "hidden")), secrets: ["hidden", "word"] };
-  const shop = await open({ renderers: [plainRenderer({ sops: { decrypt: async () => plain } })] });
+  const decrypted = {
+    bytes: Buffer.from(configMapText("b", "hidden")),
+    secrets: ["hidden", "word"],
+  };
+  const shop = await open({
+    renderers: [plainRenderer({ sops: { decrypt: async () => decrypted } })],
+  });
   const { cluster, source, stack } = shop.fake;
   const files = {
     "a.yaml": configMapText("a", "word in Git"),
@@ -188,8 +193,10 @@ test("a held object has its pending diff in the status, but not in the state Con
 
 test("a cycle and the prune limit are each reported once", async () => {
   const shop = await open();
-  const spare = Array.from({ length: 12 }, (_, index) => configMapText(`spare-${index}`, "x"));
-  const base = await shop.sync({ ...FILES, "spare.yaml": spare.join("---\n") });
+  const spareManifests = Array.from({ length: 12 }, (_, index) =>
+    configMapText(`spare-${index}`, "x"),
+  );
+  const base = await shop.sync({ ...FILES, "spare.yaml": spareManifests.join("---\n") });
   shop.forge.previews.findMergeBase = async () => base;
   shop.propose({
     "hen.yaml": configMapText("hen", "x", "{ lockstep.dev/after: ConfigMap/egg }"),

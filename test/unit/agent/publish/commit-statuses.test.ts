@@ -20,20 +20,20 @@ function open() {
   return {
     forge,
     states: () => forge.statuses.map((line) => line.split(" ", 2).join(" ")),
-    restart: (recorded: string) => {
+    restart: (recordedRevision: string) => {
       publisher.stop();
       publisher = new CommitStatusPublisher(context);
-      publisher.restore(recorded);
+      publisher.restore(recordedRevision);
     },
     /** Publishes a status, then lets 61 seconds pass. */
-    show: async (revision: string, phase: string, more = {}) => {
+    publish: async (revision: string, phase: string, overrides = {}) => {
       const objects = [objectStatus("Deployment.apps/shop/web", { phase })];
       current = stackStatus({
         revision,
         tip: revision,
         objects,
         inSync: phase === "Ready",
-        ...more,
+        ...overrides,
       });
       publisher.publish();
       await publisher.settle();
@@ -43,37 +43,37 @@ function open() {
     /** Rejects the statuses of commit `a`. */
     reject: (status: number, headers = {}) => {
       const accept = forge.setCommitStatus.bind(forge);
-      const seen = { attempts: 0 };
+      const counter = { attempts: 0 };
       forge.setCommitStatus = async (commit, posted) => {
         if (commit !== "a") return accept(commit, posted);
-        seen.attempts += 1;
+        counter.attempts += 1;
         throw translateForgeError(
           { status, headers, detail: "" },
           { api: "", repository: "", action: "", nowMs: clock.now() },
         );
       };
-      return seen;
+      return counter;
     },
   };
 }
 
 test("success is final, also after a restart", async () => {
-  const { show, states, restart } = open();
+  const { publish, states, restart } = open();
   for (const phase of ["ApplyingChanges", "Ready", "ApplyingChanges", "Ready"]) {
-    await show("a", phase);
+    await publish("a", phase);
   }
   restart("a");
-  await show("a", "Stalled");
-  await show("b", "Ready");
+  await publish("a", "Stalled");
+  await publish("b", "Ready");
   expect(states()).toEqual(["a pending", "a success", "b success"]);
 });
 
 test("a commit that keeps flapping stops at 100 statuses, and still gets its success", async () => {
-  const { show, states } = open();
+  const { publish, states } = open();
   for (let round = 0; round < 120; round += 1) {
-    await show("a", round % 2 === 0 ? "ApplyingChanges" : "Stalled");
+    await publish("a", round % 2 === 0 ? "ApplyingChanges" : "Stalled");
   }
-  await show("a", "Ready");
+  await publish("a", "Ready");
   expect(states().slice(99)).toEqual(["a failure", "a success"]);
 });
 
@@ -82,30 +82,30 @@ test.each([
   { status: 409, isRetried: true },
   { status: 500, isRetried: true },
 ])("HTTP $status blocks no other commit; retried: $isRetried", async ({ status, isRetried }) => {
-  const { show, states, reject } = open();
-  const seen = reject(status);
-  await show("a", "Ready");
-  await show("a", "Ready", BROKEN_TIP);
-  expect([states(), seen.attempts > 1]).toEqual([["b failure"], isRetried]);
+  const { publish, states, reject } = open();
+  const counter = reject(status);
+  await publish("a", "Ready");
+  await publish("a", "Ready", BROKEN_TIP);
+  expect([states(), counter.attempts > 1]).toEqual([["b failure"], isRetried]);
 });
 
 test("a rate limit delays all commits", async () => {
-  const { show, states, reject } = open();
+  const { publish, states, reject } = open();
   reject(429, { "retry-after": "100" });
-  await show("a", "Ready", BROKEN_TIP);
+  await publish("a", "Ready", BROKEN_TIP);
   expect(states()).toEqual([]);
-  await show("a", "Ready", BROKEN_TIP);
+  await publish("a", "Ready", BROKEN_TIP);
   expect(states()).toEqual(["b failure"]);
 });
 
 test.each([false, true])(
   "a superseded commit does not stay pending; restart: %s",
   async (restarts) => {
-    const { show, states, restart, forge } = open();
-    await show("a", "ApplyingChanges");
+    const { publish, states, restart, forge } = open();
+    await publish("a", "ApplyingChanges");
     if (restarts) restart("a");
-    await show("b", "Stalled");
-    await show("a", "Ready");
+    await publish("b", "Stalled");
+    await publish("a", "Ready");
     expect(states()).toEqual(["a pending", "a superseded", "b failure", "a success"]);
     expect(forge.statuses[1]).toContain("superseded by b");
   },
@@ -114,10 +114,10 @@ test.each([false, true])(
 test.each(["ApplyingChanges", "Stalled"])(
   "a restart repeats no status of a stack that is %s",
   async (phase) => {
-    const { show, states, restart } = open();
-    await show("a", phase, BROKEN_TIP);
+    const { publish, states, restart } = open();
+    await publish("a", phase, BROKEN_TIP);
     restart("a");
-    await show("a", phase, BROKEN_TIP);
+    await publish("a", phase, BROKEN_TIP);
     expect(states()).toHaveLength(2);
   },
 );

@@ -51,15 +51,15 @@ test("one Event records who skipped an object, and another that it was resumed",
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);
-  function mark(labels: Parameters<typeof yaml>[0]): void {
+  function setLabels(labels: Parameters<typeof yaml>[0]): void {
     const patch = yaml(`metadata: { labels: ${labels} }`);
     fake.cluster.put(editObject(objectOf(fake), "kubectl-label", patch));
   }
-  mark("{ lockstep.dev/skip-reconciliation: 'true' }");
+  setLabels("{ lockstep.dev/skip-reconciliation: 'true' }");
   const skipped = await eventsOf(fake);
-  const still = await eventsOf(fake);
-  mark("{ lockstep.dev/skip-reconciliation: null }");
-  expect([skipped, still, await eventsOf(fake)]).toEqual([
+  const secondPassEvents = await eventsOf(fake);
+  setLabels("{ lockstep.dev/skip-reconciliation: null }");
+  expect([skipped, secondPassEvents, await eventsOf(fake)]).toEqual([
     [
       "a: Skipped: no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
     ],

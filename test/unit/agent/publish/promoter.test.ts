@@ -6,7 +6,7 @@ import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 
-function open({ config = [], ...more }: NonNullable<Parameters<typeof openFakeStack>[0]> = {}) {
+function open({ config = [], ...options }: NonNullable<Parameters<typeof openFakeStack>[0]> = {}) {
   const pushed: string[] = [];
   const promotion = {
     contains: async () => false,
@@ -15,7 +15,7 @@ function open({ config = [], ...more }: NonNullable<Parameters<typeof openFakeSt
     close: async () => undefined,
   };
   const fake = openFakeStack({
-    ...more,
+    ...options,
     promotion,
     config: ["promote: { branch: production, after: 1m }", ...config],
   });
@@ -88,12 +88,12 @@ test("a standby does not promote", async () => {
 test("a dependency that fails holds the promotion of a stack that is in sync", async () => {
   const [registry, source] = [new StackRegistry(), new FakeSource()];
   const fake = open({
-    family: registry,
+    registry,
     config: ["dependsOn: [infra]"],
     sibling: { name: "infra", source },
   });
   source.commit({ "db.yaml": configMapText("db", "1") });
-  runFakeStack(openFakeStack({ name: "infra", family: registry, like: { ...fake, source } }));
+  runFakeStack(openFakeStack({ name: "infra", registry, like: { ...fake, source } }));
   runFakeStack(fake);
   await fake.clock.pass(20_000);
   fake.cluster.onRequest = (line) => {

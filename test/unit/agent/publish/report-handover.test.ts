@@ -3,7 +3,7 @@ import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { expireLease, setLeader } from "../../../support/agent/leadership.ts";
-import { drifts, stored } from "../../../support/agent/report-fixture.ts";
+import { revertedDrifts, summarizeStoredReport } from "../../../support/agent/report-fixture.ts";
 
 const EVERY_MS = 300_000;
 const HALF_MINUTE_MS = 30_000;
@@ -21,13 +21,13 @@ async function handOver(from: Reconciler, to: Reconciler): Promise<void> {
 /** A process that crashed after it had stored a report that it could not push. */
 async function openKilled(): Promise<FakeStack> {
   const killed = openFakeStack();
-  killed.ledger.error = new SourceError("unreachable", "the remote is down");
+  killed.reportBranch.error = new SourceError("unreachable", "the remote is down");
   await killed.stack.restore();
-  killed.stack.reports.publish(drifts("a"));
+  killed.stack.reports.publish(revertedDrifts("a"));
   await killed.stack.reports.settle();
-  killed.stack.reports.publish(drifts("a"));
+  killed.stack.reports.publish(revertedDrifts("a"));
   await killed.stack.recorder.flush();
-  killed.ledger.error = undefined;
+  killed.reportBranch.error = undefined;
   return killed;
 }
 
@@ -46,9 +46,9 @@ async function openReplicas(): Promise<{ readonly first: FakeStack; readonly sec
  */
 async function openTakenOver(): ReturnType<typeof openReplicas> {
   const { first, second } = await openReplicas();
-  first.stack.reports.publish(drifts("a"));
+  first.stack.reports.publish(revertedDrifts("a"));
   await first.stack.reports.settle();
-  first.stack.reports.publish(drifts("b"));
+  first.stack.reports.publish(revertedDrifts("b"));
   await handOver(first.stack, second.stack);
   second.stack.reports.publish([]);
   await second.stack.reports.settle();
@@ -57,27 +57,27 @@ async function openTakenOver(): ReturnType<typeof openReplicas> {
 
 test("after a hand-over, only the new leader pushes the queued entries", async () => {
   const { first } = await openTakenOver();
-  const { ledger: reportBranch, clock } = first;
-  expect(stored(reportBranch)).toBe("none: a reverted, b reverted");
+  const { reportBranch, clock } = first;
+  expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   await clock.pass(2 * EVERY_MS);
   await first.stack.reports.flush();
-  expect(stored(reportBranch)).toBe("none: a reverted, b reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   expect(reportBranch.commits).toHaveLength(2);
 });
 
 test("a replica that lost the Lease during a Git outage does not push its old queue afterwards", async () => {
   const { first, second } = await openReplicas();
-  const { ledger: reportBranch, clock } = first;
+  const { reportBranch, clock } = first;
   reportBranch.error = new SourceError("unreachable", "the remote is down");
-  first.stack.reports.publish(drifts("a"));
+  first.stack.reports.publish(revertedDrifts("a"));
   await first.stack.reports.settle();
   // This stands for the pass that the error triggers.
-  first.stack.reports.publish(drifts("a"));
+  first.stack.reports.publish(revertedDrifts("a"));
   await handOver(first.stack, second.stack);
   reportBranch.error = undefined;
   second.stack.reports.publish([]);
   await second.stack.reports.settle();
-  expect(stored(reportBranch)).toBe("none: a reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
   Object.assign(second.stack.status, { revision: "another" });
   await clock.pass(4 * HALF_MINUTE_MS);
   expect(reportBranch.commits).toHaveLength(1);
@@ -85,55 +85,55 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
 
 test("a replica that leads again continues from the current report branch", async () => {
   const { first, second } = await openReplicas();
-  const { ledger: reportBranch, clock } = first;
-  first.stack.reports.publish(drifts("a"));
+  const { reportBranch, clock } = first;
+  first.stack.reports.publish(revertedDrifts("a"));
   await first.stack.reports.settle();
   await handOver(first.stack, second.stack);
   second.stack.reports.publish([]);
   await second.stack.reports.settle();
-  expect(stored(reportBranch)).toBe("none: a reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
   await handOver(second.stack, first.stack);
   await clock.pass(2 * EVERY_MS);
-  first.stack.reports.publish(drifts("a"));
+  first.stack.reports.publish(revertedDrifts("a"));
   await first.stack.reports.settle();
-  expect(stored(reportBranch)).toBe("found: a reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
 });
 
 test("a replica that leads again does not repeat what the other one reported", async () => {
   const { first, second } = await openTakenOver();
-  const { ledger: reportBranch, clock } = first;
+  const { reportBranch, clock } = first;
   await handOver(second.stack, first.stack);
   first.stack.reports.publish([]);
   await clock.pass(2 * EVERY_MS);
-  first.stack.reports.publish(drifts("c"));
+  first.stack.reports.publish(revertedDrifts("c"));
   await clock.pass(2 * EVERY_MS);
   expect(reportBranch.commits).toHaveLength(3);
-  expect(stored(reportBranch)).toBe("found: c reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("found: c reverted");
 });
 
 test("drift found by the pass that lost the Lease is pushed at once, because the new leader never saw it", async () => {
   const { first } = await openReplicas();
-  const { ledger: reportBranch } = first;
-  first.stack.reports.publish(drifts("a"));
+  const { reportBranch } = first;
+  first.stack.reports.publish(revertedDrifts("a"));
   await first.stack.reports.settle();
   setLeader(first.stack, false);
-  first.stack.reports.publish(drifts("b"));
+  first.stack.reports.publish(revertedDrifts("b"));
   await first.stack.reports.settle();
-  expect(stored(reportBranch)).toBe("found: b reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("found: b reverted");
 });
 
 test("a late Lease renewal delays the report, but does not lose it", async () => {
   const { first } = await openReplicas();
-  const { ledger: reportBranch, clock, stack } = first;
-  stack.reports.publish(drifts("a"));
+  const { reportBranch, clock, stack } = first;
+  stack.reports.publish(revertedDrifts("a"));
   await stack.reports.settle();
-  stack.reports.publish(drifts("a", "b"));
+  stack.reports.publish(revertedDrifts("a", "b"));
   expireLease(stack);
   await clock.pass(EVERY_MS);
-  expect(stored(reportBranch)).toBe("found: a reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   setLeader(stack, true);
   await clock.pass(HALF_MINUTE_MS);
-  expect(stored(reportBranch)).toBe("found: a reverted, b reverted");
+  expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
 });
 
 test("a restored queue stays in the state ConfigMap until it is pushed, even across another crash", async () => {
@@ -146,14 +146,14 @@ test("a restored queue stays in the state ConfigMap until it is pushed, even acr
   expect(next.stack.state.current?.content.queue).toContain("ConfigMap/shop/a");
   await next.stack.reports.settle();
   await next.stack.recorder.flush();
-  expect(stored(next.ledger)).toBe("none: a reverted");
+  expect(summarizeStoredReport(next.reportBranch)).toBe("none: a reverted");
   expect(next.stack.state.current?.content.queue).toBe("");
 });
 
 test("the first pass's reverts are stored even before the report branch has been read", async () => {
   const { stack } = openFakeStack();
   await stack.restore();
-  stack.reports.publish(drifts("a"));
+  stack.reports.publish(revertedDrifts("a"));
   expect(stack.reports.files.size).toBe(0);
   expect(stack.reports.storedText).toContain("ConfigMap/shop/a");
   await stack.reports.settle();

@@ -3,17 +3,21 @@ import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import type { FakeReportBranch } from "../../../support/agent/fake-report-branch.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { drifts, JSON_FILE, stored } from "../../../support/agent/report-fixture.ts";
+import {
+  revertedDrifts,
+  JSON_FILE,
+  summarizeStoredReport,
+} from "../../../support/agent/report-fixture.ts";
 import { settle } from "../../../support/time/fake-clock.ts";
 
 const EVERY_MS = 300_000;
 const RETRY_MS = 30_000;
-const down = new SourceError("unreachable", "the remote is down");
+const REMOTE_DOWN = new SourceError("unreachable", "the remote is down");
 
 /** Blocks the next commit until the returned function is called. */
-function hold(reportBranch: FakeReportBranch): () => void {
+function blockNextCommit(reportBranch: FakeReportBranch): () => void {
   const trigger = new Trigger();
-  reportBranch.gate = trigger.wait();
+  reportBranch.commitBarrier = trigger.wait();
   return () => {
     trigger.fire();
   };
@@ -21,30 +25,30 @@ function hold(reportBranch: FakeReportBranch): () => void {
 
 describe("ReportPublisher", () => {
   test("the first drift is committed at once, without blocking the pass", async () => {
-    const { stack, ledger: reportBranch } = openFakeStack();
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch } = openFakeStack();
+    stack.reports.publish(revertedDrifts("a"));
     expect(reportBranch.requests).not.toContain("commit");
     await stack.reports.settle();
-    expect(stored(reportBranch)).toBe("found: a reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 
   test("repeated drift commits nothing", async () => {
-    const { stack, ledger: reportBranch, clock } = openFakeStack();
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch, clock } = openFakeStack();
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
-    stack.reports.publish(drifts("a"));
+    stack.reports.publish(revertedDrifts("a"));
     await clock.pass(2 * EVERY_MS);
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("drift that is already reported starts no delivery, unless an earlier error has to be cleared", async () => {
-    const { stack, ledger: reportBranch } = openFakeStack();
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch } = openFakeStack();
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
-    stack.reports.publish(drifts("a"));
+    stack.reports.publish(revertedDrifts("a"));
     expect(stack.reports.isDelivering).toBe(false);
     stack.errors.set("reports", { code: "unreachable", message: "queued" });
-    stack.reports.publish(drifts("a"));
+    stack.reports.publish(revertedDrifts("a"));
     expect(stack.reports.isDelivering).toBe(true);
     await stack.reports.settle();
     expect(stack.errors.has("reports")).toBe(false);
@@ -52,85 +56,85 @@ describe("ReportPublisher", () => {
   });
 
   test("deferred entries are committed on shutdown, so a restart loses none", async () => {
-    const { stack, ledger: reportBranch } = openFakeStack();
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch } = openFakeStack();
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
-    stack.reports.publish(drifts("a", "b"));
+    stack.reports.publish(revertedDrifts("a", "b"));
     await stack.reports.flush();
-    expect(stored(reportBranch)).toBe("found: a reverted, b reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
     await stack.reports.flush();
     expect(reportBranch.commits).toHaveLength(2);
   });
 
   test("later drift waits for reports.every, and is then committed without another pass", async () => {
-    const { stack, ledger: reportBranch, clock } = openFakeStack();
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch, clock } = openFakeStack();
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
-    stack.reports.publish(drifts("a", "b"));
+    stack.reports.publish(revertedDrifts("a", "b"));
     await clock.pass(EVERY_MS - 1);
-    expect(stored(reportBranch)).toBe("found: a reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
     await clock.pass(1);
-    expect(stored(reportBranch)).toBe("found: a reverted, b reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
   });
 
   test("drift that appears or disappears during a commit is not lost", async () => {
-    const { stack, ledger: reportBranch, clock } = openFakeStack();
-    const finish = hold(reportBranch);
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch, clock } = openFakeStack();
+    const unblock = blockNextCommit(reportBranch);
+    stack.reports.publish(revertedDrifts("a"));
     await settle();
-    stack.reports.publish(drifts("a", "b"));
-    stack.reports.publish(drifts("a", "c"));
-    finish();
+    stack.reports.publish(revertedDrifts("a", "b"));
+    stack.reports.publish(revertedDrifts("a", "c"));
+    unblock();
     await stack.reports.settle();
-    expect(stored(reportBranch)).toBe("found: a reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
     await clock.pass(EVERY_MS);
-    expect(stored(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
     expect(reportBranch.commits).toHaveLength(2);
   });
 
   test("two commits never run at once", async () => {
-    const { stack, ledger: reportBranch } = openFakeStack();
-    const finish = hold(reportBranch);
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch } = openFakeStack();
+    const unblock = blockNextCommit(reportBranch);
+    stack.reports.publish(revertedDrifts("a"));
     await settle();
-    stack.reports.publish(drifts("b"));
+    stack.reports.publish(revertedDrifts("b"));
     await settle();
     expect(reportBranch.requests).toEqual(["read", "commit"]);
-    finish();
+    unblock();
     await stack.reports.settle();
   });
 
   test("closing a stack waits for the running commit", async () => {
-    const { stack, ledger: reportBranch } = openFakeStack();
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch } = openFakeStack();
+    stack.reports.publish(revertedDrifts("a"));
     await stack.close();
-    expect(stored(reportBranch)).toBe("found: a reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 
   test("after a restart, drift that is already reported is not committed again", async () => {
     const before = openFakeStack();
-    before.stack.reports.publish(drifts("a"));
+    before.stack.reports.publish(revertedDrifts("a"));
     await before.stack.reports.settle();
-    const { stack, ledger: reportBranch } = openFakeStack({ like: before });
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch } = openFakeStack({ like: before });
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("a corrupted report is rewritten", async () => {
-    const { stack, ledger: reportBranch } = openFakeStack();
+    const { stack, reportBranch } = openFakeStack();
     reportBranch.files.set(JSON_FILE, "{ not json");
-    stack.reports.publish(drifts("a"));
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
-    expect(stored(reportBranch)).toBe("found: a reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 });
 
 describe("ReportPublisher, Git errors", () => {
   test("the report is queued with one warning, and retried after 30 seconds", async () => {
-    const { stack, ledger: reportBranch, clock, warnings } = openFakeStack();
-    reportBranch.error = down;
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch, clock, warnings } = openFakeStack();
+    reportBranch.error = REMOTE_DOWN;
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
     expect(stack.errors.get("reports")?.code).toBe("unreachable");
     await clock.pass(RETRY_MS - 1);
@@ -141,32 +145,32 @@ describe("ReportPublisher, Git errors", () => {
   });
 
   test("passes do not trigger an earlier retry", async () => {
-    const { stack, ledger: reportBranch } = openFakeStack();
-    reportBranch.error = down;
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch } = openFakeStack();
+    reportBranch.error = REMOTE_DOWN;
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
-    stack.reports.publish(drifts("b"));
+    stack.reports.publish(revertedDrifts("b"));
     await settle();
     expect(reportBranch.requests).toHaveLength(1);
   });
 
   test("after the outage, one commit reports the current drift and all that occurred meanwhile", async () => {
-    const { stack, ledger: reportBranch, clock } = openFakeStack();
-    reportBranch.error = down;
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch, clock } = openFakeStack();
+    reportBranch.error = REMOTE_DOWN;
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
-    stack.reports.publish(drifts("b"));
-    stack.reports.publish(drifts("c"));
+    stack.reports.publish(revertedDrifts("b"));
+    stack.reports.publish(revertedDrifts("c"));
     reportBranch.error = undefined;
     await clock.pass(RETRY_MS);
-    expect(stored(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("recovery clears the error and requests a pass", async () => {
-    const { stack, ledger: reportBranch, clock } = openFakeStack();
-    reportBranch.error = down;
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch, clock } = openFakeStack();
+    reportBranch.error = REMOTE_DOWN;
+    stack.reports.publish(revertedDrifts("a"));
     await stack.reports.settle();
     await stack.queue.wait();
     reportBranch.error = undefined;
@@ -176,16 +180,16 @@ describe("ReportPublisher, Git errors", () => {
   });
 
   test("a commit that fails after a delay loses no entries", async () => {
-    const { stack, ledger: reportBranch, clock } = openFakeStack();
-    const finish = hold(reportBranch);
-    stack.reports.publish(drifts("a"));
+    const { stack, reportBranch, clock } = openFakeStack();
+    const unblock = blockNextCommit(reportBranch);
+    stack.reports.publish(revertedDrifts("a"));
     await settle();
-    reportBranch.error = down;
-    stack.reports.publish(drifts("b"));
-    finish();
+    reportBranch.error = REMOTE_DOWN;
+    stack.reports.publish(revertedDrifts("b"));
+    unblock();
     await stack.reports.settle();
     reportBranch.error = undefined;
     await clock.pass(RETRY_MS);
-    expect(stored(reportBranch)).toBe("found: a reverted, b reverted");
+    expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
   });
 });

@@ -1,7 +1,11 @@
 import { expect, test } from "vitest";
 import { renderStatusText } from "../../../../src/core/plan/inventory/status-text.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { drifts, JSON_FILE, stored } from "../../../support/agent/report-fixture.ts";
+import {
+  revertedDrifts,
+  JSON_FILE,
+  summarizeStoredReport,
+} from "../../../support/agent/report-fixture.ts";
 
 const SECRET = `apiVersion: v1
 kind: Secret
@@ -9,11 +13,11 @@ metadata: { name: db }
 stringData: { url: pasted-from-db }
 `;
 
-const [ENTRY] = drifts("a");
+const [ENTRY] = revertedDrifts("a");
 /**
  * Entries as an earlier release stored them: a password, a value of a Secret, and a harmless value.
  */
-const EARLIER = [
+const LEGACY_ENTRIES = [
   { ...ENTRY, path: "/spec/env/[name=DB_PASSWORD]/value", live: "typed-by-hand" },
   { ...ENTRY, path: "/data/x", live: "pasted-from-db" },
   { ...ENTRY, path: "/data/y", live: "harmless" },
@@ -34,13 +38,16 @@ async function openUpgraded(isQueued: boolean): Promise<FakeStack> {
   const first = openFakeStack();
   first.source.commit({ "a.yaml": configMapText("a", "1"), "db.yaml": SECRET });
   await runOnce(first);
-  const status = renderStatusText({ ...first.stack.status, drift: EARLIER });
-  await first.stack.state.write(() => ({ status, queue: isQueued ? JSON.stringify(EARLIER) : "" }));
+  const status = renderStatusText({ ...first.stack.status, drift: LEGACY_ENTRIES });
+  await first.stack.state.write(() => ({
+    status,
+    queue: isQueued ? JSON.stringify(LEGACY_ENTRIES) : "",
+  }));
   return openFakeStack({ like: first });
 }
 
 function valuesIn(text: string): readonly string[] {
-  return EARLIER.map(({ live }) => live).filter((value) => text.includes(value));
+  return LEGACY_ENTRIES.map(({ live }) => live).filter((value) => text.includes(value));
 }
 
 test("a report that an earlier release queued is pushed, and its status stored, without credentials", async () => {
@@ -48,17 +55,17 @@ test("a report that an earlier release queued is pushed, and its status stored, 
 
   await runOnce(fake);
 
-  expect(stored(fake.ledger)).toBe("none: a reverted, a reverted, a reverted");
-  expect(valuesIn([...fake.ledger.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(summarizeStoredReport(fake.reportBranch)).toBe("none: a reverted, a reverted, a reverted");
+  expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["harmless"]);
   expect(valuesIn(JSON.stringify((await fake.stack.state.read()).content))).toEqual(["harmless"]);
 });
 
 test("credentials in the report on the branch are not repeated, nor copied into a pull request", async () => {
   const fake = await openUpgraded(false);
-  const entries = EARLIER.map((each) => ({ ...each, state: "reverted" }));
+  const entries = LEGACY_ENTRIES.map((each) => ({ ...each, state: "reverted" }));
   const lists = { ignored: [], held: [], fights: [], tiers: [] };
   const report = { version: 1, cluster: "demo", stack: "shop", revision: "", dropped: 0, ...lists };
-  fake.ledger.files.set(JSON_FILE, JSON.stringify({ ...report, drift: "none", entries }));
+  fake.reportBranch.files.set(JSON_FILE, JSON.stringify({ ...report, drift: "none", entries }));
 
   await runOnce(fake);
 

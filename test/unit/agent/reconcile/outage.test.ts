@@ -23,19 +23,19 @@ test("a running agent keeps enforcing its revision while Git is down", async () 
 
 test("while the first fetch hangs, the stored status is out of sync and not enforcing", async () => {
   const fake = openFakeStack({ like: await openSynced() });
-  const answered = new AbortController();
+  const fetchRelease = new AbortController();
   fake.source.onRequest = async () => {
-    if (answered.signal.aborted) return;
-    await new Promise((resolve) => answered.signal.addEventListener("abort", resolve));
+    if (fetchRelease.signal.aborted) return;
+    await new Promise((resolve) => fetchRelease.signal.addEventListener("abort", resolve));
   };
   runFakeStack(fake);
   await fake.clock.pass(11_000);
-  const during = await fake.stack.state.readStatus();
-  answered.abort();
+  const statusDuringFetch = await fake.stack.state.readStatus();
+  fetchRelease.abort();
   await fake.clock.pass(5_000);
-  expect(during).toMatchObject({ inSync: false, notEnforcing: {} });
-  const after = await fake.stack.state.readStatus();
-  expect([after?.inSync, after?.notEnforcing]).toEqual([true, undefined]);
+  expect(statusDuringFetch).toMatchObject({ inSync: false, notEnforcing: {} });
+  const statusAfterFetch = await fake.stack.state.readStatus();
+  expect([statusAfterFetch?.inSync, statusAfterFetch?.notEnforcing]).toEqual([true, undefined]);
 });
 
 test("while the cluster is unreachable, the status keeps the time of the last complete pass", async () => {

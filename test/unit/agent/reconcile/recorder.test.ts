@@ -36,10 +36,10 @@ describe("the kinds in the inventory", () => {
     const fake = await openSynced();
     fake.source.commit(SECRET);
     fake.cluster.remove(A);
-    fake.cluster.listForbidden.add("ConfigMap");
+    fake.cluster.unlistableKinds.add("ConfigMap");
     await pass(fake);
     expect(fake.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap", "Secret"]);
-    fake.cluster.listForbidden.clear();
+    fake.cluster.unlistableKinds.clear();
     await pass(fake);
     expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
@@ -48,7 +48,7 @@ describe("the kinds in the inventory", () => {
     const fake = await openSynced();
     fake.source.commit(SECRET);
     fake.cluster.remove(A);
-    fake.cluster.notServed.add("ConfigMap");
+    fake.cluster.unservedKinds.add("ConfigMap");
     await pass(fake);
     expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
@@ -76,7 +76,7 @@ describe("a stack that another process leads", () => {
     await fake.stack.reports.settle();
     const sent = fake.cluster.requests.filter((line) => line === STATE || line.startsWith("event"));
     expect(sent).toEqual([]);
-    expect(fake.ledger.commits).toHaveLength(1);
+    expect(fake.reportBranch.commits).toHaveLength(1);
   });
 });
 

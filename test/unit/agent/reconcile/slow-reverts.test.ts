@@ -14,11 +14,11 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
   function countOf(line: string): number {
     return fake.cluster.writes().filter((each) => each.endsWith(line)).length;
   }
-  const before = { object: countOf(A), parent: countOf("lockstep-shop") };
+  const before = { object: countOf(A), state: countOf("lockstep-shop") };
   const conditions = new Set<string>();
   for (let second = 0; second < 600; second += 1) {
-    const sky = fake.cluster.objects.get(keyFrom(A))?.["data"];
-    if (JSON.stringify(sky) === '{"x":"1"}') {
+    const data = fake.cluster.objects.get(keyFrom(A))?.["data"];
+    if (JSON.stringify(data) === '{"x":"1"}') {
       const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
       fake.cluster.put(editObject(live, "rival", { data: { x: `r${second}` } }));
     }
@@ -32,11 +32,13 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
   expect(running.statuses.at(-1)?.fights).toMatchObject([
     { id: A, path: "/data/x", managers: ["rival"], count: 8, contested: true },
   ]);
-  const told = fake.cluster.events.filter(({ reason }) => reason === "Contested");
-  expect(told.map(({ isSeries }) => isSeries)).toEqual([true, true, true, true]);
-  expect(told.at(-1)?.note).toBe("rival changed data.x 8 times: further reverts are rate-limited");
+  const contestedEvents = fake.cluster.events.filter(({ reason }) => reason === "Contested");
+  expect(contestedEvents.map(({ isSeries }) => isSeries)).toEqual([true, true, true, true]);
+  expect(contestedEvents.at(-1)?.note).toBe(
+    "rival changed data.x 8 times: further reverts are rate-limited",
+  );
   // The state ConfigMap is written only for each foreign change and each revert.
-  expect(countOf("lockstep-shop") - before.parent).toBeLessThanOrEqual(3 * 8);
+  expect(countOf("lockstep-shop") - before.state).toBeLessThanOrEqual(3 * 8);
 
   await fake.clock.pass(4 * 60_000);
   await fake.clock.pass(11 * 60_000);

@@ -36,11 +36,11 @@ function delay(
   delayMs: number,
   error?: Error,
 ) {
-  const ended = new AbortController();
-  onTestFinished(() => ended.abort());
+  const abortController = new AbortController();
+  onTestFinished(() => abortController.abort());
   cluster.onRequest = async (line) => {
     if (!new RegExp(request).test(line)) return;
-    await pause(clock, delayMs, ended.signal);
+    await pause(clock, delayMs, abortController.signal);
     if (error !== undefined) throw error;
   };
 }
@@ -157,21 +157,21 @@ test.each([
   ["has moved there and stays", { "z.yaml": configMapText("z", "1") }, "111"],
 ])(
   "a slow repository of another stack holds no revert, and the orphan %s",
-  async (_, theirs, end) => {
+  async (_, otherStackFiles, finalValues) => {
     const source = new FakeSource();
     const fake = openFakeStack({ sibling: { name: "other", source } });
     fake.source.commit(files("1"));
     runFakeStack(fake);
     await fake.clock.pass(10_000);
-    source.commit({ "other.yaml": configMapText("other", "1"), ...theirs });
+    source.commit({ "other.yaml": configMapText("other", "1"), ...otherStackFiles });
     source.onRequest = async (line) => (line === "tip" ? pause(fake.clock, 60_000) : undefined);
     fake.source.commit({ ...files("1"), "z.yaml": "" });
     await fake.clock.pass(1_000);
     edit(fake, "y");
     await fake.clock.pass(12_000);
-    const early = [values(fake), ...(await inSync(fake))];
+    const earlyState = [values(fake), ...(await inSync(fake))];
     await fake.clock.pass(60_000);
-    expect([...early, values(fake)]).toEqual(["111", false, false, end]);
+    expect([...earlyState, values(fake)]).toEqual(["111", false, false, finalValues]);
   },
 );
 
@@ -238,10 +238,10 @@ test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", a
 
 test("a stack whose watch has failed is not in sync", async () => {
   const fake = await openSynced();
-  fake.cluster.listForbidden.add("ConfigMap");
+  fake.cluster.unlistableKinds.add("ConfigMap");
   await fake.clock.pass(2_000);
   expect(await inSync(fake)).toEqual([false, false]);
-  fake.cluster.listForbidden.clear();
+  fake.cluster.unlistableKinds.clear();
   await fake.clock.pass(2_000);
   expect(await inSync(fake)).toEqual([true, true]);
 });
@@ -260,18 +260,18 @@ test("a slow read of an earlier commit holds only the objects that were applied 
   edit(fake, "y");
   runFakeStack(fake);
   await fake.clock.pass(11_000);
-  const early = values(fake);
+  const earlyState = values(fake);
   await fake.clock.pass(120_000);
-  expect([early, values(fake), ...(await inSync(fake))]).toEqual(["922", "122", true, true]);
+  expect([earlyState, values(fake), ...(await inSync(fake))]).toEqual(["922", "122", true, true]);
 });
 
 test("a stack that watches single namespaces is not in sync while a watch has failed", async () => {
   const fake = openFakeStack({ config: ["allow: { namespaces: [shop] }"] });
-  const follow = fake.cluster.watch.bind(fake.cluster);
+  const originalWatch = fake.cluster.watch.bind(fake.cluster);
   let isDown = false;
-  const handlers: Parameters<typeof follow>[1][] = [];
+  const handlers: Parameters<typeof originalWatch>[1][] = [];
   fake.cluster.watch = (selection, onChange) => {
-    const watch = follow(selection, onChange);
+    const watch = originalWatch(selection, onChange);
     handlers.push(onChange);
     return {
       selection,

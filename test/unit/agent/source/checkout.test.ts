@@ -42,7 +42,7 @@ async function problemsOf(files: Readonly<Record<string, string>>): Promise<read
   if (checked.ok) return ["no problem"];
   return [
     ...checked.problems.map(({ where, what }) => `${where} ${what}`),
-    ...checked.leftOut.map(({ where }) => `left out ${where}`),
+    ...checked.skippedInputs.map(({ where }) => `left out ${where}`),
   ];
 }
 

@@ -16,7 +16,7 @@ test("after a force-push and a restart, a held object reports that its edits are
   source.relation = "diverged";
   await clock.pass(5_000);
   await running.stop();
-  source.forget(first);
+  source.removeCommit(first);
 
   const fake = openFakeStack({ like: before });
   runFakeStack(fake);

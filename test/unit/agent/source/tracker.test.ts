@@ -3,10 +3,10 @@ import { ClusterError, SourceError } from "../../../../src/core/model/base/error
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 
-const down = new SourceError("unreachable", "the remote is down");
-const GOOD = { "a.yaml": configMapText("a", "1") };
-const BETTER = { "a.yaml": configMapText("a", "2") };
-const BAD = { "a.yaml": "kind: [" };
+const REMOTE_DOWN = new SourceError("unreachable", "the remote is down");
+const VALID_FILES = { "a.yaml": configMapText("a", "1") };
+const NEWER_FILES = { "a.yaml": configMapText("a", "2") };
+const INVALID_FILES = { "a.yaml": "kind: [" };
 
 /** Fetches and activates the tip, as at the start of a pass. */
 async function activateTip({ stack }: FakeStack): Promise<void> {
@@ -23,7 +23,7 @@ async function pass({ stack }: FakeStack): Promise<void> {
 /**
  * Formats the active revision and the errors, such as `1a2b3c4, 1 problem, refused: unreachable`.
  */
-function state({ stack }: FakeStack): string {
+function describeSource({ stack }: FakeStack): string {
   const source = stack.errors.get("source");
   return [
     stack.source.desired?.revision.slice(0, 7) ?? "nothing",
@@ -39,47 +39,50 @@ function short(commit: string): string {
 describe("SourceTracker.fetch", () => {
   test("returns whether the branch moved", async () => {
     const fake = openFakeStack();
-    fake.source.commit(GOOD);
-    const answers = [await fake.stack.source.fetch(), await fake.stack.source.fetch()];
-    fake.source.commit(BETTER);
-    expect([...answers, await fake.stack.source.fetch()]).toEqual([true, false, true]);
+    fake.source.commit(VALID_FILES);
+    const results = [await fake.stack.source.fetch(), await fake.stack.source.fetch()];
+    fake.source.commit(NEWER_FILES);
+    expect([...results, await fake.stack.source.fetch()]).toEqual([true, false, true]);
   });
 
   test("an error is logged once, and cleared after a successful fetch", async () => {
     const fake = openFakeStack();
-    fake.source.commit(GOOD);
-    fake.source.error = down;
+    fake.source.commit(VALID_FILES);
+    fake.source.error = REMOTE_DOWN;
     expect([await fake.stack.source.fetch(), await fake.stack.source.fetch()]).toEqual([
       false,
       false,
     ]);
-    expect([state(fake), fake.warnings]).toEqual(["nothing, refused: unreachable", [down.message]]);
+    expect([describeSource(fake), fake.warnings]).toEqual([
+      "nothing, refused: unreachable",
+      [REMOTE_DOWN.message],
+    ]);
     fake.source.error = undefined;
     await activateTip(fake);
-    expect(state(fake)).toBe(short(fake.stack.source.tip));
+    expect(describeSource(fake)).toBe(short(fake.stack.source.tip));
   });
 });
 
 describe("SourceTracker.activate", () => {
   test("a valid tip becomes active", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(GOOD);
+    const good = fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe(short(good));
+    expect(describeSource(fake)).toBe(short(good));
   });
 
   test("an invalid tip leaves the last good revision active", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(GOOD);
+    const good = fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    fake.source.commit(BAD);
+    fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe(`${short(good)}, 1 problem`);
+    expect(describeSource(fake)).toBe(`${short(good)}, 1 problem`);
   });
 
   test("an invalid tip is parsed once", async () => {
     const fake = openFakeStack();
-    fake.source.commit(BAD);
+    fake.source.commit(INVALID_FILES);
     await activateTip(fake);
     const before = fake.source.requests.filter((line) => line.startsWith("tree")).length;
     await activateTip(fake);
@@ -89,57 +92,57 @@ describe("SourceTracker.activate", () => {
 
   test("a commit that fixes the errors becomes active", async () => {
     const fake = openFakeStack();
-    fake.source.commit(BAD);
+    fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    const better = fake.source.commit(BETTER);
+    const newerCommit = fake.source.commit(NEWER_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe(short(better));
+    expect(describeSource(fake)).toBe(short(newerCommit));
   });
 
   test("the errors of an invalid tip are cleared when the branch is reset to the good commit", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(GOOD);
+    const good = fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    fake.source.commit(BAD);
+    fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    fake.source.commit(GOOD);
+    fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe(short(good));
+    expect(describeSource(fake)).toBe(short(good));
   });
 
   test("no revision is active if none was valid", async () => {
     const fake = openFakeStack();
-    fake.source.commit(BAD);
+    fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe("nothing, 1 problem");
+    expect(describeSource(fake)).toBe("nothing, 1 problem");
   });
 
   test("the active revision stays while the remote is down", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(GOOD);
+    const good = fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    fake.source.commit(BETTER);
-    fake.source.error = down;
+    fake.source.commit(NEWER_FILES);
+    fake.source.error = REMOTE_DOWN;
     await activateTip(fake);
-    expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(good)}, refused: unreachable`);
   });
 
   test("the active revision stays if the remote fails between fetching the tip and reading its files", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(GOOD);
+    const good = fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    fake.source.commit(BETTER);
+    fake.source.commit(NEWER_FILES);
     await fake.stack.source.fetch();
-    fake.source.error = down;
+    fake.source.error = REMOTE_DOWN;
     await fake.stack.source.activate();
-    expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(good)}, refused: unreachable`);
   });
 });
 
 /** A restarted stack whose state ConfigMap records the valid commit `good`. */
 async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: string }> {
   const before = openFakeStack();
-  const good = before.source.commit(GOOD);
+  const good = before.source.commit(VALID_FILES);
   await activateTip(before);
   await before.stack.state.write(() => ({ revision: good }));
   return { fake: openFakeStack({ like: before }), good };
@@ -148,56 +151,56 @@ async function restarted(): Promise<{ readonly fake: FakeStack; readonly good: s
 describe("SourceTracker.activate after a restart", () => {
   test("an invalid tip activates the recorded revision", async () => {
     const { fake, good } = await restarted();
-    fake.source.commit(BAD);
+    fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe(`${short(good)}, 1 problem`);
+    expect(describeSource(fake)).toBe(`${short(good)}, 1 problem`);
   });
 
   test("a failed fetch activates the recorded revision if its commit is still readable", async () => {
     const { fake, good } = await restarted();
     fake.source.onRequest = (line) => {
-      if (line === "tip") throw down;
+      if (line === "tip") throw REMOTE_DOWN;
     };
     await activateTip(fake);
-    expect(state(fake)).toBe(`${short(good)}, refused: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(good)}, refused: unreachable`);
   });
 
   test("nothing is active if the recorded commit is lost too, and the error reports that", async () => {
     const { fake } = await restarted();
     await fake.stack.state.write(() => ({ revision: "f".repeat(40) }));
-    fake.source.commit(BAD);
+    fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe("nothing, 1 problem, refused: lost-commit");
+    expect(describeSource(fake)).toBe("nothing, 1 problem, refused: lost-commit");
   });
 
   test("a valid tip becomes active", async () => {
     const { fake } = await restarted();
-    const better = fake.source.commit(BETTER);
+    const newerCommit = fake.source.commit(NEWER_FILES);
     await activateTip(fake);
-    expect(state(fake)).toBe(short(better));
+    expect(describeSource(fake)).toBe(short(newerCommit));
   });
 });
 
 describe("a tip that does not descend from the active revision", () => {
   test.each([
-    { relation: "ancestor", says: [] },
-    { relation: "unknown", says: [] },
-    { relation: "descendant", says: ["the branch was reset to an earlier commit"] },
-    { relation: "diverged", says: ["the branch's history was rewritten"] },
+    { relation: "ancestor", warnings: [] },
+    { relation: "unknown", warnings: [] },
+    { relation: "descendant", warnings: ["the branch was reset to an earlier commit"] },
+    { relation: "diverged", warnings: ["the branch's history was rewritten"] },
   ] as const)(
     "a previous revision that is $relation causes the warnings $warnings",
-    async ({ relation, says }) => {
+    async ({ relation, warnings }) => {
       const fake = openFakeStack();
-      const good = fake.source.commit(GOOD);
+      const good = fake.source.commit(VALID_FILES);
       await pass(fake);
-      const better = fake.source.commit(BETTER);
+      const newerCommit = fake.source.commit(NEWER_FILES);
       fake.source.relation = relation;
       await pass(fake);
       await pass(fake);
-      const [next, last] = [short(better), short(good)];
-      expect(state(fake)).toBe(next);
+      const [next, last] = [short(newerCommit), short(good)];
+      expect(describeSource(fake)).toBe(next);
       expect(fake.warnings).toEqual(
-        says.map(
+        warnings.map(
           (text) => `commit ${next} is not a descendant of the previous revision ${last}: ${text}`,
         ),
       );
@@ -206,8 +209,8 @@ describe("a tip that does not descend from the active revision", () => {
 
   test("causes a warning after a restart with a different repository", async () => {
     const { fake, good } = await restarted();
-    fake.source.forget(good);
-    fake.source.commit(BETTER);
+    fake.source.removeCommit(good);
+    fake.source.commit(NEWER_FILES);
     await pass(fake);
     expect(fake.warnings).toEqual([
       expect.stringMatching(
@@ -218,15 +221,15 @@ describe("a tip that does not descend from the active revision", () => {
 
   test("is applied even if the remote cannot compare the commits", async () => {
     const { fake } = await restarted();
-    const better = fake.source.commit(BETTER);
-    fake.source.relate = async () => Promise.reject(down);
+    const newerCommit = fake.source.commit(NEWER_FILES);
+    fake.source.relate = async () => Promise.reject(REMOTE_DOWN);
     await pass(fake);
-    expect([state(fake), fake.warnings]).toEqual([short(better), []]);
+    expect([describeSource(fake), fake.warnings]).toEqual([short(newerCommit), []]);
   });
 
   test("causes a warning only on the leader, not in a preview or on a standby", async () => {
     const { fake } = await restarted();
-    fake.source.commit(BETTER);
+    fake.source.commit(NEWER_FILES);
     fake.source.relation = "diverged";
     await fake.stack.source.fetch();
     await fake.stack.pass({ isPreview: true });
@@ -240,9 +243,9 @@ describe("a tip that does not descend from the active revision", () => {
 
   test("causes one warning, even while the new commit cannot be recorded", async () => {
     const fake = openFakeStack();
-    fake.source.commit(GOOD);
+    fake.source.commit(VALID_FILES);
     await pass(fake);
-    fake.source.commit(BETTER);
+    fake.source.commit(NEWER_FILES);
     fake.source.relation = "diverged";
     fake.cluster.onRequest = (line) => {
       if (line.startsWith("apply")) throw new ClusterError("unreachable", "no answer");
@@ -255,10 +258,10 @@ describe("a tip that does not descend from the active revision", () => {
 
 test("a valid tip becomes active even if the state ConfigMap is unreadable", async () => {
   const { fake } = await restarted();
-  const better = fake.source.commit(BETTER);
+  const newerCommit = fake.source.commit(NEWER_FILES);
   fake.cluster.onRequest = () => {
     throw new ClusterError("unreachable", "no answer");
   };
   await activateTip(fake);
-  expect([state(fake), fake.warnings]).toEqual([short(better), []]);
+  expect([describeSource(fake), fake.warnings]).toEqual([short(newerCommit), []]);
 });

@@ -17,7 +17,7 @@ async function start(where: string) {
   const source = new FakeSource();
   const infra = openFakeStack({
     name: "infra",
-    family: registry,
+    registry,
     sibling: { name: "apps", source },
   });
   const options = {
@@ -26,7 +26,7 @@ async function start(where: string) {
     like: { ...infra, source },
     sibling: { name: "infra", source: infra.source },
   };
-  const apps = openFakeStack({ ...options, ...(where === "this process" && { family: registry }) });
+  const apps = openFakeStack({ ...options, ...(where === "this process" && { registry }) });
   const { cluster, clock } = infra;
   infra.source.watch = () => () => undefined;
   cluster.put({
@@ -180,7 +180,7 @@ test.each([
   [20_000, false],
 ])("%i ms after the rollout, a sync still waits for a kind: %s", async (delayMs, isWaiting) => {
   const { apps, cluster, clock, reasons } = await start("this process");
-  cluster.notServed.add("Boat.sea.example");
+  cluster.unservedKinds.add("Boat.sea.example");
   apps.source.commit({
     "web.yaml": configMapText("web", "1"),
     "boat.yaml": "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }",

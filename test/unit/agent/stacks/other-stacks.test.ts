@@ -7,8 +7,8 @@ import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 test("a stack searches only those objects of another stack that may refer to its own", async () => {
   const registry = new StackRegistry();
   const source = new FakeSource();
-  const shop = openFakeStack({ sibling: { name: "billing", source }, family: registry });
-  const billing = openFakeStack({ like: { ...shop, source }, name: "billing", family: registry });
+  const shop = openFakeStack({ sibling: { name: "billing", source }, registry });
+  const billing = openFakeStack({ like: { ...shop, source }, name: "billing", registry });
   shop.source.commit({ "a.yaml": configMapText("a", "1") });
   const after = "{ lockstep.dev/after: ConfigMap/shop/a@exists }";
   source.commit({ "u.yaml": configMapText("u", "1", after), "v.yaml": configMapText("v", "1") });

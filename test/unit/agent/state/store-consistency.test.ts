@@ -6,7 +6,7 @@ import { configMapText, type FakeStack, openFakeStack } from "../../../support/a
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const STATE = "ConfigMap/agents/lockstep-shop";
-const EARLIER = "ConfigMap/agents/lockstep-store";
+const OLD_STATE = "ConfigMap/agents/lockstep-store";
 const A = { "a.yaml": configMapText("a", "1") };
 
 async function pass({ stack, clock }: FakeStack): Promise<void> {
@@ -27,9 +27,9 @@ describe("a prune confirmation", () => {
     const agent = openFakeStack();
     agent.source.commit(A);
     await pass(agent);
-    const person = openFakeStack({ like: agent });
+    const cli = openFakeStack({ like: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
-    expect(await confirmPrune(person.stack, tip)).toBe(true);
+    expect(await confirmPrune(cli.stack, tip)).toBe(true);
     agent.stack.state.invalidate();
     agent.source.error = new SourceError("unreachable", "the remote is down");
     agent.cluster.remove("ConfigMap/shop/a");
@@ -44,9 +44,9 @@ describe("a prune confirmation", () => {
     const agent = openFakeStack();
     agent.source.commit(A);
     await pass(agent);
-    const person = openFakeStack({ like: agent });
+    const cli = openFakeStack({ like: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
-    await confirmPrune(person.stack, tip);
+    await confirmPrune(cli.stack, tip);
     await agent.stack.pass();
     expect(agent.stack.source.tip).toBe(tip);
     agent.source.requests.length = 0;
@@ -74,10 +74,13 @@ describe("a prune confirmation", () => {
       author: "someone",
       message: commit === confirmed ? "Drop\n\nLockstep-Confirm-Prune: shop" : "Change",
     });
-    const own = await planOnce(fake);
+    const confirmedPlan = await planOnce(fake);
     fake.source.commit({ "a.yaml": configMapText("a", "2") });
-    const other = await planOnce(fake);
-    expect([other.snapshot.confirmedPrune, own.snapshot.confirmedPrune]).toEqual(["", confirmed]);
+    const laterPlan = await planOnce(fake);
+    expect([laterPlan.snapshot.confirmedPrune, confirmedPlan.snapshot.confirmedPrune]).toEqual([
+      "",
+      confirmed,
+    ]);
   });
 });
 
@@ -104,15 +107,18 @@ describe("watch updates of the state ConfigMap", () => {
     ["10", "9", "seen"],
   ])(
     "with version %s from the watch and %s in the cache, the %s content is used",
-    async (seen, known, counts) => {
+    async (watchedVersion, cachedVersion, expectedContent) => {
       const { stack, cluster } = openFakeStack();
       await stack.state.write(() => ({ revision: "known" }));
-      const live = withVersion(stack.state.current?.live, known);
+      const live = withVersion(stack.state.current?.live, cachedVersion);
       cluster.read = async () => ({ kind: "present", object: live });
       stack.state.invalidate();
       await stack.state.read();
-      stack.state.onWatchUpdate({ ...withVersion(live, seen), data: { revision: "seen" } });
-      expect(stack.state.current?.content.revision).toBe(counts);
+      stack.state.onWatchUpdate({
+        ...withVersion(live, watchedVersion),
+        data: { revision: "seen" },
+      });
+      expect(stack.state.current?.content.revision).toBe(expectedContent);
     },
   );
 
@@ -135,8 +141,8 @@ describe("watch updates of the state ConfigMap", () => {
 describe("the state ConfigMap of an earlier name", () => {
   test("is deleted after its content is taken over", async () => {
     const fake = await rename((live) => live);
-    await fake.stack.state.deleteEarlier(() => true);
-    expect(fake.cluster.writes()).toEqual([`delete ${EARLIER}`]);
+    await fake.stack.state.deleteEarlierStates(() => true);
+    expect(fake.cluster.writes()).toEqual([`delete ${OLD_STATE}`]);
     expect(fake.stack.state.current?.content.revision).toBe("c0ffee");
   });
 
@@ -144,7 +150,7 @@ describe("the state ConfigMap of an earlier name", () => {
     "is neither used nor deleted if it lacks our %s",
     async (key) => {
       const fake = await rename(without(key));
-      await fake.stack.state.deleteEarlier(() => true);
+      await fake.stack.state.deleteEarlierStates(() => true);
       expect(fake.cluster.writes()).toEqual([]);
       expect(fake.stack.state.current?.content.revision).toBe("");
     },
@@ -153,7 +159,7 @@ describe("the state ConfigMap of an earlier name", () => {
   test("stays while the stack is suspended", async () => {
     const fake = await rename((live) => live);
     await suspendStack(fake.stack, { reason: "look", until: "" });
-    await fake.stack.state.deleteEarlier(() => true);
+    await fake.stack.state.deleteEarlierStates(() => true);
     expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
   });
 });
@@ -164,21 +170,21 @@ describe("SourceTracker.activate", () => {
     const first = fake.source.commit(A);
     await fake.stack.source.fetch();
     let running = 0;
-    let most = 0;
+    let maxRunning = 0;
     fake.source.onRequest = async (line) => {
       if (!line.startsWith("tree")) return;
       running += 1;
-      most = Math.max(most, running);
+      maxRunning = Math.max(maxRunning, running);
       await Promise.resolve();
       await Promise.resolve();
       running -= 1;
     };
-    const turns = [fake.stack.source.activate()];
+    const activations = [fake.stack.source.activate()];
     const second = fake.source.commit({ "a.yaml": configMapText("a", "2") });
     fake.stack.source.observeTip(second);
-    turns.push(fake.stack.source.activate());
-    await Promise.all(turns);
-    expect([most, first === second, fake.stack.source.desired?.revision]).toEqual([
+    activations.push(fake.stack.source.activate());
+    await Promise.all(activations);
+    expect([maxRunning, first === second, fake.stack.source.desired?.revision]).toEqual([
       1,
       false,
       second,
@@ -198,7 +204,7 @@ function withVersion(live: JsonObject | undefined, resourceVersion: string): Jso
 
 async function rename(change: (live: JsonObject) => JsonObject): Promise<FakeStack> {
   const fake = openFakeStack({ config: ["renamedFrom: [store]"] });
-  const [set = ""] = fake.stack.setup.rules.earlierSets;
+  const [applySetId = ""] = fake.stack.setup.rules.earlierApplySetIds;
   fake.cluster.put(
     change({
       apiVersion: "v1",
@@ -208,7 +214,7 @@ async function rename(change: (live: JsonObject) => JsonObject): Promise<FakeSta
         namespace: "agents",
         uid: "u",
         resourceVersion: "1",
-        labels: { "applyset.kubernetes.io/id": set },
+        labels: { "applyset.kubernetes.io/id": applySetId },
         annotations: { "applyset.kubernetes.io/tooling": "lockstep/1" },
       },
       data: { revision: "c0ffee" },

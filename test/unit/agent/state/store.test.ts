@@ -17,7 +17,7 @@ const STATE = "ConfigMap/agents/lockstep-shop";
 const APPLY = `apply ${STATE}`;
 
 /** Summarizes the stored state, such as `ConfigMap,Deployment.apps in shop at c0ffee`. */
-function stored(cluster: FakeCluster): string {
+function summarizeState(cluster: FakeCluster): string {
   const live = cluster.objects.get(keyFrom(STATE));
   if (live === undefined) return "none";
   const { scope, revision }: StoredState = readStoredState(live);
@@ -25,13 +25,15 @@ function stored(cluster: FakeCluster): string {
 }
 
 /** Makes another client update the state ConfigMap before each of our next `times` writes. */
-function contend(cluster: FakeCluster, times: number): void {
-  let left = times;
+function causeConflicts(cluster: FakeCluster, times: number): void {
+  let remainingConflicts = times;
   cluster.onRequest = (line) => {
     const live = cluster.objects.get(keyFrom(STATE));
-    if (line !== APPLY || left === 0 || live === undefined) return;
-    left -= 1;
-    cluster.put(editObject(live, "somebody", yaml(`metadata: {labels: {n: "${left}"}}`)));
+    if (line !== APPLY || remainingConflicts === 0 || live === undefined) return;
+    remainingConflicts -= 1;
+    cluster.put(
+      editObject(live, "somebody", yaml(`metadata: {labels: {n: "${remainingConflicts}"}}`)),
+    );
   };
 }
 
@@ -49,7 +51,7 @@ describe("writeAhead", () => {
       ids: [idFrom("ConfigMap/shop/a"), idFrom("Deployment.apps/web/b")],
       revision: "c0ffee",
     });
-    expect(stored(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
+    expect(summarizeState(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
   });
 
   test("adds to the inventory, and sends nothing if nothing is new", async () => {
@@ -60,7 +62,7 @@ describe("writeAhead", () => {
       ids: [idFrom("ConfigMap/shop/b"), idFrom("Secret/shop/b")],
       revision: "c0ffee",
     });
-    expect(stored(cluster)).toBe("ConfigMap,Secret in shop at c0ffee");
+    expect(summarizeState(cluster)).toBe("ConfigMap,Secret in shop at c0ffee");
     expect(cluster.writes()).toEqual([APPLY, APPLY]);
   });
 
@@ -70,7 +72,7 @@ describe("writeAhead", () => {
     await writeAhead(stack, { ids, revision: "c0ffee" });
     await stack.state.write(() => ({ confirmedPrune: "c0ffee" }));
     await writeAhead(stack, { ids, revision: "beef" });
-    expect(stored(cluster)).toBe("ConfigMap in shop at beef");
+    expect(summarizeState(cluster)).toBe("ConfigMap in shop at beef");
     expect(stack.state.current?.content.confirmedPrune).toBe("");
   });
 
@@ -82,33 +84,33 @@ describe("writeAhead", () => {
     });
     const { stack, cluster } = openFakeStack({ like: before });
     await writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
-    expect(stored(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
+    expect(summarizeState(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
   });
 });
 
 describe("StateStore.write", () => {
   test("equal content sends nothing", async () => {
     const { stack, cluster } = openFakeStack();
-    const answers = [
+    const results = [
       await stack.state.write(() => ({ revision: "c0ffee" })),
       await stack.state.write(() => ({ revision: "c0ffee" })),
     ];
-    expect([answers, cluster.writes()]).toEqual([[true, false], [APPLY]]);
+    expect([results, cluster.writes()]).toEqual([[true, false], [APPLY]]);
   });
 
   test("a conflict is retried on the other client's version", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
-    contend(cluster, 4);
+    causeConflicts(cluster, 4);
     await stack.state.write(() => ({ revision: "facade" }));
-    expect(stored(cluster)).toBe(" in  at facade");
+    expect(summarizeState(cluster)).toBe(" in  at facade");
   });
 
   test("gives up with a conflict after five attempts", async () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
     const before = cluster.writes().length;
-    contend(cluster, 1_000);
+    causeConflicts(cluster, 1_000);
     await expect(stack.state.write(() => ({ revision: "facade" }))).rejects.toMatchObject({
       code: "conflict",
     });
@@ -120,7 +122,7 @@ describe("StateStore.write", () => {
     await stack.state.write(() => ({ revision: "c0ffee" }));
     cluster.remove(STATE);
     await stack.state.write(() => ({ revision: "facade" }));
-    expect(stored(cluster)).toBe(" in  at facade");
+    expect(summarizeState(cluster)).toBe(" in  at facade");
   });
 
   test("a missing namespace of the agent is created first", async () => {

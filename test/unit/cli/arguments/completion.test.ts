@@ -11,8 +11,8 @@ test.runIf(existsSync("/bin/bash")).each([
   ["status -o j", "json"],
   ["init --from f", "flux"],
   ["--kubeconfig s", ""],
-])("bash completes `lockstep %s` with `%s`", (typed, words) => {
+])("bash completes `lockstep %s` with `%s`", (commandLine, words) => {
   const { text } = parseArguments(["completion", "bash"], "0.1.0").value;
-  const input = `${text}COMP_WORDS=(lockstep ${typed}); COMP_CWORD=${typed.split(" ").length}; _lockstep; echo "\${COMPREPLY[*]}"`;
+  const input = `${text}COMP_WORDS=(lockstep ${commandLine}); COMP_CWORD=${commandLine.split(" ").length}; _lockstep; echo "\${COMPREPLY[*]}"`;
   expect(execFileSync("/bin/bash", { input, encoding: "utf8" }).trim()).toBe(words);
 });

@@ -22,176 +22,179 @@ const COMMANDS =
 
 describe("a valid command line", () => {
   test.each([
-    { typed: "run", command: `run ${DEFAULTS}` },
-    { typed: "status", command: `status ${DEFAULTS}` },
-    { typed: "drift", command: `drift ${DEFAULTS}` },
-    { typed: "blame ConfigMap/a", command: `blame ${DEFAULTS} id=ConfigMap/a` },
-    { typed: "plan", command: `plan ${DEFAULTS}` },
-    { typed: "plan --ref topic", command: `plan ${DEFAULTS} ref=topic` },
-    { typed: "plan --path shop", command: `plan ${DEFAULTS} folder=shop` },
-    { typed: "suspend shop", command: `suspend ${DEFAULTS} stack=shop reason=` },
+    { commandLine: "run", command: `run ${DEFAULTS}` },
+    { commandLine: "status", command: `status ${DEFAULTS}` },
+    { commandLine: "drift", command: `drift ${DEFAULTS}` },
+    { commandLine: "blame ConfigMap/a", command: `blame ${DEFAULTS} id=ConfigMap/a` },
+    { commandLine: "plan", command: `plan ${DEFAULTS}` },
+    { commandLine: "plan --ref topic", command: `plan ${DEFAULTS} ref=topic` },
+    { commandLine: "plan --path shop", command: `plan ${DEFAULTS} folder=shop` },
+    { commandLine: "suspend shop", command: `suspend ${DEFAULTS} stack=shop reason=` },
     {
-      typed: "suspend shop --until 2h --reason freeze",
+      commandLine: "suspend shop --until 2h --reason freeze",
       command: `suspend ${DEFAULTS} stack=shop reason=freeze until=2h`,
     },
-    { typed: "resume shop", command: `resume ${DEFAULTS} stack=shop` },
+    { commandLine: "resume shop", command: `resume ${DEFAULTS} stack=shop` },
     {
-      typed: "release Deployment.apps/shop/web --dry-run",
+      commandLine: "release Deployment.apps/shop/web --dry-run",
       command: `release ${DEFAULTS} target=Deployment.apps/shop/web isDryRun=true timeoutMs=60000`,
     },
     {
-      typed: "release shop --timeout 5s --stack other",
+      commandLine: "release shop --timeout 5s --stack other",
       command: `release ${DEFAULTS} stack=other target=shop isDryRun=false timeoutMs=5000`,
     },
-    { typed: "cluster", command: `cluster ${DEFAULTS}` },
+    { commandLine: "cluster", command: `cluster ${DEFAULTS}` },
     {
-      typed: "adopt",
+      commandLine: "adopt",
       command: `adopt ${DEFAULTS} ids= isDryRun=false includesRights=false`,
     },
     {
-      typed: "adopt ConfigMap/shop/a Service/shop/b --dry-run --folder .. --include-rights",
+      commandLine: "adopt ConfigMap/shop/a Service/shop/b --dry-run --folder .. --include-rights",
       command: `adopt ${DEFAULTS} ids=ConfigMap/shop/a,Service/shop/b folder=.. isDryRun=true includesRights=true`,
     },
-    { typed: "demo", command: `demo ${DEFAULTS} isFast=false` },
-    { typed: "demo --fast", command: `demo ${DEFAULTS} isFast=true` },
-    { typed: "sync", command: `sync ${DEFAULTS} isOnePass=false timeoutMs=${HOUR_MS}` },
+    { commandLine: "demo", command: `demo ${DEFAULTS} isFast=false` },
+    { commandLine: "demo --fast", command: `demo ${DEFAULTS} isFast=true` },
+    { commandLine: "sync", command: `sync ${DEFAULTS} isOnePass=false timeoutMs=${HOUR_MS}` },
     {
-      typed: "sync --one-pass --timeout 1m30s",
+      commandLine: "sync --one-pass --timeout 1m30s",
       command: `sync ${DEFAULTS} isOnePass=true timeoutMs=90000`,
     },
-    { typed: "graph", command: `graph ${DEFAULTS} format=text` },
-    { typed: "graph --output mermaid", command: `graph ${DEFAULTS} format=mermaid` },
+    { commandLine: "graph", command: `graph ${DEFAULTS} format=text` },
+    { commandLine: "graph --output mermaid", command: `graph ${DEFAULTS} format=mermaid` },
     {
-      typed: "graph --output=json",
+      commandLine: "graph --output=json",
       command: "graph config=agent.config.yaml output=json format=json",
     },
-    { typed: "validate", command: `validate ${DEFAULTS} isConfigOptional=false` },
+    { commandLine: "validate", command: `validate ${DEFAULTS} isConfigOptional=false` },
     {
-      typed: "validate ./manifests",
+      commandLine: "validate ./manifests",
       command: `validate ${DEFAULTS} path=./manifests isConfigOptional=true`,
     },
     {
-      typed: "validate ./manifests --config agent.config.yaml",
+      commandLine: "validate ./manifests --config agent.config.yaml",
       command: `validate ${DEFAULTS} path=./manifests isConfigOptional=false`,
     },
     {
-      typed: "--config agent.config.yaml validate ./manifests",
+      commandLine: "--config agent.config.yaml validate ./manifests",
       command: `validate ${DEFAULTS} path=./manifests isConfigOptional=false`,
     },
     {
-      typed: "validate ./manifests --stack shop",
+      commandLine: "validate ./manifests --stack shop",
       command: `validate ${DEFAULTS} stack=shop path=./manifests isConfigOptional=false`,
     },
     {
-      typed: "status --config a.yaml --output json --stack shop",
+      commandLine: "status --config a.yaml --output json --stack shop",
       command: "status config=a.yaml output=json stack=shop",
     },
     {
-      typed: "--config a.yaml --output json --stack shop status",
+      commandLine: "--config a.yaml --output json --stack shop status",
       command: "status config=a.yaml output=json stack=shop",
     },
-    { typed: "version", command: "version text=0.1.0\n" },
+    { commandLine: "version", command: "version text=0.1.0\n" },
     {
-      typed: "status shop -ojson",
+      commandLine: "status shop -ojson",
       command: "status config=agent.config.yaml output=json stack=shop",
     },
-    { typed: "plan shop --config a", command: "plan config=a output=text stack=shop" },
+    { commandLine: "plan shop --config a", command: "plan config=a output=text stack=shop" },
     {
-      typed: "blame deploy/web -n=shop --context a --kubeconfig b",
+      commandLine: "blame deploy/web -n=shop --context a --kubeconfig b",
       command: `blame ${DEFAULTS} namespace=shop context=a kubeconfig=b id=deploy/web`,
     },
-    { typed: "--version", command: "version text=0.1.0\n" },
-    { typed: "sync --version", command: "version text=0.1.0\n" },
-  ])("lockstep $commandLine → $command", ({ typed, command }) => {
-    expect(brief(parseArguments(typed.split(" "), "0.1.0"))).toBe(command);
+    { commandLine: "--version", command: "version text=0.1.0\n" },
+    { commandLine: "sync --version", command: "version text=0.1.0\n" },
+  ])("lockstep $commandLine → $command", ({ commandLine, command }) => {
+    expect(brief(parseArguments(commandLine.split(" "), "0.1.0"))).toBe(command);
   });
 });
 
 describe("an invalid command line", () => {
   test.each([
-    { typed: [], problem: `arguments: no command given; expected one of ${COMMANDS}` },
-    { typed: ["synk"], problem: 'arguments: unknown command "synk"; did you mean "sync"?' },
+    { commandLine: [], problem: `arguments: no command given; expected one of ${COMMANDS}` },
+    { commandLine: ["synk"], problem: 'arguments: unknown command "synk"; did you mean "sync"?' },
     {
-      typed: ["webhook"],
+      commandLine: ["webhook"],
       problem: `arguments: unknown command "webhook"; expected one of ${COMMANDS}`,
     },
     {
-      typed: ["blame"],
+      commandLine: ["blame"],
       problem: "arguments: blame is missing the argument <id>; expected blame <id>",
     },
     {
-      typed: ["suspend"],
+      commandLine: ["suspend"],
       problem: "arguments: suspend is missing the argument <stack>; expected suspend <stack>",
     },
-    { typed: ["help", "plam"], problem: 'arguments: unknown command "plam"; did you mean "plan"?' },
     {
-      typed: ["sync", "--stak=a"],
+      commandLine: ["help", "plam"],
+      problem: 'arguments: unknown command "plam"; did you mean "plan"?',
+    },
+    {
+      commandLine: ["sync", "--stak=a"],
       problem: 'arguments: unknown option "--stak"; did you mean "--stack"?',
     },
     {
-      typed: ["sync", "--onepass"],
+      commandLine: ["sync", "--onepass"],
       problem: 'arguments: unknown option "--onepass"; did you mean "--one-pass"?',
     },
     {
-      typed: ["--stack", "run", "plan", "--force"],
+      commandLine: ["--stack", "run", "plan", "--force"],
       problem:
         'arguments: unknown option "--force"; expected an option listed by "lockstep plan --help"',
     },
     {
-      typed: ["status", "--timeout", "5m"],
+      commandLine: ["status", "--timeout", "5m"],
       problem:
         'arguments: unknown option "--timeout"; expected an option listed by "lockstep status --help"',
     },
     {
-      typed: ["run", "--fast"],
+      commandLine: ["run", "--fast"],
       problem:
         'arguments: unknown option "--fast"; expected an option listed by "lockstep run --help"',
     },
     {
-      typed: ["cluster", "web"],
+      commandLine: ["cluster", "web"],
       problem:
         'arguments: cluster takes no arguments; expected the arguments listed by "lockstep cluster --help"',
     },
     {
-      typed: ["sync", "shop", "web"],
+      commandLine: ["sync", "shop", "web"],
       problem:
         'arguments: sync takes one argument; expected the arguments listed by "lockstep sync --help"',
     },
     {
-      typed: ["validate", "a", "b"],
+      commandLine: ["validate", "a", "b"],
       problem:
         'arguments: validate takes one argument; expected the arguments listed by "lockstep validate --help"',
     },
     {
-      typed: ["sync", "--config"],
+      commandLine: ["sync", "--config"],
       problem: "arguments: --config <file> has no value; expected a value after it",
     },
     {
-      typed: ["sync", "--config", "", "--stack="],
+      commandLine: ["sync", "--config", "", "--stack="],
       problem:
         "--config: is empty; expected a value after it | --stack: is empty; expected a value after it",
     },
     {
-      typed: ["sync", "--output", "yaml", "--timeout", "10 m"],
+      commandLine: ["sync", "--output", "yaml", "--timeout", "10 m"],
       problem:
         '--output: invalid output format "yaml" for sync; expected one of text, json | --timeout: invalid duration "10 m"; expected a positive duration of up to 24 days, such as 30s, 10m or 1h30m',
     },
     {
-      typed: ["sync", "--timeout", "0s"],
+      commandLine: ["sync", "--timeout", "0s"],
       problem:
         '--timeout: invalid duration "0s"; expected a positive duration of up to 24 days, such as 30s, 10m or 1h30m',
     },
     {
-      typed: ["plan", "--output", "mermaid"],
+      commandLine: ["plan", "--output", "mermaid"],
       problem:
         '--output: invalid output format "mermaid" for plan; expected one of text, json, markdown',
     },
     {
-      typed: ["plan", "--ref", "topic", "--path", "."],
+      commandLine: ["plan", "--ref", "topic", "--path", "."],
       problem: "--ref: cannot be combined with --path; expected only one of the two options",
     },
-  ])("lockstep $commandLine → $problem", ({ typed, problem }) => {
-    expect(brief(parseArguments(typed, "0.1.0"))).toBe(problem);
+  ])("lockstep $commandLine → $problem", ({ commandLine, problem }) => {
+    expect(brief(parseArguments(commandLine, "0.1.0"))).toBe(problem);
   });
 });
 
@@ -206,8 +209,8 @@ test.each([
   ["init --from fleet", 'unknown tool "fleet"'],
   ["init . --from flux", "--from: cannot be combined with a URL"],
   ["completion csh", 'unknown shell "csh"'],
-])("lockstep %s is rejected instead of guessing", (typed, problem) => {
-  expect(brief(parseArguments(typed.split(" "), "0.1.0"))).toContain(problem);
+])("lockstep %s is rejected instead of guessing", (commandLine, problem) => {
+  expect(brief(parseArguments(commandLine.split(" "), "0.1.0"))).toContain(problem);
 });
 
 describe("the help", () => {
@@ -218,8 +221,8 @@ describe("the help", () => {
 
   test.each([[["sync", "--help"]], [["sync", "-h"]], [["help", "sync"]]])(
     "of a command: %j",
-    (typed) => {
-      expect(brief(parseArguments(typed, "0.1.0"))).toBe(`help text=${SYNC_HELP}`);
+    (commandLine) => {
+      expect(brief(parseArguments(commandLine, "0.1.0"))).toBe(`help text=${SYNC_HELP}`);
     },
   );
 });

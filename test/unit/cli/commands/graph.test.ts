@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
-import { deployment, marked } from "../../../support/manifests/kube-manifests.ts";
+import { deployment, withMetadata } from "../../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../../support/manifests/manifest-text.ts";
 
-const WEB = marked(deployment("web"), {
+const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
 

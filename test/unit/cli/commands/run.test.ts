@@ -3,7 +3,7 @@ import { type ExamplePaths, exampleHintLines } from "../../../../src/cli/command
 import { paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 
-const USUAL: ExamplePaths = {
+const DEFAULT_PATHS: ExamplePaths = {
   kubeconfig: ".lockstep/kubeconfig",
   repository: ".lockstep/repository",
   pageUrl: "http://127.0.0.1:8080",
@@ -11,12 +11,12 @@ const USUAL: ExamplePaths = {
   report: "drift-reports/demo/example.md",
 };
 
-function text(paths: ExamplePaths): readonly string[] {
+function hintLines(paths: ExamplePaths): readonly string[] {
   return exampleHintLines(paths).map((line) => paintLine(line, PLAIN));
 }
 
 test("the hint has three commands, each below its description", () => {
-  expect(text(USUAL)).toEqual([
+  expect(hintLines(DEFAULT_PATHS)).toEqual([
     "",
     "Everything is in sync; status page at http://127.0.0.1:8080. Try these in another terminal:",
     "",
@@ -31,12 +31,16 @@ test("the hint has three commands, each below its description", () => {
 });
 
 test("each line fits a terminal of 100 columns", () => {
-  expect(text(USUAL).filter((line) => line.length > 100)).toEqual([]);
+  expect(hintLines(DEFAULT_PATHS).filter((line) => line.length > 100)).toEqual([]);
 });
 
 test("paths with special characters are quoted for the shell", () => {
-  const odd = { ...USUAL, kubeconfig: "my work/kubeconfig", repository: "it's/$HOME" };
-  const commands = text(odd).filter((line) => line.startsWith("    "));
+  const specialPaths = {
+    ...DEFAULT_PATHS,
+    kubeconfig: "my work/kubeconfig",
+    repository: "it's/$HOME",
+  };
+  const commands = hintLines(specialPaths).filter((line) => line.startsWith("    "));
   expect(commands.map((line) => line.trim().split(" -n ")[0])).toEqual([
     "kubectl --kubeconfig 'my work/kubeconfig'",
     String.raw`git -C 'it'\''s/$HOME' show lockstep/demo/example:drift-reports/demo/example.md`,

@@ -6,22 +6,22 @@ import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 test.each([
-  { url: "https://git.example/team/stack", asks: [], says: [] },
-  { url: "HTTP://localhost:3000/team/stack", asks: [], says: [] },
-  { url: ".lockstep/repository", asks: ["tip"], says: ["not-found"] },
+  { url: "https://git.example/team/stack", requests: [], errorCodes: [] },
+  { url: "HTTP://localhost:3000/team/stack", requests: [], errorCodes: [] },
+  { url: ".lockstep/repository", requests: ["tip"], errorCodes: ["not-found"] },
 ])(
   "`status` before the first sync sends $requests to the repository $url",
-  async ({ url, asks, says }) => {
+  async ({ url, requests, errorCodes }) => {
     const { stack, source } = openFakeStack();
     source.error = new SourceError("not-found", "there is no repository yet");
     const { setup } = stack;
     const { config } = setup;
-    const unseen = new Reconciler(
+    const unsyncedStack = new Reconciler(
       { ...setup, config: { ...config, source: { ...config.source, url } } },
       new StackRegistry(),
     );
-    const status = await statusBeforeFirstSync(unseen);
-    expect(source.requests).toEqual(asks);
-    expect(status.refusals.map(({ code }) => code)).toEqual(says);
+    const status = await statusBeforeFirstSync(unsyncedStack);
+    expect(source.requests).toEqual(requests);
+    expect(status.refusals.map(({ code }) => code)).toEqual(errorCodes);
   },
 );

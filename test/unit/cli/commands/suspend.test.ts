@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
 import { renderSuspension, type SuspensionResult } from "../../../../src/cli/commands/suspend.ts";
 
-const HELD = { reason: "night", until: "" };
+const INDEFINITE = { reason: "night", until: "" };
 const TIMED = { reason: "", until: "2026-01-01T00:00:00.000Z" };
 
 test.each<{ readonly suspension: SuspensionResult["suspension"]; readonly line: string }>([
   { suspension: undefined, line: "shop: resumed\n" },
-  { suspension: HELD, line: "shop: suspended\n" },
+  { suspension: INDEFINITE, line: "shop: suspended\n" },
   { suspension: TIMED, line: "shop: suspended until 2026-01-01T00:00:00.000Z\n" },
 ])("suspend and resume print $line, or one JSON document", (row) => {
   const { suspension, line } = row;
-  const done = { stack: "shop", suspension };
-  expect(renderSuspension(done, "text")).toBe(line);
-  const document: unknown = JSON.parse(renderSuspension(done, "json"));
+  const result = { stack: "shop", suspension };
+  expect(renderSuspension(result, "text")).toBe(line);
+  const document: unknown = JSON.parse(renderSuspension(result, "json"));
   expect(document).toEqual({ name: "shop", suspended: suspension ?? null });
 });

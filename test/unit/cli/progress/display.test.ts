@@ -13,7 +13,7 @@ const WEB = "Deployment.apps/shop/web";
 const settled = stackStatus({ objects: [objectStatus(WEB)] });
 const drift = driftStatus(WEB, { path: "/spec/template/spec/containers/[name=web]/image" });
 // oxlint-disable-next-line no-control-regex -- what moves the cursor and clears
-const MOVES = /\u001B\[\d*[A-Z]|\r/g;
+const CURSOR_MOVES = /\u001B\[\d*[A-Z]|\r/g;
 
 /**
  * Opens a progress display on a 60-column terminal or in a pipe. `written` returns the new output,
@@ -29,14 +29,14 @@ function open(
     palette: PLAIN,
     columns: () => 60,
     rows: () => 20,
-    write: (more: string) => {
-      text += more;
+    write: (chunk: string) => {
+      text += chunk;
     },
   };
   return {
     ...openProgress(screen, now),
     written() {
-      const lines = text.replaceAll(MOVES, "").split("\n").slice(0, -1);
+      const lines = text.replaceAll(CURSOR_MOVES, "").split("\n").slice(0, -1);
       text = "";
       return lines;
     },
@@ -82,11 +82,11 @@ test("in a pipe, a standby names the leader once and does not print its work", (
   progress.show(settled, "host\u001B[2J_1");
   progress.show(other, "host\u001B[2J_1");
   progress.show({ ...settled, drift: [drift] }, "host\u001B[2J_1");
-  const [line = "", ...more] = progress.written();
+  const [line = "", ...chunk] = progress.written();
   expect(line).toMatch(
     /^shop: another agent \(host.*_1\) holds the stack's Lease: this agent is on standby and takes over when the leader stops$/,
   );
-  expect([line.includes("\u001B"), more]).toEqual([false, []]);
+  expect([line.includes("\u001B"), chunk]).toEqual([false, []]);
   progress.show(settled);
   expect(progress.written()).toEqual([
     "shop: syncing commit 1a2b3c4",
@@ -120,14 +120,14 @@ test.each([
   progress.show({ ...settled, drift: [before] }, "host_1");
   progress.written();
   nowMs = NOW_MS;
-  const theirs = driftStatus(WEB, { path: "/spec/template", seenAt: ago(200) });
+  const previousLeaderDrift = driftStatus(WEB, { path: "/spec/template", seenAt: ago(200) });
   progress.show({
     ...settled,
-    drift: [driftStatus(WEB, { path, seenAt: ago(1) }), theirs, before],
+    drift: [driftStatus(WEB, { path, seenAt: ago(1) }), previousLeaderDrift, before],
   });
-  const told = progress.written().filter((line) => line.includes("drift:"));
-  expect(told.length).toBe(1);
-  expect(told[0]).toContain("kubectl-edit changed");
+  const driftLines = progress.written().filter((line) => line.includes("drift:"));
+  expect(driftLines.length).toBe(1);
+  expect(driftLines[0]).toContain("kubectl-edit changed");
   progress.show({ ...settled, drift: [driftStatus(WEB, { seenAt: ago(2) })] });
   expect(progress.written().filter((line) => line.includes("drift:")).length).toBe(1);
 });

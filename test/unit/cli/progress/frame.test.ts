@@ -35,7 +35,7 @@ const stack = stackStatus({
   refusals: [{ id: DB, code: "quota", message: "exceeded" }],
 });
 
-const whole = [
+const fullFrame = [
   "shop: stalled at 1a2b3c4, Deployment/shop/api is making no progress",
   "  error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or reduce usage; will retry",
   "  tier 0 ████████████████████ 1 of 1 ready",
@@ -46,7 +46,7 @@ const whole = [
 ];
 
 test("the frame has a row per tier, with what its objects wait for", () => {
-  expect(progressFrame([stack], view)).toEqual(whole);
+  expect(progressFrame([stack], view)).toEqual(fullFrame);
 });
 
 describe("a small terminal", () => {
@@ -57,10 +57,10 @@ describe("a small terminal", () => {
   });
 
   test("with few rows, settled tiers are dropped first, and then the remaining lines are counted", () => {
-    const [head, refusal, , tier1, tier2, stall, wait] = whole;
+    const [head, errorLine, , tier1, tier2, stall, wait] = fullFrame;
     expect(progressFrame([stack], { ...view, rows: 7 })).toEqual([
       head,
-      refusal,
+      errorLine,
       tier1,
       tier2,
       stall,
@@ -68,7 +68,7 @@ describe("a small terminal", () => {
     ]);
     expect(progressFrame([stack], { ...view, rows: 5 })).toEqual([
       head,
-      refusal,
+      errorLine,
       tier1,
       "  … 3 more lines",
     ]);
@@ -76,7 +76,7 @@ describe("a small terminal", () => {
 
   test("several stacks share the rows", () => {
     expect(progressFrame([stack, stackStatus({ name: "logs" })], { ...view, rows: 5 })).toEqual([
-      whole[0],
+      fullFrame[0],
       "  … 5 more lines",
       "logs: in sync at 1a2b3c4 (0 objects)",
     ]);

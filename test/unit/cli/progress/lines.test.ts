@@ -25,12 +25,12 @@ function lines(previous: StackStatus | undefined, next: StackStatus): readonly s
 const oldVersion = { declared: "2.0.0", running: ["1.0.0"] };
 const newVersion = { declared: "2.0.0", running: ["2.0.0"] };
 
-function db(written: Partial<ObjectStatus> = {}): ObjectStatus {
-  return objectStatus(DB, { version: oldVersion, ...written });
+function db(overrides: Partial<ObjectStatus> = {}): ObjectStatus {
+  return objectStatus(DB, { version: oldVersion, ...overrides });
 }
 
-function api(written: Partial<ObjectStatus> = {}): ObjectStatus {
-  return objectStatus(API, { tier: 1, version: oldVersion, ...written });
+function api(overrides: Partial<ObjectStatus> = {}): ObjectStatus {
+  return objectStatus(API, { tier: 1, version: oldVersion, ...overrides });
 }
 
 /** The drift of a deleted `db`, seen this many seconds ago. */
@@ -46,8 +46,8 @@ function deletedDb(seconds: number): DriftStatus {
   });
 }
 
-const behind = blockerStatus(DB, { want: "2.0.0", have: "1.0.0", since: ago(0) });
-const heldApi = api({ phase: "DelayingChanges", blockers: [behind] });
+const versionBlocker = blockerStatus(DB, { want: "2.0.0", have: "1.0.0", since: ago(0) });
+const heldApi = api({ phase: "DelayingChanges", blockers: [versionBlocker] });
 
 test("an upgrade is printed step by step", () => {
   const steps: readonly StackStatus[] = [
@@ -60,7 +60,7 @@ test("an upgrade is printed step by step", () => {
       revision: NEXT,
       objects: [
         db({ phase: "ApplyingChanges", appliedRevision: NEXT }),
-        { ...heldApi, blockers: [{ ...behind, have: "1.5.0" }] },
+        { ...heldApi, blockers: [{ ...versionBlocker, have: "1.5.0" }] },
       ],
     }),
     stackStatus({
@@ -78,8 +78,8 @@ test("an upgrade is printed step by step", () => {
       ],
     }),
   ];
-  const told = steps.map((step, index) => lines(steps[index - 1], step));
-  expect(told).toEqual([
+  const printed = steps.map((step, index) => lines(steps[index - 1], step));
+  expect(printed).toEqual([
     ["shop: syncing commit 1a2b3c4", "shop: in sync at 1a2b3c4 (2 objects)"],
     [
       "shop: syncing commit 5d6e7f8 (previously 1a2b3c4)",
@@ -163,12 +163,12 @@ describe("each change prints one line", () => {
   const problem = { where: "a.yaml:1:1", what: "is broken", expected: "" };
   const refusal = { id: DB, code: "quota", message: "exceeded" };
   test.each([
-    { title: "an unchanged status prints nothing", from: settled, to: settled, told: [] },
+    { title: "an unchanged status prints nothing", from: settled, to: settled, expected: [] },
     {
       title: "drift found",
       from: settled,
       to: open,
-      told: [
+      expected: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: not reverted yet",
       ],
     },
@@ -176,7 +176,7 @@ describe("each change prints one line", () => {
       title: "drift reverted",
       from: open,
       to: { ...settled, drift: [driftStatus(DB)] },
-      told: [
+      expected: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted",
         "in sync at 1a2b3c4 (1 object)",
       ],
@@ -185,7 +185,7 @@ describe("each change prints one line", () => {
       title: "the same deletion once more",
       from: stackStatus({ objects: [objectStatus(DB)], drift: [deletedDb(60)] }),
       to: stackStatus({ objects: [objectStatus(DB)], drift: [deletedDb(5)] }),
-      told: [
+      expected: [
         "drift: StatefulSet/shop/db: an unknown field manager deleted it, seen 5s ago: reverted",
       ],
     },
@@ -193,7 +193,7 @@ describe("each change prints one line", () => {
       title: "a validation error and an API error, once each",
       from: stackStatus({ inSync: false, problems: [problem] }),
       to: stackStatus({ inSync: false, problems: [problem], refusals: [refusal] }),
-      told: [
+      expected: [
         "error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or reduce usage; will retry",
       ],
     },
@@ -201,21 +201,21 @@ describe("each change prints one line", () => {
       title: "an object that was deleted to be recreated",
       from: stackStatus({ objects: [db()] }),
       to: stackStatus({ objects: [db({ phase: "DelayingChanges", appliedRevision: "" })] }),
-      told: [],
+      expected: [],
     },
     {
       title: "a tip that is not applied",
       from: settled,
       to: { ...settled, inSync: false, tip: NEXT, problems: [problem] },
-      told: ["invalid: a.yaml:1:1: is broken"],
+      expected: ["invalid: a.yaml:1:1: is broken"],
     },
     {
       title: "another reason to wait",
       from: stackStatus({ objects: [heldApi] }),
       to: stackStatus({
-        objects: [{ ...heldApi, blockers: [{ ...behind, reason: "NotReady", have: "" }] }],
+        objects: [{ ...heldApi, blockers: [{ ...versionBlocker, reason: "NotReady", have: "" }] }],
       }),
-      told: ["Deployment/shop/api waits for StatefulSet/shop/db: it is not ready (NotReady)"],
+      expected: ["Deployment/shop/api waits for StatefulSet/shop/db: it is not ready (NotReady)"],
     },
     {
       title: "a new object, taken over, ready at once",
@@ -223,7 +223,7 @@ describe("each change prints one line", () => {
       to: stackStatus({
         objects: [objectStatus(DB), objectStatus("ConfigMap/shop/a", { takesOver: ["helm"] })],
       }),
-      told: [
+      expected: [
         "ConfigMap/shop/a is applied, taken over from helm",
         "ConfigMap/shop/a is ready",
         "tier 0 is ready",
@@ -236,7 +236,7 @@ describe("each change prints one line", () => {
         revision: NEXT,
         objects: [objectStatus(DB, { action, phase: "ApplyingChanges" })],
       }),
-      told: ["syncing commit 5d6e7f8 (previously 1a2b3c4)"],
+      expected: ["syncing commit 5d6e7f8 (previously 1a2b3c4)"],
     })),
     {
       title: "a planned step that the next pass performs",
@@ -250,7 +250,7 @@ describe("each change prints one line", () => {
           objectStatus(DB, { action: "apply", phase: "ApplyingChanges", appliedRevision: NEXT }),
         ],
       }),
-      told: ["StatefulSet/shop/db is applied"],
+      expected: ["StatefulSet/shop/db is applied"],
     },
     {
       title: "a Job that completed",
@@ -259,10 +259,10 @@ describe("each change prints one line", () => {
         inSync: false,
         objects: [objectStatus("Job.batch/a/b", { phase: "Done" })],
       }),
-      told: ["Job/a/b is done", "tier 0 is ready"],
+      expected: ["Job/a/b is done", "tier 0 is ready"],
     },
-  ])("$title", ({ from, to, told }) => {
-    expect(lines(from, to)).toEqual(told.map((line) => `shop: ${line}`));
+  ])("$title", ({ from, to, expected: printed }) => {
+    expect(lines(from, to)).toEqual(printed.map((line) => `shop: ${line}`));
   });
 });
 
@@ -278,7 +278,7 @@ describe("a large stack", () => {
     expect(changed(4, { phase: "ApplyingChanges" })).toEqual([
       "shop: ConfigMap/shop/c0 and 3 more are rolling out",
     ]);
-    expect(changed(30, { phase: "DelayingChanges", blockers: [behind] })).toEqual([
+    expect(changed(30, { phase: "DelayingChanges", blockers: [versionBlocker] })).toEqual([
       "shop: ConfigMap/shop/c0 and 29 more are held (VersionBehind)",
     ]);
   });

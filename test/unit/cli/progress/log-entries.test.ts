@@ -25,9 +25,9 @@ test("a prune that deletes data is a warning", () => {
 
 test("a required action is a warning, once", () => {
   const conditions = [{ type: "ActionRequired", since: "", message: "delete it" }] as const;
-  function asking(): StackStatus {
+  function withActionRequired(): StackStatus {
     return stackStatus({ objects: [objectStatus("StatefulSet.apps/shop/db", { conditions })] });
   }
-  expect(warningsOf(stackStatus(), asking())).toEqual(["delete it"]);
-  expect(warningsOf(asking(), asking())).toEqual([]);
+  expect(warningsOf(stackStatus(), withActionRequired())).toEqual(["delete it"]);
+  expect(warningsOf(withActionRequired(), withActionRequired())).toEqual([]);
 });

@@ -60,10 +60,10 @@ describe("describeBlocker explains each reason code", () => {
     ],
     ["Refused", "applied", "quota", "it was rejected: quota"],
     ["SomethingNew", "", "a detail", "its gate is closed: a detail"],
-  ] as const)("%s, wants %j, has %j → %s", (...[reason, want, have, words]) => {
+  ] as const)("%s, wants %j, has %j → %s", (...[reason, want, have, expected]) => {
     const blocker = blockerStatus("Deployment/shop/db", { reason, want, have });
     expect(describeBlocker(blocker, view)).toBe(
-      `waits for Deployment/shop/db: ${words} (${reason}, for 3m)`,
+      `waits for Deployment/shop/db: ${expected} (${reason}, for 3m)`,
     );
   });
 

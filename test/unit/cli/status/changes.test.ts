@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
-import { describeChange } from "../../../../src/cli/status/descriptions.ts";
+import { describeDrift } from "../../../../src/cli/status/descriptions.ts";
 import {
   ago,
   driftStatus,
   NOW_MS,
-  type WrittenDrift,
+  type DriftOverrides,
 } from "../../../support/documents/status-builder.ts";
 
 const view = { name: (id: string) => id, nowMs: NOW_MS };
 
-const rows: readonly (readonly [WrittenDrift, string])[] = [
+const rows: readonly (readonly [DriftOverrides, string])[] = [
   [{}, "kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted"],
   [
     { class: "added", path: "/data/x", live: "1", at: "", action: "observed", mode: "observe" },
@@ -65,18 +65,18 @@ const rows: readonly (readonly [WrittenDrift, string])[] = [
   [{ class: "new", action: "other" }, "new spec.replicas by kubectl-edit, 2m ago: other"],
 ];
 
-test.each(rows)("%j → %s", (written, words) => {
-  const drift = driftStatus("Deployment/shop/web", written);
-  expect(describeChange(drift, { ...view, tense: "done" })).toBe(`Deployment/shop/web: ${words}`);
+test.each(rows)("%j → %s", (overrides, expected) => {
+  const drift = driftStatus("Deployment/shop/web", overrides);
+  expect(describeDrift(drift, { ...view, tense: "done" })).toBe(`Deployment/shop/web: ${expected}`);
 });
 
 test.each([
   ["reverted", "would be reverted"],
   ["contested", "would be reverted after a backoff; the field is contested"],
   ["observed", "left unchanged"],
-])("in a plan, the action %s is described as %j", (action, words) => {
+])("in a plan, the action %s is described as %j", (action, expected) => {
   const drift = driftStatus("A/b", { action, at: "" });
-  expect(describeChange(drift, { ...view, tense: "planned" })).toBe(
-    `A/b: kubectl-edit changed spec.replicas from 3 to 5: ${words}`,
+  expect(describeDrift(drift, { ...view, tense: "planned" })).toBe(
+    `A/b: kubectl-edit changed spec.replicas from 3 to 5: ${expected}`,
   );
 });

@@ -13,7 +13,7 @@ interface Row {
   readonly title: string;
   readonly from: readonly OrphanStatus[];
   readonly to: readonly OrphanStatus[];
-  readonly told: readonly string[];
+  readonly expected: readonly string[];
 }
 
 test.each<Row>([
@@ -21,31 +21,31 @@ test.each<Row>([
     title: "a new orphan",
     from: [],
     to: [orphan("a", "keep", "pruning is off")],
-    told: ["orphan: ConfigMap/shop/a: no longer in Git, kept: pruning is off"],
+    expected: ["orphan: ConfigMap/shop/a: no longer in Git, kept: pruning is off"],
   },
   {
     title: "several orphans with one hold, of which one was printed before",
     from: [orphan("a", "hold", "too many of 3")],
     to: ["a", "b", "c"].map((name) => orphan(name, "hold", "too many")),
-    told: ["orphan: ConfigMap/shop/b and 1 more: no longer in Git, not deleted yet: too many"],
+    expected: ["orphan: ConfigMap/shop/b and 1 more: no longer in Git, not deleted yet: too many"],
   },
   {
     title: "a held orphan that is deleted",
     from: [orphan("a", "hold", "too many")],
     to: [orphan("a", "prune", "")],
-    told: ["orphan: ConfigMap/shop/a: no longer in Git, deleted"],
+    expected: ["orphan: ConfigMap/shop/a: no longer in Git, deleted"],
   },
   {
     title: "a delete that loses data",
     from: [],
     to: [{ ...orphan("a", "prune", ""), dataLoss: "all of it" }],
-    told: ["orphan: ConfigMap/shop/a: no longer in Git, deleted; this deletes data: all of it"],
+    expected: ["orphan: ConfigMap/shop/a: no longer in Git, deleted; this deletes data: all of it"],
   },
-])("progress, $title", ({ from, to, told }) => {
+])("progress, $title", ({ from, to, expected }) => {
   const before = stackStatus({ inSync: false, orphans: from });
   const next = stackStatus({ inSync: false, orphans: to });
   const lines = progressLines(before, next, { nowMs: NOW_MS, startedAtMs: NOW_MS });
-  expect(lines).toEqual(told.map((line) => `shop: ${line}`));
+  expect(lines).toEqual(expected.map((line) => `shop: ${line}`));
 });
 
 test("orphans that are held for one reason share one line with it", () => {

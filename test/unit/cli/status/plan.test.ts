@@ -17,7 +17,7 @@ const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/elastic/main";
 const KB = "Kibana.kibana.k8s.elastic.co/elastic/main";
 const WEB = "Deployment.apps/shop/web";
 
-function text(...stacks: readonly StackStatus[]): string {
+function render(...stacks: readonly StackStatus[]): string {
   return renderPlan({ stacks }, { nowMs: NOW_MS, palette: PLAIN });
 }
 
@@ -69,7 +69,7 @@ test("a plan lists take-overs first, then the tiers, then the counts", () => {
     lints: [{ where: "b.yaml:2:1", what: "status is not sent" }],
     refusals: [{ id: "ConfigMap/shop/new", code: "invalid", message: "unknown field" }],
   });
-  expect(text(stack)).toBe(
+  expect(render(stack)).toBe(
     `shop: what a sync of 1a2b3c4 would do
   error: ConfigMap/shop/new: unknown field (invalid); correct the manifest
   currently owned by other field managers
@@ -239,12 +239,12 @@ test.each([
     ],
   },
 ])("$title", ({ stack, lines }) => {
-  expect(text(stack)).toBe(`${lines.join("\n")}\n`);
+  expect(render(stack)).toBe(`${lines.join("\n")}\n`);
 });
 
 test("a plan lists fields that would only be released", () => {
   const released = { action: "keep", releases: ["/spec/replicas"] } as const;
-  const lines = text(stackStatus({ objects: [objectStatus(WEB, released)] })).split("\n");
+  const lines = render(stackStatus({ objects: [objectStatus(WEB, released)] })).split("\n");
   expect(lines.slice(2, 5)).toEqual([
     "    would release Deployment/shop/web",
     "      spec.replicas released to other field managers",
@@ -301,7 +301,7 @@ test.each<{ title: string; stack: Partial<StackStatus>; counts: string }>([
     counts: "1 unchanged",
   },
 ])("the summary counts $title", ({ stack, counts }) => {
-  expect(text(stackStatus(stack)).split("\n").at(-2)).toBe(`  ${counts}; nothing was written`);
+  expect(render(stackStatus(stack)).split("\n").at(-2)).toBe(`  ${counts}; nothing was written`);
 });
 
 test.each([
@@ -315,7 +315,7 @@ test.each([
       blockers: [blockerStatus(ES)],
     }),
   );
-  const lines = text(stackStatus({ objects })).trimEnd().split("\n").slice(1);
+  const lines = render(stackStatus({ objects })).trimEnd().split("\n").slice(1);
   expect(lines.filter((line) => line.includes("waits for"))).toHaveLength(count);
   expect(lines).toHaveLength(length);
 });

@@ -15,7 +15,7 @@ const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/elastic/main";
 const KB = "Kibana.kibana.k8s.elastic.co/elastic/main";
 const WEB = "Deployment.apps/shop/web";
 
-function text(...stacks: readonly StackStatus[]): string {
+function render(...stacks: readonly StackStatus[]): string {
   return renderStatus({ stacks }, { nowMs: NOW_MS, palette: PLAIN });
 }
 
@@ -104,7 +104,7 @@ describe("the summary of a stack", () => {
       "in sync at 1a2b3c4 (2 objects, 1 off)",
     ],
   ])("summarizes case %# as: %s", (stack, sentence) => {
-    expect(text(stack).split("\n")[0]).toBe(`shop: ${sentence}`);
+    expect(render(stack).split("\n")[0]).toBe(`shop: ${sentence}`);
   });
 });
 
@@ -116,7 +116,7 @@ test("an API error is printed once at the top, and only its code beside the obje
     objects: [objectStatus(WEB, stalled), objectStatus("Service/shop/web")],
     refusals: [{ id: WEB, code: "invalid", message }],
   });
-  expect(text(stack)).toBe(`shop: stalled at 1a2b3c4, Deployment/shop/web is making no progress
+  expect(render(stack)).toBe(`shop: stalled at 1a2b3c4, Deployment/shop/web is making no progress
   error: Deployment.apps/shop/web: spec.replicas: Invalid value: -1 (invalid); correct the manifest
   tier 0
     Deployment/shop/web  Stalled
@@ -166,7 +166,7 @@ test("the full status lists the worst findings first", () => {
     lints: [{ where: "b.yaml:2:1", what: "status is not sent" }],
     refusals: [{ id: WEB, code: "forbidden", message: `${WEB}: may not patch` }],
   });
-  expect(text(stack, stackStatus({ name: "logs" }))).toBe(
+  expect(render(stack, stackStatus({ name: "logs" }))).toBe(
     `shop: stalled at 1a2b3c4, Deployment/shop/web is making no progress
   error: Deployment.apps/shop/web: may not patch (forbidden); grant the account this permission
   invalid: a.yaml:1:1: waits for itself; expected no cycle
@@ -198,14 +198,14 @@ test("ten drifts are listed, and the rest are counted", () => {
   const drift = Array.from({ length: 12 }, (_, index) =>
     driftStatus(WEB, { path: `/data/k${index}` }),
   );
-  const told = text(stackStatus({ drift })).split("\n");
-  expect(told.slice(-4)).toEqual([
+  const lines = render(stackStatus({ drift })).split("\n");
+  expect(lines.slice(-4)).toEqual([
     "  drift: Deployment/shop/web: kubectl-edit changed data.k8 from 3 to 5, 2m ago: reverted",
     "  drift: Deployment/shop/web: kubectl-edit changed data.k9 from 3 to 5, 2m ago: reverted",
     "  drift: and 2 more (use --output json to see all)",
     "",
   ]);
-  expect(text(stackStatus({ drift: drift.slice(0, 10) }))).not.toContain("more");
+  expect(render(stackStatus({ drift: drift.slice(0, 10) }))).not.toContain("more");
 });
 
 test("with more than 20 settled objects, each tier only counts them", () => {
@@ -214,11 +214,11 @@ test("with more than 20 settled objects, each tier only counts them", () => {
   );
   const web = objectStatus(WEB, { tier: 1, phase: "ApplyingChanges" });
   const db = objectStatus("StatefulSet.apps/shop/db", { tier: 1 });
-  const noted = objectStatus("Widget.example.org/shop/w", {
+  const withCondition = objectStatus("Widget.example.org/shop/w", {
     conditions: [{ type: "HealthUnknown", since: "", message: "" }],
   });
-  expect(text(stackStatus({ objects: settings })).split("\n").length).toBe(23);
-  expect(text(stackStatus({ objects: [...settings, noted, web, db] }))).toBe(
+  expect(render(stackStatus({ objects: settings })).split("\n").length).toBe(23);
+  expect(render(stackStatus({ objects: [...settings, withCondition, web, db] }))).toBe(
     `shop: 1a2b3c4 is rolling out, 22 of 23 objects ready
   tier 0: 20 ready
     Widget/shop/w        Ready
@@ -233,7 +233,7 @@ test("the group of a kind is shown when another group has the same kind", () => 
   const objects = ["Service/shop/web", "Service.serving.knative.dev/shop/web", WEB].map((id) =>
     objectStatus(id),
   );
-  expect(text(stackStatus({ objects }))).toBe(
+  expect(render(stackStatus({ objects }))).toBe(
     `shop: in sync at 1a2b3c4 (3 objects)
   tier 0
     Service/shop/web                      Ready

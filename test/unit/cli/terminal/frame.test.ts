@@ -31,39 +31,39 @@ class Screen {
   write(text: string): void {
     this.writes.push(text);
     // oxlint-disable-next-line no-control-regex -- what a terminal reads
-    for (const [token] of text.matchAll(/\u001B\[\d*[A-Za-z]|[\s\S]/g)) this.#take(token);
+    for (const [token] of text.matchAll(/\u001B\[\d*[A-Za-z]|[\s\S]/g)) this.#handleToken(token);
   }
 
   text(): string {
     return this.#rows.join("\n").trimEnd();
   }
 
-  #take(token: string): void {
+  #handleToken(token: string): void {
     // oxlint-disable-next-line no-control-regex -- the cursor's way up
     const up = /^\u001B\[(\d+)A$/.exec(token);
     if (up !== null) this.#row = Math.max(0, this.#row - Number(up[1]));
     else if (token === "\r") this.#column = 0;
-    else if (token === "\n") this.#feed();
-    else if (token === "\u001B[K") this.#set((row) => row.slice(0, this.#column));
+    else if (token === "\n") this.#lineFeed();
+    else if (token === "\u001B[K") this.#updateRow((row) => row.slice(0, this.#column));
     else if (token === "\u001B[J") {
-      this.#set((row) => row.slice(0, this.#column));
+      this.#updateRow((row) => row.slice(0, this.#column));
       this.#rows = this.#rows.slice(0, this.#row + 1);
     } else if (!token.startsWith("\u001B")) this.#print(token);
   }
 
   #print(character: string): void {
-    if (this.#column === this.#columns) this.#feed();
-    this.#set((row) => row.slice(0, this.#column) + character + row.slice(this.#column + 1));
+    if (this.#column === this.#columns) this.#lineFeed();
+    this.#updateRow((row) => row.slice(0, this.#column) + character + row.slice(this.#column + 1));
     this.#column += 1;
   }
 
-  #feed(): void {
+  #lineFeed(): void {
     this.#row += 1;
     this.#column = 0;
     this.#rows[this.#row] ??= "";
   }
 
-  #set(change: (row: string) => string): void {
+  #updateRow(change: (row: string) => string): void {
     this.#rows[this.#row] = change(this.#rows[this.#row] ?? "");
   }
 }
@@ -73,13 +73,13 @@ describe("a frame on a terminal", () => {
     const screen = new Screen(40);
     screen.write("$ lockstep sync\n");
     const frame = openTerminalFrame(screen);
-    const seen = [["one", "a longer line"], ["1", "2", "3"], ["\u001B[32mone\u001B[0m"]].map(
+    const screens = [["one", "a longer line"], ["1", "2", "3"], ["\u001B[32mone\u001B[0m"]].map(
       (lines) => {
         frame.draw(lines);
         return screen.text();
       },
     );
-    expect(seen).toEqual([
+    expect(screens).toEqual([
       "$ lockstep sync\none\na longer line",
       "$ lockstep sync\n1\n2\n3",
       "$ lockstep sync\none",

@@ -8,6 +8,6 @@ test.each([
   ["it's", String.raw`'it'\''s'`],
   ["$(rm -r .)", "'$(rm -r .)'"],
   ["", "''"],
-])("%s is quoted as %s", (word, typed) => {
-  expect(shellQuote(word)).toBe(typed);
+])("%s is quoted as %s", (word, quoted) => {
+  expect(shellQuote(word)).toBe(quoted);
 });

@@ -6,23 +6,25 @@ import { compileHealth } from "../../../../src/core/rollout/health/configured-ru
 import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
 import { indexByKind } from "../../../../src/core/rollout/health-rule.ts";
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
-import { briefVerdict, readingOf } from "../../../support/rollout/rollout-builders.ts";
+import { briefVerdict, rolloutStatusOf } from "../../../support/rollout/rollout-builders.ts";
 
 /** Fixtures of object states, each labelled `ready`, `waiting` or `failed`. */
 const STATES = readStates("catalogue");
 const ENTRIES = CATALOGUE.flatMap(({ health = [] }) => health);
 
-function parseStack(keys: object): ReturnType<typeof parseConfig> {
-  const stacks = [{ name: "shop", source: { url: "https://git.example/shop.git" }, ...keys }];
+function parseStack(stackConfig: object): ReturnType<typeof parseConfig> {
+  const stacks = [
+    { name: "shop", source: { url: "https://git.example/shop.git" }, ...stackConfig },
+  ];
   const config = { cluster: { name: "demo", connect: "embedded" }, stacks };
   return parseConfig(stringify(config, { aliasDuplicateObjects: false }), "config.yaml");
 }
 
 test.each(CATALOGUE)(
   "$name names its sources and is valid stack configuration",
-  ({ name: _name, sources, ...keys }) => {
+  ({ name: _name, sources, ...stackConfig }) => {
     expect(sources.length).toBeGreaterThan(0);
-    const parsed = parseStack(keys);
+    const parsed = parseStack(stackConfig);
     expect(parsed.ok ? [] : parsed.problems).toEqual([]);
   },
 );
@@ -52,13 +54,15 @@ test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
 
 test("every result that a rule can give has a fixture", () => {
   const index = indexByKind(ENTRIES);
-  const tested = new Set(STATES.map(({ kind, label }) => `${index.get(kind)?.kind} ${label}`));
+  const testedResults = new Set(
+    STATES.map(({ kind, label }) => `${index.get(kind)?.kind} ${label}`),
+  );
   const results = ENTRIES.flatMap(({ kind, ready, failed }) => [
     ...(ready === undefined ? [] : [`${kind} ready`]),
     ...(ready === undefined || ready === "true" ? [] : [`${kind} waiting`]),
     ...(failed === undefined ? [] : [`${kind} failed`]),
   ]);
-  expect(results.filter((each) => !tested.has(each))).toEqual([]);
+  expect(results.filter((each) => !testedResults.has(each))).toEqual([]);
 });
 
 // A state is written as `| <Type>=<Status>:<Reason> … | <other status fields>`.
@@ -79,7 +83,7 @@ test.each([
     "failed: status.parents[1].Accepted is False: UnsupportedValue: why",
   ],
 ])("the message for a %s quotes the fields that determine its health", (kind, line, expected) => {
-  expect(briefVerdict(assessHealth(readingOf(parseState(kind, line).object)))).toBe(expected);
+  expect(briefVerdict(assessHealth(rolloutStatusOf(parseState(kind, line).object)))).toBe(expected);
 });
 
 const KIND = "Pool.example.org";
@@ -112,8 +116,10 @@ test.each([
     { associations: [{ kind: "*.example.org", field: "spec.a", target: KIND }] },
     "has a kind pattern",
   ],
-])("the configuration %j is rejected", (keys, what) => {
-  expect(parseStack(keys)).toMatchObject({ problems: [{ what: expect.stringContaining(what) }] });
+])("the configuration %j is rejected", (stackConfig, expectedMessage) => {
+  expect(parseStack(stackConfig)).toMatchObject({
+    problems: [{ what: expect.stringContaining(expectedMessage) }],
+  });
 });
 
 describe("a stack's health rule for a catalogue kind", () => {
@@ -194,7 +200,7 @@ describe("a stack's health rule for a catalogue kind", () => {
     if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
     const rule = compileHealth(parsed.value.config.stacks[0].health).health.get(kind);
     const { object } = parseState(kind, `| | ${status}`);
-    expect(assessHealth(readingOf(object, { rule })).kind).toBe(expected);
+    expect(assessHealth(rolloutStatusOf(object, { rule })).kind).toBe(expected);
   });
 
   test.each([
@@ -207,9 +213,9 @@ describe("a stack's health rule for a catalogue kind", () => {
     [{ kind: "*", ready: "true" }, "is not a valid kind"],
     [{ kind: "*.*.io", ready: "true" }, "is not a valid kind"],
     [{ kind: "*.a.io", version: { declared: "spec.v", running: "status.v" } }, "kind pattern"],
-  ])("%j is rejected", (entry, what) => {
+  ])("%j is rejected", (entry, expectedMessage) => {
     expect(parseStack({ health: [entry] })).toMatchObject({
-      problems: [{ what: expect.stringContaining(what) }],
+      problems: [{ what: expect.stringContaining(expectedMessage) }],
     });
   });
 });

@@ -4,14 +4,16 @@ import { findMalformedField } from "../../../../src/core/rollout/health/health.t
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 
 /** Copies of a value in which one part has the wrong shape. */
-function malform(value: Json): readonly Json[] {
+function malformedCopies(value: Json): readonly Json[] {
   if (isJsonList(value)) {
-    const inside = value.flatMap((item, at) => malform(item).map((each) => value.with(at, each)));
-    return ["x", 7, { x: value }, ...inside];
+    const nestedCopies = value.flatMap((item, index) =>
+      malformedCopies(item).map((each) => value.with(index, each)),
+    );
+    return ["x", 7, { x: value }, ...nestedCopies];
   }
   if (!isJsonObject(value)) return [[value], { x: value }];
   const inside = Object.entries(value).flatMap(([key, member]) =>
-    malform(member).map((each) => ({ ...value, [key]: each })),
+    malformedCopies(member).map((each) => ({ ...value, [key]: each })),
   );
   return ["x", 7, [value], ...inside];
 }
@@ -24,15 +26,15 @@ test.each(["catalogue", "conventions"])(
         (state) => assessState(state) !== "ready" && findMalformedField(state.object) === undefined,
       )
       .flatMap((state) =>
-        malform(state.object["status"] ?? {}).map((status) => ({
+        malformedCopies(state.object["status"] ?? {}).map((status) => ({
           ...state,
           title: `${state.kind} ${JSON.stringify(status)}`,
           object: { ...state.object, status },
         })),
       );
     expect(states.length).toBeGreaterThan(100);
-    const opened = states.filter((each) => assessState(each) === "ready");
-    expect(opened.map(({ title }) => title)).toEqual([]);
+    const wronglyReady = states.filter((each) => assessState(each) === "ready");
+    expect(wronglyReady.map(({ title }) => title)).toEqual([]);
   },
 );
 

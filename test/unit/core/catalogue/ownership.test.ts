@@ -22,11 +22,11 @@ test.each(
   workflow-controller | add | /metadata/annotations/cronworkflows.argoproj.io~1last-used-schedule | CronWorkflow.argoproj.io
   kubectl-edit | not write | /spec/galera/primary/podIndex | MariaDB.k8s.mariadb.com
 `),
-)("%s may %s %s of a %s", (manager, right, path, kind) => {
+)("%s may %s %s of a %s", (manager, permission, path, kind) => {
   const managedFields = [{ manager, operation: "Update", fieldsV1: { "f:spec": {} } }];
   const [entry] = readManagerEntries({ metadata: { managedFields } }).entries;
   const id = { ...parseKind(kind), namespace: "shop", name: "x" };
   expect(
     [false, true].map((isSetByGit) => isAllowed(entry, { id, path, isSetByGit }, ownershipRules())),
-  ).toEqual([right !== "not write", right === "change"]);
+  ).toEqual([permission !== "not write", permission === "change"]);
 });

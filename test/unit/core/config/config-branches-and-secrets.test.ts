@@ -8,12 +8,16 @@ import {
 
 // Each expected error is `line:column problem -> what is expected`.
 describe("a report branch that collides with a source branch is rejected", () => {
-  const AT =
+  const CONFLICT_ERROR =
     "stacks[0].reports.branch conflicts with the source branch of stacks[0] in the same repository -> a dedicated branch: the names must differ, and neither may be a path prefix of the other";
 
   test.each([
-    ["the same branch", "reports: { branch: main }", `5:24 ${AT}`],
-    ["a branch below it, which Git cannot have", "reports: { branch: main/drift }", `5:24 ${AT}`],
+    ["the same branch", "reports: { branch: main }", `5:24 ${CONFLICT_ERROR}`],
+    [
+      "a branch below it, which Git cannot have",
+      "reports: { branch: main/drift }",
+      `5:24 ${CONFLICT_ERROR}`,
+    ],
     ["another branch", "reports: { branch: drift }", "ok"],
   ])("%s", (_title, line, expected) => {
     expect(briefConfig(stackWith(line))).toEqual([expected]);

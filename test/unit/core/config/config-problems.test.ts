@@ -234,8 +234,8 @@ stacks:
 `;
   const problems = briefConfig(text);
   expect(problems).toHaveLength(38);
-  const formless = problems.filter(
+  const withoutFormat = problems.filter(
     (each) => !/ has the wrong type -> (?!text$|string$|Invalid)/.test(each),
   );
-  expect(formless).toEqual([]);
+  expect(withoutFormat).toEqual([]);
 });

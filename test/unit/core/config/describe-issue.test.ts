@@ -5,34 +5,38 @@ import { locateYaml } from "../../../../src/core/config/parsing/locations.ts";
 
 /** These schemas have no custom messages, like a key that might be added later. */
 test.each([
-  { schema: z.object({ a: z.string() }), text: "a: 1", says: "a has the wrong type -> a string" },
-  { schema: z.object({ a: z.string() }), text: "b: 1", says: "a is missing -> a string" },
+  {
+    schema: z.object({ a: z.string() }),
+    text: "a: 1",
+    message: "a has the wrong type -> a string",
+  },
+  { schema: z.object({ a: z.string() }), text: "b: 1", message: "a is missing -> a string" },
   {
     schema: z.object({ a: z.strictObject({}) }),
     text: "a: { b: 1 }",
-    says: 'unknown key "b" in a -> the key to be removed',
+    message: 'unknown key "b" in a -> the key to be removed',
   },
   {
     schema: z.object({ a: z.record(z.string(), z.string()) }),
     text: "a: 1",
-    says: "a has the wrong type -> a mapping",
+    message: "a has the wrong type -> a mapping",
   },
   {
     schema: z.object({ a: z.bigint() }),
     text: "a: x",
-    says: "a has the wrong type -> a value of another type",
+    message: "a has the wrong type -> a value of another type",
   },
   {
     schema: z.object({ a: z.string().min(3) }),
     text: "a: x",
-    says: "a has an unsupported value -> another value",
+    message: "a has an unsupported value -> another value",
   },
-])("zod's own messages are never shown: $message", ({ schema, text, says }) => {
+])("zod's own messages are never shown: $message", ({ schema, text, message }) => {
   const yaml = locateYaml(text, "a.yaml");
   if (!yaml.ok) throw new Error("the test's YAML is wrong");
   const parsed = schema.safeParse(yaml.value.json);
   const problems = (parsed.error?.issues ?? []).flatMap((issue) =>
     describeIssue(issue, yaml.value),
   );
-  expect(problems.map(({ what, expected }) => `${what} -> ${expected}`)).toEqual([says]);
+  expect(problems.map(({ what, expected }) => `${what} -> ${expected}`)).toEqual([message]);
 });

@@ -7,8 +7,8 @@ import {
 } from "../../../support/cli/config-text.ts";
 
 test("the embedded cluster's address and pod start time can be configured", () => {
-  const written = "connect: embedded, embedded: { listen: '[::1]:6443', podStart: 250ms }";
-  const parsed = readConfig(MINIMAL_CONFIG.replace("connect: kubeconfig", written));
+  const settings = "connect: embedded, embedded: { listen: '[::1]:6443', podStart: 250ms }";
+  const parsed = readConfig(MINIMAL_CONFIG.replace("connect: kubeconfig", settings));
   expect(parsed.ok && parsed.value.config.cluster).toEqual({
     name: "demo",
     connect: "embedded",
@@ -19,9 +19,9 @@ test("the embedded cluster's address and pod start time can be configured", () =
 });
 
 test("the restart settings can be configured", () => {
-  const written =
+  const settings =
     "secrets: { watch: all, window: 1m, imagePullSecrets: true, rollAtOnce: 1, budget: 2, duringRollout: wait, templates: [{ kind: Rollout.argoproj.io, path: spec.template }] }";
-  const parsed = readConfig(stackWith(written));
+  const parsed = readConfig(stackWith(settings));
   expect(parsed.ok && parsed.value.config.stacks[0]?.secrets).toEqual({
     watch: "all",
     windowMs: 60_000,
@@ -44,6 +44,6 @@ test.each([
     "stacks[0].secrets.templates[1].kind is already used by secrets.templates[0] -> one entry for each kind",
   ],
   ["templates: [{ kind: Boat.sea.example, path: 'spec..x' }]", "is not a valid field path"],
-])("%s is rejected", (written, expected) => {
-  expect(briefConfig(stackWith(`secrets: { ${written} }`)).join("\n")).toContain(expected);
+])("%s is rejected", (settings, expected) => {
+  expect(briefConfig(stackWith(`secrets: { ${settings} }`)).join("\n")).toContain(expected);
 });

@@ -31,9 +31,9 @@ test.each([
   ["https://forgejo.example/x/a/b", {}, "gitea https://forgejo.example/x/api/v1 a/b"],
   ["http://127.0.0.1:3000/a/b", { forge: "gitea" }, "gitea http://127.0.0.1:3000/api/v1 a/b"],
   ["https://github.com/a/b", { repository: "c/d" }, "github https://api.github.com c/d"],
-])("the source %s with the settings %j resolves to %s", (url, written, expected) => {
+])("the source %s with the settings %j resolves to %s", (url, settings, expected) => {
   const [forge, api, repository] = expected.split(" ");
-  expect(read({ url }, { ...written, tokenFile: "t" })).toMatchObject({ forge, api, repository });
+  expect(read({ url }, { ...settings, tokenFile: "t" })).toMatchObject({ forge, api, repository });
 });
 
 const url = "https://github.com/a/b";
@@ -45,8 +45,8 @@ test.each([
   [{ url, githubApp }, { tokenFile: "api" }, { githubApp: undefined, tokenFile: "api" }],
 ])(
   "infers the API's credentials from the source %j and the settings %j",
-  (source, written, expected) => {
-    expect(read(source, written)).toMatchObject(expected);
+  (source, settings, expected) => {
+    expect(read(source, settings)).toMatchObject(expected);
   },
 );
 
@@ -59,6 +59,6 @@ test.each([
   [{ url, githubApp }, { forge: "gitea" }, "only with GitHub"],
   [{ url: "git@github.com:a/b", githubApp }, undefined, "needs the HTTPS URL"],
   [{ url: "./folder", githubApp }, undefined, "needs the HTTPS URL"],
-])("the source %j with the settings %j is an error: %s", (source, written, expected) => {
-  expect(read(source, written)).toEqual([expect.stringContaining(expected)]);
+])("the source %j with the settings %j is an error: %s", (source, settings, expected) => {
+  expect(read(source, settings)).toEqual([expect.stringContaining(expected)]);
 });

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
-import { makeCertificate } from "../../../../simulator/src/api/credentials/certificate.ts";
+import { createCertificate } from "../../../../simulator/src/api/credentials/certificate.ts";
 import { startApiServer } from "../../../../simulator/src/api/server.ts";
-import { openWorld } from "../../../../simulator/test/unit/requests/cluster-context.ts";
+import { openClusterContext } from "../../../../simulator/test/unit/requests/cluster-context.ts";
 import { locateRepository } from "../../../../src/adapters/git/remote/location.ts";
 import { checkSourceUrl } from "../../../../src/core/config/values/git.ts";
 import { isLoopback, LOOPBACK_HOSTS } from "../../../../src/core/config/values/network.ts";
-import { CHECK_TEXT } from "../../../../src/core/config/values/text.ts";
+import { STRING_CHECKS } from "../../../../src/core/config/values/text.ts";
 import { isAllowedHost } from "../../../../src/web/page-server.ts";
 
-const OTHERS = [
+const NON_LOOPBACK_HOSTS = [
   "192.168.0.1",
   "127.0.0.1.example",
   "localhost.example",
@@ -20,14 +20,14 @@ const OTHERS = [
 test.each([
   ...LOOPBACK_HOSTS.map((host) => [host.includes(":") ? `[${host}]` : host, true] as const),
   ...["LocalHost", "127.9.8.7"].map((host) => [host, true] as const),
-  ...OTHERS.map((host) => [host, false] as const),
-])("all checks agree on whether %s is loopback: %s", (host, is) => {
+  ...NON_LOOPBACK_HOSTS.map((host) => [host, false] as const),
+])("all checks agree on whether %s is loopback: %s", (host, expected) => {
   const url = `http://${host}:3000/team/stack`;
   expect({
     list: isLoopback(host),
     config: checkSourceUrl(url).ok,
     page: isAllowedHost(`${host}:1`, { host: "10.0.0.1", port: 80 }),
-  }).toEqual({ list: is, config: is, page: is });
+  }).toEqual({ list: expected, config: expected, page: expected });
 });
 
 test("a plain HTTP repository is accepted only on loopback", () => {
@@ -39,19 +39,19 @@ test("a plain HTTP repository is accepted only on loopback", () => {
 });
 
 test("the configuration accepts exactly the hosts that the embedded cluster can listen on", async () => {
-  expect(LOOPBACK_HOSTS.map((host) => CHECK_TEXT.loopbackListen(hostPort(host)).ok)).toEqual(
+  expect(LOOPBACK_HOSTS.map((host) => STRING_CHECKS.loopbackListen(hostPort(host)).ok)).toEqual(
     LOOPBACK_HOSTS.map(() => true),
   );
   const host = "127.0.0.2";
-  expect(CHECK_TEXT.loopbackListen(hostPort(host)).ok).toBe(false);
-  const started = startApiServer({
-    context: openWorld(),
+  expect(STRING_CHECKS.loopbackListen(hostPort(host)).ok).toBe(false);
+  const startup = startApiServer({
+    context: openClusterContext(),
     listen: { host, port: 0 },
     token: "t",
-    certificate: await makeCertificate(Date.parse("2026-01-01T00:00:00Z")),
+    certificate: await createCertificate(Date.parse("2026-01-01T00:00:00Z")),
     onInternalError: () => undefined,
   });
-  await expect(started).rejects.toThrow(`${host} is not one of ${LOOPBACK_HOSTS.join(", ")};`);
+  await expect(startup).rejects.toThrow(`${host} is not one of ${LOOPBACK_HOSTS.join(", ")};`);
 });
 
 function hostPort(host: string): string {

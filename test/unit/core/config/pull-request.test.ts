@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { briefConfig, readConfig, stackWith } from "../../../support/cli/config-text.ts";
 
-const WHOLE =
+const FULL_SECTION =
   "reports: { pullRequest: { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: token } }";
 
 /** A configuration with the complete `pullRequest` section, in which `from` is replaced by `to`. */
-function whole(from: string, to: string): string {
-  return stackWith(WHOLE.replace(from, to));
+function configWith(from: string, to: string): string {
+  return stackWith(FULL_SECTION.replace(from, to));
 }
 
 function reportsOf(text: string): unknown {
@@ -15,7 +15,7 @@ function reportsOf(text: string): unknown {
 }
 
 test("a pull request gets its branch name, and its API URL loses trailing slashes", () => {
-  expect(reportsOf(whole("api/v1,", "api/v1//,"))).toMatchObject({
+  expect(reportsOf(configWith("api/v1,", "api/v1//,"))).toMatchObject({
     pullRequest: {
       forge: "gitea",
       api: "https://git.example/api/v1",
@@ -63,31 +63,40 @@ test.each([
   ["a token from a variable", "tokenFile: token", "tokenEnv: FORGE_TOKEN"],
   ["labels", "tokenFile: token", "tokenFile: token, labels: [drift, 'kind: report', 🚦]"],
 ])("accepts %s", (_title, from, to) => {
-  expect(briefConfig(whole(from, to))).toEqual(["ok"]);
+  expect(briefConfig(configWith(from, to))).toEqual(["ok"]);
 });
 
-const API_FORM =
+const EXPECTED_API_URL =
   "a URL such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for localhost)";
-const AT = "stacks[0].reports.pullRequest";
-const NO_REPOSITORY =
+const KEY_PATH = "stacks[0].reports.pullRequest";
+const INVALID_REPOSITORY =
   "is not a valid repository path -> the path on the forge, without .git, such as team/stack";
 
 test.each([
-  ["http://git.example/api/v1", `${AT}.api does not use HTTPS -> ${API_FORM}`],
-  ["git.example/api/v1", `${AT}.api is not a valid API URL -> ${API_FORM}`],
+  ["http://git.example/api/v1", `${KEY_PATH}.api does not use HTTPS -> ${EXPECTED_API_URL}`],
+  ["git.example/api/v1", `${KEY_PATH}.api is not a valid API URL -> ${EXPECTED_API_URL}`],
   [
     "https://git.example/api/v1?token=hunter2secret",
-    `${AT}.api is not a valid API URL -> ${API_FORM}`,
+    `${KEY_PATH}.api is not a valid API URL -> ${EXPECTED_API_URL}`,
   ],
-  ["https://git.example:77777/hunter2secret", `${AT}.api is not a valid API URL -> ${API_FORM}`],
-  ["https://1.2.3.4.5/hunter2secret", `${AT}.api is not a valid API URL -> ${API_FORM}`],
-  ["'https://git.example/hunter2secret x'", `${AT}.api is not a valid API URL -> ${API_FORM}`],
+  [
+    "https://git.example:77777/hunter2secret",
+    `${KEY_PATH}.api is not a valid API URL -> ${EXPECTED_API_URL}`,
+  ],
+  [
+    "https://1.2.3.4.5/hunter2secret",
+    `${KEY_PATH}.api is not a valid API URL -> ${EXPECTED_API_URL}`,
+  ],
+  [
+    "'https://git.example/hunter2secret x'",
+    `${KEY_PATH}.api is not a valid API URL -> ${EXPECTED_API_URL}`,
+  ],
   [
     "https://bot:hunter2secret@git.example/api/v1",
-    `${AT}.api contains credentials -> a URL without credentials; use tokenFile or tokenEnv instead`,
+    `${KEY_PATH}.api contains credentials -> a URL without credentials; use tokenFile or tokenEnv instead`,
   ],
 ])("rejects the API URL %s", (url, problem) => {
-  const text = whole("https://git.example/api/v1", url);
+  const text = configWith("https://git.example/api/v1", url);
   expect(briefConfig(text)).toEqual([`5:50 ${problem}`]);
   expect(JSON.stringify(readConfig(text))).not.toContain("hunter2secret");
 });
@@ -102,8 +111,8 @@ test.each([
   "team/a?b",
   "./stack",
 ])("rejects the repository %s", (repository) => {
-  expect(briefConfig(whole("team/stack", repository))).toEqual([
-    `5:90 ${AT}.repository ${NO_REPOSITORY}`,
+  expect(briefConfig(configWith("team/stack", repository))).toEqual([
+    `5:90 ${KEY_PATH}.repository ${INVALID_REPOSITORY}`,
   ]);
 });
 
@@ -111,46 +120,46 @@ test.each([
   [
     "team/stack",
     "team/group/stack",
-    `5:90 ${AT}.repository has more than two path segments -> owner/name; only GitLab supports subgroups`,
+    `5:90 ${KEY_PATH}.repository has more than two path segments -> owner/name; only GitLab supports subgroups`,
   ],
   [
     ", tokenFile: token",
     "",
-    `5:29 ${AT} has no token -> tokenFile or tokenEnv: opening a pull request requires a token`,
+    `5:29 ${KEY_PATH} has no token -> tokenFile or tokenEnv: opening a pull request requires a token`,
   ],
   [
     "tokenFile: token",
     "tokenFile: token, tokenEnv: TOKEN",
-    `5:130 ${AT} sets both tokenFile and tokenEnv -> only one of them`,
+    `5:130 ${KEY_PATH} sets both tokenFile and tokenEnv -> only one of them`,
   ],
   [
     "tokenFile: token",
     "tokenFile: token, token: hunter2secret",
-    `5:120 unknown key "token" in ${AT} -> tokenFile or tokenEnv instead: secrets do not belong in the configuration file`,
+    `5:120 unknown key "token" in ${KEY_PATH} -> tokenFile or tokenEnv instead: secrets do not belong in the configuration file`,
   ],
   [
     "forge: gitea",
     "forge: githb",
-    `5:38 ${AT}.forge has the unsupported value "githb" -> did you mean "github"?`,
+    `5:38 ${KEY_PATH}.forge has the unsupported value "githb" -> did you mean "github"?`,
   ],
   [
     "tokenFile: token",
     "tokenFile: token, labels: ['a,b']",
-    `5:129 ${AT}.labels[0] is not a valid label -> a name of 1 to 50 characters, without commas or leading or trailing spaces`,
+    `5:129 ${KEY_PATH}.labels[0] is not a valid label -> a name of 1 to 50 characters, without commas or leading or trailing spaces`,
   ],
   [
     "tokenFile: token",
     "tokenFile: token, labels: [a, b, c, d, e, f, g, h, i, j, k]",
-    `5:128 ${AT}.labels is too long -> at most ten labels`,
+    `5:128 ${KEY_PATH}.labels is too long -> at most ten labels`,
   ],
 ])("rejects replacing %s with %s", (from, to, problem) => {
-  expect(briefConfig(whole(from, to))).toEqual([problem]);
+  expect(briefConfig(configWith(from, to))).toEqual([problem]);
 });
 
 test("a folder source cannot have pull requests", () => {
-  const text = stackWith(WHOLE).replace("https://git.example/team/stack", "./manifests");
+  const text = stackWith(FULL_SECTION).replace("https://git.example/team/stack", "./manifests");
   expect(briefConfig(text)).toEqual([
-    `5:29 ${AT} requires a repository on a forge, but the source is a local folder -> the key to be removed, or an HTTPS or SSH URL in source.url`,
+    `5:29 ${KEY_PATH} requires a repository on a forge, but the source is a local folder -> the key to be removed, or an HTTPS or SSH URL in source.url`,
   ]);
 });
 
@@ -173,12 +182,12 @@ test.each([
   ["reports: { branch: drift }", "other", "ok"],
 ])(
   "the pull request's branch must not collide with a report branch: %s in stack %s",
-  (reports, name, of) => {
-    const text = `${stackWith(WHOLE)}  - { name: ${name}, source: { url: https://git.example/team/stack.git }, ${reports} }\n`;
+  (reports, name, conflictingKey) => {
+    const text = `${stackWith(FULL_SECTION)}  - { name: ${name}, source: { url: https://git.example/team/stack.git }, ${reports} }\n`;
     expect(briefConfig(text)).toEqual([
-      of === "ok"
+      conflictingKey === "ok"
         ? "ok"
-        : `5:29 ${AT} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository -> a different branch or stack name`,
+        : `5:29 ${KEY_PATH} uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${conflictingKey} in the same repository -> a different branch or stack name`,
     ]);
   },
 );

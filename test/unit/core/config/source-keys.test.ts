@@ -12,13 +12,13 @@ const reports = {
 };
 
 function check(...stacks: readonly { source: object; reports?: object }[]): readonly string[] {
-  const filled = stacks.map((stack, index) => ({
+  const completeStacks = stacks.map((stack, index) => ({
     ...stack,
     name: `s${index}`,
     source: { url: "git@git.example:a/b", ...stack.source },
   }));
   return briefConfig(
-    JSON.stringify({ cluster: { name: "demo", connect: "kubeconfig" }, stacks: filled }),
+    JSON.stringify({ cluster: { name: "demo", connect: "kubeconfig" }, stacks: completeStacks }),
   );
 }
 

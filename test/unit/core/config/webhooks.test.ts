@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { briefConfig, readConfig } from "../../../support/cli/config-text.ts";
 
 /** A configuration whose `agent.hooks` value begins at line 2, column 17. */
-function withHooks(hooks: string, more = ""): string {
+function withHooks(hooks: string, otherAgentKeys = ""): string {
   return `cluster: { name: demo, connect: kubeconfig }
-agent: { hooks: ${hooks}${more} }
+agent: { hooks: ${hooks}${otherAgentKeys} }
 stacks:
   - name: shop
     source: { url: https://git.example/team/stack }

@@ -146,7 +146,7 @@ describe("suggestions for a misspelt key", () => {
     ["uri", "url"],
     ["zzz", undefined],
     ["x".repeat(50_000), undefined],
-  ])("%s is corrected to %s", (written, meant) => {
-    expect(suggestKey(written, ["url", "branch", "path", "tokenFile"])).toBe(meant);
+  ])("%s is corrected to %s", (key, suggestion) => {
+    expect(suggestKey(key, ["url", "branch", "path", "tokenFile"])).toBe(suggestion);
   });
 });

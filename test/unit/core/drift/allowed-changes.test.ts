@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { allowChange } from "../../../../src/core/drift/allowed-changes.ts";
+import { findChangeAllowance } from "../../../../src/core/drift/allowed-changes.ts";
 import { readManagerEntries } from "../../../../src/core/drift/ownership/fields/manager-entry.ts";
 import {
   inferAllowance,
@@ -11,7 +11,7 @@ import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { ownershipRules } from "../../../support/drift/drift-finding.ts";
 
 /** The other fields that a manager owns. Owning the status or a finalizer marks a controller. */
-const ROLES = {
+const OTHER_FIELDS = {
   status: { "f:status": { "f:phase": {} } },
   finalizer: { "f:metadata": { "f:finalizers": { 'v:"x/y"': {} } } },
   none: { "f:spec": {} },
@@ -26,9 +26,9 @@ const RULES = {
   revertPaths: ["/spec/pinned"],
 };
 
-function written(git, manager, role, rest = {}) {
-  const managedFields = [{ manager, operation: "Update", fieldsV1: ROLES[role] }];
-  const live = { ...git, ...rest, metadata: { managedFields } };
+function writtenBy(git, manager, otherFields, liveFields = {}) {
+  const managedFields = [{ manager, operation: "Update", fieldsV1: OTHER_FIELDS[otherFields] }];
+  const live = { ...git, ...liveFields, metadata: { managedFields } };
   const [entry] = readManagerEntries(live).entries;
   return { entry, id: idOf(live), object: { live, git }, rules: RULES };
 }
@@ -69,9 +69,9 @@ describe("an addition that no rule covers", () => {
     ["metadata.annotations.a", "script", "none", false, CONFIG_MAP],
   ])(
     "%s added by %s (other owned fields: %s) is allowed: %s",
-    (...[path, manager, role, stays, git]) => {
-      const { entry, ...context } = written(git, manager, role, { spec });
-      expect(inferAllowance(entry, fields(path), context) !== undefined).toBe(stays);
+    (...[path, manager, otherFields, isAllowedToStay, git]) => {
+      const { entry, ...context } = writtenBy(git, manager, otherFields, { spec });
+      expect(inferAllowance(entry, fields(path), context) !== undefined).toBe(isAllowedToStay);
       expect(
         inferAllowance(entry, fields(path), { ...context, rules: { ...RULES, isStrict: true } }),
       ).toBeUndefined();
@@ -100,9 +100,9 @@ describe("a controller's change inside an atomic list", () => {
     ["[{name: a}, {name: b}]", "[{name: b}, {name: a}]", undefined],
     ["[{name: a}]", "[]", undefined],
   ])("from %s to %s is allowed by %s", (desired, live, by) => {
-    const { entry, ...context } = written(BUCKET, "operator", "status");
+    const { entry, ...context } = writtenBy(BUCKET, "operator", "status");
     const change = { path: fields("spec.items"), desired: parse(desired), live: parse(live) };
-    expect(allowChange(entry, change, context)?.by).toBe(by);
+    expect(findChangeAllowance(entry, change, context)?.by).toBe(by);
   });
 });
 
@@ -112,10 +112,11 @@ describe("catalogue rules", () => {
     ["[{name: header}, {name: a, route: [{host: x, weight: 100}]}]", "integration"],
     ["[{name: a, route: [{host: z, weight: 80}]}]", undefined],
   ])("the routes %s of Argo Rollouts are allowed by %s", (live, by) => {
-    const { entry, ...context } = written(ROUTES, "rollouts-controller", "none");
+    const { entry, ...context } = writtenBy(ROUTES, "rollouts-controller", "none");
     const desired = parse("[{name: a, route: [{host: x, weight: 100}]}]");
     expect(
-      allowChange(entry, { path: fields("spec.http"), desired, live: parse(live) }, context)?.by,
+      findChangeAllowance(entry, { path: fields("spec.http"), desired, live: parse(live) }, context)
+        ?.by,
     ).toBe(by);
   });
 
@@ -127,11 +128,14 @@ describe("catalogue rules", () => {
     ["Namespace", "/metadata/labels/team", "rancher", false, {}],
     ["Secret", "/data/a", "controller", true, { "sealedsecrets.bitnami.com/patch": "true" }],
     ["Secret", "/data/a", "controller", false, {}],
-  ])("on a %s, %s added by %s is allowed: %s", (...[kind, path, manager, stays, annotations]) => {
-    const git = { apiVersion: "v1", kind, metadata: { annotations } };
-    const { entry, id } = written(git, manager, "none");
-    expect(isAllowed(entry, { id, path, git }, RULES)).toBe(stays);
-    expect(isAllowed(entry, { id, path, git, isSetByGit: true }, RULES)).toBe(false);
-    expect(isAllowed(entry, { id, path, git }, { ...RULES, isStrict: true })).toBe(false);
-  });
+  ])(
+    "on a %s, %s added by %s is allowed: %s",
+    (...[kind, path, manager, isAllowedToStay, annotations]) => {
+      const git = { apiVersion: "v1", kind, metadata: { annotations } };
+      const { entry, id } = writtenBy(git, manager, "none");
+      expect(isAllowed(entry, { id, path, git }, RULES)).toBe(isAllowedToStay);
+      expect(isAllowed(entry, { id, path, git, isSetByGit: true }, RULES)).toBe(false);
+      expect(isAllowed(entry, { id, path, git }, { ...RULES, isStrict: true })).toBe(false);
+    },
+  );
 });

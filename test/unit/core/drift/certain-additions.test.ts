@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { isCertainlyAdded } from "../../../../src/core/drift/additions.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { findGivenDrift } from "../../../support/drift/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { findDriftWithDefaults } from "../../../support/drift/drift-finding.ts";
+import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
@@ -10,9 +10,9 @@ const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
  * The paths that are known to be additions by this manager, without a dry-run create to rule out
  * defaults.
  */
-function certain(manager: string, lastApplied: string | undefined): readonly string[] {
+function certainAdditions(manager: string, lastApplied: string | undefined): readonly string[] {
   const annotations: JsonObject = lastApplied === undefined ? {} : { [LAST_APPLIED]: lastApplied };
-  const live = managed(
+  const live = withManagedFields(
     { metadata: { labels: { a: "1" }, annotations }, spec: { given: 1, filled: 2 } },
     [
       rawEntry("lockstep/Apply", { "f:spec": { "f:git": {} } }),
@@ -22,7 +22,7 @@ function certain(manager: string, lastApplied: string | undefined): readonly str
       }),
     ],
   );
-  const { found } = findGivenDrift({ live, desired: { spec: { git: 1 } } });
+  const { found } = findDriftWithDefaults({ live, desired: { spec: { git: 1 } } });
   return found
     .filter(({ drift }) => drift.class === "added")
     .filter((each) => isCertainlyAdded(each, live))
@@ -67,5 +67,5 @@ test.each([
     paths: ["/metadata/labels/a", "/spec/filled", "/spec/given"],
   },
 ])("$what", ({ manager, lastApplied, paths }) => {
-  expect(certain(manager, lastApplied)).toEqual(paths);
+  expect(certainAdditions(manager, lastApplied)).toEqual(paths);
 });

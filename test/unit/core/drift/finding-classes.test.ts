@@ -1,170 +1,170 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
-  allowing,
+  allowRule,
   driftLines,
-  findGivenDrift,
-  type GivenDrift,
+  findDriftWithDefaults,
+  type PartialDriftInput,
   ownershipRules,
 } from "../../../support/drift/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
 // and `!` marks an ownership transfer.
 describe("findDrift for each drift class", () => {
-  const own = { "f:data": { "f:a": {} } };
+  const ownedFields = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
-  const ours = rawEntry("lockstep/Apply", own);
+  const lockstepEntry = rawEntry("lockstep/Apply", ownedFields);
 
-  test.each<{ what: string; given: GivenDrift; out: readonly string[] }>([
+  test.each<{ what: string; input: PartialDriftInput; expected: readonly string[] }>([
     {
       what: "an unchanged object has no drift",
-      given: { live: live({ a: "1" }, ours), desired, applied: body({ a: "1" }) },
-      out: [],
+      input: { live: live({ a: "1" }, lockstepEntry), desired, dryRunApplied: body({ a: "1" }) },
+      expected: [],
     },
     {
       what: "an addition with two foreign owners is attributed to the updater, and transferred from both",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("x", { "f:data": { "f:b": {} } }),
           rawEntry("y/Apply", { "f:data": { "f:b": {} } }, { time: "2026-01-02T00:00:00Z" }),
         ),
         desired,
       },
-      out: [`added /data/b - → "2" by x/Update (shared with y) !`],
+      expected: [`added /data/b - → "2" by x/Update (shared with y) !`],
     },
     {
       what: "an addition shared with an allowed manager is not drift",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("x", { "f:data": { "f:b": {} } }),
           rawEntry("op", { "f:data": { "f:b": {} } }),
         ),
         desired,
-        rules: ownershipRules(allowing("op")),
+        rules: ownershipRules(allowRule("op")),
       },
-      out: [],
+      expected: [],
     },
     {
       what: "a map in which Lockstep has no key left is not atomic, so its keys are reported separately",
-      given: {
+      input: {
         live: live(
           { a: "9", b: "2" },
           rawEntry("lockstep/Apply", { "f:data": {} }),
           rawEntry("x", { "f:data": { "f:a": {}, "f:b": {} } }),
         ),
         desired,
-        applied: body({ a: "1", b: "2" }),
+        dryRunApplied: body({ a: "1", b: "2" }),
       },
-      out: [
+      expected: [
         `changed /data/a "1" → "9" by x/Update (recorded)`,
         `added /data/b - → "2" by x/Update (recorded) !`,
       ],
     },
     {
       what: "an addition that Lockstep already owns after an interrupted transfer is left to the apply",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
           rawEntry("lockstep/Apply", { "f:data": { "f:a": {}, "f:b": {} } }),
         ),
         desired,
-        applied: body({ a: "1" }),
+        dryRunApplied: body({ a: "1" }),
       },
-      out: [`added /data/b - → "2" by nobody (unknown)`],
+      expected: [`added /data/b - → "2" by nobody (unknown)`],
     },
     {
       what: "a value that a dry-run create also produces is a default",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "default", c: "x" },
-          ours,
+          lockstepEntry,
           rawEntry("kubectl-create", { "f:data": { "f:b": {}, "f:c": {} } }),
         ),
         desired,
-        clean: body({ a: "1", b: "default", c: "default" }),
+        dryRunCreated: body({ a: "1", b: "default", c: "default" }),
       },
-      out: [`added /data/c - → "x" by kubectl-create/Update (recorded) !`],
+      expected: [`added /data/c - → "x" by kubectl-create/Update (recorded) !`],
     },
     {
       what: "a removal leaves no owner",
-      given: {
+      input: {
         live: live({}, rawEntry("lockstep/Apply", { "f:metadata": { "f:labels": {} } })),
         desired,
-        applied: body({ a: "1" }),
+        dryRunApplied: body({ a: "1" }),
       },
-      out: [`removed /data/a "1" → - by nobody (unknown)`],
+      expected: [`removed /data/a "1" → - by nobody (unknown)`],
     },
     {
       what: "a removal is not attributed to a manager that still owns the path",
-      given: {
+      input: {
         live: live(
           { b: "2" },
-          rawEntry("peer/Apply", own),
+          rawEntry("peer/Apply", ownedFields),
           rawEntry("x", { "f:data": { "f:b": {} } }),
         ),
         desired: body({ a: "1", b: "2" }),
-        applied: body({ a: "1", b: "2" }),
+        dryRunApplied: body({ a: "1", b: "2" }),
       },
-      out: [`removed /data/a "1" → - by nobody (unknown)`],
+      expected: [`removed /data/a "1" → - by nobody (unknown)`],
     },
     {
       what: "a change is unattributed if one of its owners is a merged entry",
-      given: {
+      input: {
         live: live(
           { a: "9" },
           rawEntry("lockstep/Apply", { "f:metadata": { "f:labels": {} } }),
-          rawEntry("ancient-changes", own),
-          rawEntry("peer/Apply", own, { time: "2026-01-02T00:00:00Z" }),
+          rawEntry("ancient-changes", ownedFields),
+          rawEntry("peer/Apply", ownedFields, { time: "2026-01-02T00:00:00Z" }),
         ),
         desired,
-        applied: body({ a: "1" }),
+        dryRunApplied: body({ a: "1" }),
       },
-      out: [`changed /data/a "1" → "9" by ancient-changes/Update (unknown with peer)`],
+      expected: [`changed /data/a "1" → "9" by ancient-changes/Update (unknown with peer)`],
     },
     {
       what: "a removal is found without a dry run",
-      given: {
+      input: {
         live: live({ b: "1" }, rawEntry("lockstep/Apply", { "f:data": { "f:b": {} } })),
         desired: body({ a: "1", b: "1" }),
       },
-      out: [`removed /data/a "1" → - by nobody (unknown)`],
+      expected: [`removed /data/a "1" → - by nobody (unknown)`],
     },
     {
       what: "a co-owner is not blamed for a value that a webhook rewrote",
-      given: {
-        live: live({ a: "rewritten" }, ours, rawEntry("peer/Apply", own)),
+      input: {
+        live: live({ a: "rewritten" }, lockstepEntry, rawEntry("peer/Apply", ownedFields)),
         desired,
-        applied: body({ a: "1" }),
-        rules: ownershipRules(allowing("peer")),
+        dryRunApplied: body({ a: "1" }),
+        rules: ownershipRules(allowRule("peer")),
       },
-      out: [`changed /data/a "1" → "rewritten" by nobody (unknown)`],
+      expected: [`changed /data/a "1" → "rewritten" by nobody (unknown)`],
     },
     {
       what: "a built-in controller may add fields but not change Git's, because its name can be forged",
-      given: {
+      input: {
         live: live(
           { a: "9", b: "2" },
           rawEntry("kube-controller-manager", { "f:data": { "f:a": {}, "f:b": {} } }),
           rawEntry("lockstep/Apply", { "f:metadata": { "f:labels": {} } }),
         ),
         desired,
-        applied: body({ a: "1", b: "2" }),
+        dryRunApplied: body({ a: "1", b: "2" }),
       },
-      out: [`changed /data/a "1" → "9" by kube-controller-manager/Update (recorded)`],
+      expected: [`changed /data/a "1" → "9" by kube-controller-manager/Update (recorded)`],
     },
     {
       what: "without a dry run, a value that the server normalized is not drift",
-      given: { live: live({ a: "1" }, ours), desired: body({ a: "1000m" }) },
-      out: [],
+      input: { live: live({ a: "1" }, lockstepEntry), desired: body({ a: "1000m" }) },
+      expected: [],
     },
     {
       what: "if the last applied object is unknown, the pending one identifies additions to transfer",
-      given: {
+      input: {
         live: live(
           { a: "9", b: "2" },
           rawEntry("lockstep/Apply", { "f:metadata": { "f:labels": {} } }),
@@ -173,48 +173,48 @@ describe("findDrift for each drift class", () => {
         desired: "unknown",
         pending: desired,
       },
-      out: [
+      expected: [
         `changed /data/a - → "9" by x/Update (recorded)`,
         `added /data/b - → "2" by x/Update (recorded) !`,
       ],
     },
     {
       what: "if no desired object is known, nothing is transferred",
-      given: {
-        live: live({ a: "1", b: "2" }, ours, rawEntry("x", { "f:data": { "f:b": {} } })),
+      input: {
+        live: live({ a: "1", b: "2" }, lockstepEntry, rawEntry("x", { "f:data": { "f:b": {} } })),
         desired: "unknown",
       },
-      out: [`changed /data/b - → "2" by x/Update (recorded)`],
+      expected: [`changed /data/b - → "2" by x/Update (recorded)`],
     },
     {
       what: "scaled replicas that Git does not set are not drift",
-      given: {
-        live: managed({ spec: { replicas: 3 } }, [
-          ours,
+      input: {
+        live: withManagedFields({ spec: { replicas: 3 } }, [
+          lockstepEntry,
           rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
         ]),
         desired: {},
-        applied: { spec: { replicas: 3 } },
+        dryRunApplied: { spec: { replicas: 3 } },
       },
-      out: [],
+      expected: [],
     },
     {
       what: "a differing value on an object without managedFields is unattributed",
-      given: { live: body({ a: "9" }), desired, applied: body({ a: "1" }) },
-      out: [`changed /data/a "1" → "9" by nobody (unknown)`],
+      input: { live: body({ a: "9" }), desired, dryRunApplied: body({ a: "1" }) },
+      expected: [`changed /data/a "1" → "9" by nobody (unknown)`],
     },
-  ])("$what", ({ given, out }) => {
-    expect(driftLines(given)).toEqual(out);
+  ])("$what", ({ input, expected }) => {
+    expect(driftLines(input)).toEqual(expected);
   });
 
   test("an addition needs a probe until a dry-run create is available", () => {
-    const given = {
-      live: live({ a: "1", b: "2" }, ours, rawEntry("x", { "f:data": { "f:b": {} } })),
+    const input = {
+      live: live({ a: "1", b: "2" }, lockstepEntry, rawEntry("x", { "f:data": { "f:b": {} } })),
       desired,
     };
     expect([
-      findGivenDrift(given).needsProbe,
-      findGivenDrift({ ...given, clean: desired }).needsProbe,
+      findDriftWithDefaults(input).needsProbe,
+      findDriftWithDefaults({ ...input, dryRunCreated: desired }).needsProbe,
     ]).toEqual([true, false]);
   });
 });
@@ -224,5 +224,5 @@ function body(data: JsonObject): JsonObject {
 }
 
 function live(data: JsonObject, ...entries: readonly JsonObject[]): JsonObject {
-  return managed(body(data), entries);
+  return withManagedFields(body(data), entries);
 }

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import {
-  allowing,
+  allowRule,
   briefDrift,
   driftLines,
-  findGivenDrift,
+  findDriftWithDefaults,
   movedPaths,
   ownershipRules,
 } from "../../../support/drift/drift-finding.ts";
@@ -16,12 +16,12 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
     id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
     live: foreignDeployment("live"),
     desired: foreignDeployment("intent"),
-    clean: foreignDeployment("clean"),
+    dryRunCreated: foreignDeployment("clean"),
   };
   const container = "/spec/template/spec/containers/[name=web]";
   const probe = `{"httpGet":{"path":"/","port":80,"scheme":"HTTP"},"timeoutSeconds":1,"periodSeconds":10,"successThreshold":1,"failureThreshold":3}`;
   const init = `{"name":"init","image":"i:1","resources":{},"terminationMessagePath":"/dev/termination-log","terminationMessagePolicy":"File","imagePullPolicy":"IfNotPresent"}`;
-  const all = [
+  const allDrifts = [
     `added /metadata/annotations/note - → "x" by kubectl-edit/Update (recorded) !`,
     `added /metadata/labels/x - → "y" by team-x/Apply (unknown) !`,
     `changed /spec/replicas 2 → 5 by kubectl/Update (recorded)`,
@@ -41,20 +41,22 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
   ];
 
   test("with a dry run, reports each change once at its most natural path", () => {
-    expect(driftLines({ ...web, applied: foreignDeployment("applied") })).toEqual(all);
+    expect(driftLines({ ...web, dryRunApplied: foreignDeployment("applied") })).toEqual(allDrifts);
   });
 
   test("without a dry run, finds the same drift from ownership and raw values", () => {
-    expect(driftLines(web)).toEqual(all);
+    expect(driftLines(web)).toEqual(allDrifts);
   });
 
   test("transfers an added item with its parent lists, but not the restart annotation", () => {
-    const added = findGivenDrift(web).found.filter(({ drift }) => drift.class === "added");
-    const moved = movedPaths(added);
-    expect(moved).toContain("/spec/template/spec/volumes");
-    expect(moved).toContain("/spec/template/spec/volumes/[name=cfg]/configMap/defaultMode");
-    expect(moved.filter((path) => path.includes("restartedAt"))).toEqual([]);
-    expect(moved).not.toContain("/spec/template/metadata/annotations");
+    const added = findDriftWithDefaults(web).found.filter(({ drift }) => drift.class === "added");
+    const transferredPaths = movedPaths(added);
+    expect(transferredPaths).toContain("/spec/template/spec/volumes");
+    expect(transferredPaths).toContain(
+      "/spec/template/spec/volumes/[name=cfg]/configMap/defaultMode",
+    );
+    expect(transferredPaths.filter((path) => path.includes("restartedAt"))).toEqual([]);
+    expect(transferredPaths).not.toContain("/spec/template/metadata/annotations");
   });
 
   test("reverts the restart annotation if ownership.revert lists it", () => {
@@ -65,19 +67,19 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
   });
 
   test("allowed and unmanaged paths are not drift, and allowed changes are listed separately", () => {
-    const found = findGivenDrift({
+    const found = findDriftWithDefaults({
       ...web,
-      applied: foreignDeployment("applied"),
+      dryRunApplied: foreignDeployment("applied"),
       rules: ownershipRules(
-        allowing("kubectl-edit"),
-        allowing("kubectl"),
-        allowing("team-x", [`${container}/image`]),
+        allowRule("kubectl-edit"),
+        allowRule("kubectl"),
+        allowRule("team-x", [`${container}/image`]),
       ),
       unmanaged: ["/metadata/labels", "/spec/template/spec/*", `${container}/args`].map((path) => ({
         kind: "pattern",
         path,
         by: "controller",
-        holder: "",
+        controllerOrRule: "",
       })),
     });
     expect(found.found.map(briefDrift)).toEqual([]);

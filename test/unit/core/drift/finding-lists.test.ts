@@ -1,19 +1,25 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
-  allowing,
+  allowRule,
   briefDrift,
   driftLines,
-  findGivenDrift,
+  findDriftWithDefaults,
   movedPaths,
   ownershipRules,
 } from "../../../support/drift/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
 // and `!` marks an ownership transfer.
 describe("findDrift in keyed lists", () => {
-  const all = { ".": {}, "f:name": {}, "f:port": {}, "f:protocol": {}, "f:targetPort": {} };
+  const allPortFields = {
+    ".": {},
+    "f:name": {},
+    "f:port": {},
+    "f:protocol": {},
+    "f:targetPort": {},
+  };
   const service = { group: "", kind: "Service", namespace: "shop", name: "s" };
   const desired: JsonObject = {
     spec: { selector: { a: "b" }, ports: [{ port: 80, name: "http" }] },
@@ -22,10 +28,13 @@ describe("findDrift in keyed lists", () => {
 
   test("a changed merge key is one removed and one added item, even without a dry run", () => {
     const port = { name: "http", protocol: "TCP", port: 81, targetPort: 80 };
-    const live = managed({ spec: { selector: { a: "b" }, clusterIP: "10.0.0.1", ports: [port] } }, [
-      selector,
-      rawEntry("kubectl-edit", { "f:spec": { "f:ports": { [item(81)]: all } } }),
-    ]);
+    const live = withManagedFields(
+      { spec: { selector: { a: "b" }, clusterIP: "10.0.0.1", ports: [port] } },
+      [
+        selector,
+        rawEntry("kubectl-edit", { "f:spec": { "f:ports": { [item(81)]: allPortFields } } }),
+      ],
+    );
     expect(driftLines({ id: service, live, desired })).toEqual([
       `removed /spec/ports/[port=80,protocol=TCP] {"port":80,"name":"http"} → - by nobody (unknown)`,
       `added /spec/ports/[port=81,protocol=TCP] - → ${JSON.stringify(port)} by kubectl-edit/Update (recorded) !`,
@@ -37,7 +46,7 @@ describe("findDrift in keyed lists", () => {
       { port: 80, protocol: "TCP", name: "http", nodePort: 30080 },
       { port: 81, protocol: "TCP", name: "x", nodePort: 30081 },
     ];
-    const live = managed({ spec: { selector: { a: "b" }, ports } }, [
+    const live = withManagedFields({ spec: { selector: { a: "b" }, ports } }, [
       rawEntry("lockstep/Apply", {
         "f:spec": {
           "f:selector": {},
@@ -63,8 +72,11 @@ describe("findDrift in keyed lists", () => {
       { port: 80, name: "http" },
       { port: 81, name: "x", appProtocol: "h2" },
     ];
-    const [mixed, held] = [{ "f:appProtocol": {} }, { ".": {}, "f:appProtocol": {} }].map((owned) =>
-      managed({ spec: { selector: { a: "b" }, ports } }, [
+    const [withSharedField, withSharedItem] = [
+      { "f:appProtocol": {} },
+      { ".": {}, "f:appProtocol": {} },
+    ].map((owned) =>
+      withManagedFields({ spec: { selector: { a: "b" }, ports } }, [
         rawEntry("lockstep/Apply", {
           "f:spec": {
             "f:selector": {},
@@ -77,11 +89,11 @@ describe("findDrift in keyed lists", () => {
         rawEntry("op", { "f:spec": { "f:ports": { [item(81)]: owned } } }),
       ]),
     );
-    const given = { id: service, desired, rules: ownershipRules(allowing("op")) };
-    expect(driftLines({ ...given, live: mixed ?? {} })).toEqual([
+    const input = { id: service, desired, rules: ownershipRules(allowRule("op")) };
+    expect(driftLines({ ...input, live: withSharedField ?? {} })).toEqual([
       `added /spec/ports/[port=81,protocol=TCP] - → ${JSON.stringify(ports[1])} by kubectl-edit/Update (shared with op) !`,
     ]);
-    const found = findGivenDrift({ ...given, live: held ?? {} }).found;
+    const found = findDriftWithDefaults({ ...input, live: withSharedItem ?? {} }).found;
     expect(found.map(briefDrift)).toEqual([
       `added /spec/ports/[port=81,protocol=TCP]/name - → "x" by kubectl-edit/Update (recorded) !`,
     ]);
@@ -89,27 +101,27 @@ describe("findDrift in keyed lists", () => {
   });
 
   test("reordering Git's items is drift, but the position of other items is not", () => {
-    const ours = rawEntry("lockstep/Apply", items("a", "b"));
+    const lockstepEntry = rawEntry("lockstep/Apply", items("a", "b"));
     expect(
       driftLines({
-        live: managed(names(["b", "a"]), [ours]),
+        live: withManagedFields(names(["b", "a"]), [lockstepEntry]),
         desired: names(["a", "b"]),
-        applied: names(["a", "b"]),
+        dryRunApplied: names(["a", "b"]),
       }),
     ).toEqual([
       `changed /spec/containers [{"name":"a"},{"name":"b"}] → [{"name":"b"},{"name":"a"}] by nobody (unknown)`,
     ]);
-    const op = rawEntry("op", items("x"));
-    const given = {
-      live: managed(names(["x", "a", "b"]), [ours, op]),
+    const operatorEntry = rawEntry("op", items("x"));
+    const input = {
+      live: withManagedFields(names(["x", "a", "b"]), [lockstepEntry, operatorEntry]),
       desired: names(["a", "b"]),
-      applied: names(["a", "x", "b"]),
+      dryRunApplied: names(["a", "x", "b"]),
     };
-    expect(driftLines({ ...given, rules: ownershipRules(allowing("op")) })).toEqual([]);
+    expect(driftLines({ ...input, rules: ownershipRules(allowRule("op")) })).toEqual([]);
   });
 
   test("an atomic list is reported whole", () => {
-    const live = managed({ spec: { args: ["c"] } }, [
+    const live = withManagedFields({ spec: { args: ["c"] } }, [
       rawEntry("lockstep/Apply", { "f:spec": { "f:x": {} } }),
       rawEntry("team/Apply", { "f:spec": { "f:args": {} } }),
     ]);
@@ -122,31 +134,34 @@ describe("findDrift in keyed lists", () => {
   });
 
   test("an atomic map is reported whole", () => {
-    const live = managed({ spec: { selector: { a: "x", b: "2" } } }, [
+    const live = withManagedFields({ spec: { selector: { a: "x", b: "2" } } }, [
       rawEntry("lockstep/Apply", { "f:spec": { "f:x": {} } }),
       rawEntry("team/Apply", { "f:spec": { "f:selector": {} } }),
     ]);
-    const applied: JsonObject = { spec: { selector: { a: "1" } } };
-    expect(driftLines({ live, desired: applied, applied })).toEqual([
+    const dryRunApplied: JsonObject = { spec: { selector: { a: "1" } } };
+    expect(driftLines({ live, desired: dryRunApplied, dryRunApplied })).toEqual([
       `changed /spec/selector {"a":"1"} → {"a":"x","b":"2"} by team/Apply (unknown)`,
     ]);
   });
 
   test("additions are reported by field if their parent is a default or partly owned by an allowed manager", () => {
-    const live = managed({ spec: { security: { user: 1 }, probe: { port: 1, period: 2 } } }, [
-      rawEntry("x", {
-        "f:spec": {
-          "f:security": { ".": {}, "f:user": {} },
-          "f:probe": { ".": {}, "f:port": {} },
-        },
-      }),
-      rawEntry("op", { "f:spec": { "f:probe": { "f:period": {} } } }),
-    ]);
-    const found = findGivenDrift({
+    const live = withManagedFields(
+      { spec: { security: { user: 1 }, probe: { port: 1, period: 2 } } },
+      [
+        rawEntry("x", {
+          "f:spec": {
+            "f:security": { ".": {}, "f:user": {} },
+            "f:probe": { ".": {}, "f:port": {} },
+          },
+        }),
+        rawEntry("op", { "f:spec": { "f:probe": { "f:period": {} } } }),
+      ],
+    );
+    const found = findDriftWithDefaults({
       live,
       desired: {},
-      clean: { spec: { security: {} } },
-      rules: ownershipRules(allowing("op")),
+      dryRunCreated: { spec: { security: {} } },
+      rules: ownershipRules(allowRule("op")),
     }).found;
     expect(found.map(briefDrift)).toEqual([
       `added /spec/probe/port - → 1 by x/Update (recorded) !`,
@@ -157,14 +172,14 @@ describe("findDrift in keyed lists", () => {
   });
 
   test("a webhook's change to an added item in the dry run is not a second drift", () => {
-    const live = managed(names(["a", "b"]), [
+    const live = withManagedFields(names(["a", "b"]), [
       rawEntry("lockstep/Apply", items("a")),
       rawEntry("x", items("b")),
     ]);
-    const applied: JsonObject = {
+    const dryRunApplied: JsonObject = {
       spec: { containers: [{ name: "a" }, { name: "b", injected: 1 }] },
     };
-    expect(driftLines({ live, desired: names(["a"]), applied })).toEqual([
+    expect(driftLines({ live, desired: names(["a"]), dryRunApplied })).toEqual([
       `added /spec/containers/[name=b] - → {"name":"b"} by x/Update (recorded) !`,
     ]);
   });

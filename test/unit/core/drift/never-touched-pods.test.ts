@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { driftLines } from "../../../support/drift/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const ID = { group: "", kind: "Pod", namespace: "shop", name: "web" };
 const TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -12,30 +12,30 @@ function pod(spec: JsonObject): JsonObject {
 }
 
 /** Adds the token volume that admission gives each Pod under a random name. */
-function withToken(suffix: string, more: JsonObject = {}): JsonObject {
+function withToken(suffix: string, extraSpec: JsonObject = {}): JsonObject {
   const name = `kube-api-access-${suffix}`;
   return pod({
     containers: [{ name: "web", image: "web:1", volumeMounts: [{ mountPath: TOKEN, name }] }],
     volumes: [{ name, projected: { sources: [] } }],
-    ...more,
+    ...extraSpec,
   });
 }
 
 const DESIRED = pod({ containers: [{ name: "web", image: "web:1" }] });
 const LIVE = withToken("abcde", { nodeName: "n1", ephemeralContainers: [{ name: "debugger" }] });
-const CLEAN = withToken("fghij");
+const DRY_RUN_CREATED = withToken("fghij");
 
 test("server-injected fields of a Pod are not claimed after its ownership was lost", () => {
   const kubelet = rawEntry("kubelet", { "f:status": { "f:phase": {} } }, { subresource: "status" });
-  const live = managed(LIVE, [kubelet]);
-  expect(driftLines({ id: ID, live, desired: DESIRED, clean: CLEAN })).toEqual([
+  const live = withManagedFields(LIVE, [kubelet]);
+  expect(driftLines({ id: ID, live, desired: DESIRED, dryRunCreated: DRY_RUN_CREATED })).toEqual([
     "legacy  - → - by nobody (unknown)",
   ]);
 });
 
 test("server-injected fields of a Pod are not additions when before-first-apply owns them", () => {
   const token = `k:${JSON.stringify({ mountPath: TOKEN })}`;
-  const all = {
+  const injectedFields = {
     "f:spec": {
       "f:nodeName": {},
       "f:ephemeralContainers": { 'k:{"name":"debugger"}': { ".": {}, "f:name": {} } },
@@ -50,9 +50,14 @@ test("server-injected fields of a Pod are not additions when before-first-apply 
       },
     },
   };
-  const ours = rawEntry("lockstep/Apply", {
+  const lockstepEntry = rawEntry("lockstep/Apply", {
     "f:metadata": { "f:labels": { "f:lockstep.dev/stack": {} } },
   });
-  const live = managed(LIVE, [ours, rawEntry("before-first-apply", all)]);
-  expect(driftLines({ id: ID, live, desired: DESIRED, clean: CLEAN })).toEqual([]);
+  const live = withManagedFields(LIVE, [
+    lockstepEntry,
+    rawEntry("before-first-apply", injectedFields),
+  ]);
+  expect(driftLines({ id: ID, live, desired: DESIRED, dryRunCreated: DRY_RUN_CREATED })).toEqual(
+    [],
+  );
 });

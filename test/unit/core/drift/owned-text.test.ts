@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { ownedText } from "../../../../src/core/drift/owned-text.ts";
+import { serializeOwnedValues } from "../../../../src/core/drift/owned-text.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { entryOf, managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { entryOf, withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
 
-const own = rawEntry("lockstep/Apply", {
+const lockstepEntry = rawEntry("lockstep/Apply", {
   "f:metadata": { "f:labels": { ".": {}, "f:a": {} } },
   "f:spec": {
     "f:args": {},
@@ -14,9 +14,9 @@ const own = rawEntry("lockstep/Apply", {
   },
 });
 
-function text(body: JsonObject): string {
-  const live = managed(body, [own]);
-  return ownedText(live, entryOf(live, "lockstep/Apply"));
+function serializeOwned(body: JsonObject): string {
+  const live = withManagedFields(body, [lockstepEntry]);
+  return serializeOwnedValues(live, entryOf(live, "lockstep/Apply"));
 }
 
 describe("ownedText", () => {
@@ -58,6 +58,6 @@ describe("ownedText", () => {
       isSame: false,
     },
   ])("with a difference in $what, the text stays the same: $isSame", ({ body, isSame }) => {
-    expect(text(body) === text(base)).toBe(isSame);
+    expect(serializeOwned(body) === serializeOwned(base)).toBe(isSame);
   });
 });

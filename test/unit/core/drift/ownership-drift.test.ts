@@ -2,128 +2,135 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
   driftLines,
-  findGivenDrift,
-  type GivenDrift,
+  findDriftWithDefaults,
+  type PartialDriftInput,
 } from "../../../support/drift/drift-finding.ts";
-import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
 // and `!` marks an ownership transfer.
 describe("findDrift for ownership drift", () => {
-  const own = { "f:data": { "f:a": {} } };
+  const ownedFields = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
-  const ours = rawEntry("lockstep/Apply", own);
+  const lockstepEntry = rawEntry("lockstep/Apply", ownedFields);
 
-  test.each<{ what: string; given: GivenDrift; out: readonly string[] }>([
+  test.each<{ what: string; input: PartialDriftInput; expected: readonly string[] }>([
     {
       what: "another manager that applied the same value is a co-owner",
-      given: { live: live({ a: "1" }, ours, rawEntry("peer/Apply", own)), desired },
-      out: [`coowned /data/a "1" → "1" by peer/Apply (recorded) !`],
+      input: {
+        live: live({ a: "1" }, lockstepEntry, rawEntry("peer/Apply", ownedFields)),
+        desired,
+      },
+      expected: [`coowned /data/a "1" → "1" by peer/Apply (recorded) !`],
     },
     {
       what: "an Update under Lockstep's name is foreign",
-      given: {
-        live: live({ a: "1", b: "2" }, ours, rawEntry("lockstep", { "f:data": { "f:b": {} } })),
+      input: {
+        live: live(
+          { a: "1", b: "2" },
+          lockstepEntry,
+          rawEntry("lockstep", { "f:data": { "f:b": {} } }),
+        ),
         desired,
       },
-      out: [`added /data/b - → "2" by lockstep/Update (recorded) !`],
+      expected: [`added /data/b - → "2" by lockstep/Update (recorded) !`],
     },
     {
       what: "for a client-side apply, fields in Git are migrated and the others are additions",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("kubectl-client-side-apply", { "f:data": { ".": {}, "f:a": {}, "f:b": {} } }),
         ),
         desired,
       },
-      out: [
+      expected: [
         `legacy /data - → - by kubectl-client-side-apply/Update (recorded) !`,
         `added /data/b - → "2" by kubectl-client-side-apply/Update (recorded) !`,
       ],
     },
     {
       what: "before-first-apply identifies the owner but not the writer",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("before-first-apply", { "f:data": { ".": {}, "f:a": {}, "f:b": {} } }),
         ),
         desired,
       },
-      out: [
+      expected: [
         `legacy /data - → - by before-first-apply/Update (unknown) !`,
         `added /data/b - → "2" by before-first-apply/Update (unknown) !`,
       ],
     },
     {
       what: "ancient-changes is reported but not reverted",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("ancient-changes", { "f:data": { "f:b": {} } }),
         ),
         desired,
       },
-      out: [`added /data/b - → "2" by ancient-changes/Update (unknown)`],
+      expected: [`added /data/b - → "2" by ancient-changes/Update (unknown)`],
     },
     {
       what: "an addition at another apiVersion is reported but not reverted",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("x", { "f:data": { "f:b": {} } }, { apiVersion: "v1beta1" }),
         ),
         desired,
       },
-      out: [`added /data/b - → "2" by x/Update (recorded)`],
+      expected: [`added /data/b - → "2" by x/Update (recorded)`],
     },
     {
       what: "ancient-changes is reverted at paths in ownership.revert",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("ancient-changes", { "f:data": { "f:b": {} } }),
         ),
         desired,
         neverTouched: { revert: ["/data/b"], labels: [] },
       },
-      out: [`added /data/b - → "2" by ancient-changes/Update (unknown) !`],
+      expected: [`added /data/b - → "2" by ancient-changes/Update (unknown) !`],
     },
     {
       what: "an entry under an earlier name is migrated whole, including fields that Git removed",
-      given: {
+      input: {
         live: live(
           { a: "1", b: "2" },
-          ours,
+          lockstepEntry,
           rawEntry("old/Apply", { "f:data": { "f:a": {}, "f:b": {} } }),
         ),
         desired,
         rules: { manager: "lockstep", renamedFrom: ["old"], allow: [] },
       },
-      out: [`legacy /data - → - by old/Apply (recorded) !`],
+      expected: [`legacy /data - → - by old/Apply (recorded) !`],
     },
-  ])("$what", ({ given, out }) => {
-    expect(driftLines(given)).toEqual(out);
+  ])("$what", ({ input, expected }) => {
+    expect(driftLines(input)).toEqual(expected);
   });
 
   test("after Lockstep's entry is lost, unowned fields are claimed unless they are defaults", () => {
-    const given = {
-      live: managed(labelled({ a: "1", b: "2", d: "default" }), [
+    const input = {
+      live: withManagedFields(labelled({ a: "1", b: "2", d: "default" }), [
         rawEntry("x", { "f:data": { "f:c": {} } }),
       ]),
       desired: labelled({ a: "1" }),
     };
-    expect(findGivenDrift(given)).toMatchObject({
+    expect(findDriftWithDefaults(input)).toMatchObject({
       needsProbe: true,
       found: [{ drift: { class: "legacy" } }],
     });
-    expect(driftLines({ ...given, clean: labelled({ a: "1", d: "default" }) })).toEqual([
+    expect(driftLines({ ...input, dryRunCreated: labelled({ a: "1", d: "default" }) })).toEqual([
       "legacy  - → - by nobody (unknown)",
       `added /data/b - → "2" by nobody (unknown) claim`,
     ]);
@@ -135,7 +142,7 @@ function body(data: JsonObject): JsonObject {
 }
 
 function live(data: JsonObject, ...entries: readonly JsonObject[]): JsonObject {
-  return managed(body(data), entries);
+  return withManagedFields(body(data), entries);
 }
 
 function labelled(data: JsonObject): JsonObject {

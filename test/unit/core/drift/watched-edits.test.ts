@@ -6,7 +6,7 @@ import {
   type WatchedEdit,
 } from "../../../../src/core/drift/watched-edits.ts";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
-import { managed, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
 
 const LATER = { time: "2026-01-02T00:00:00Z" };
 
@@ -15,17 +15,17 @@ function fields(...keys: readonly string[]): JsonObject {
 }
 
 function live(data: JsonObject, ...entries: readonly JsonObject[]): JsonObject {
-  return managed({ apiVersion: "v1", kind: "ConfigMap", data }, entries);
+  return withManagedFields({ apiVersion: "v1", kind: "ConfigMap", data }, entries);
 }
 
-const ours = rawEntry("lockstep/Apply", fields("a", "b"));
-const oursWithoutA = rawEntry("lockstep/Apply", fields("b"));
-const marked = rawEntry(
+const lockstepEntry = rawEntry("lockstep/Apply", fields("a", "b"));
+const lockstepEntryWithoutA = rawEntry("lockstep/Apply", fields("b"));
+const reappliedEntry = rawEntry(
   "lockstep/Apply",
   { ...fields("a", "b"), "f:metadata": { "f:labels": { "f:applyset.kubernetes.io/part-of": {} } } },
   LATER,
 );
-const before = live({ a: "1", b: "1", c: "1" }, ours, rawEntry("k9s", fields("c")));
+const before = live({ a: "1", b: "1", c: "1" }, lockstepEntry, rawEntry("k9s", fields("c")));
 
 /**
  * Formats each edit as `path = before [→ after] by manager/operation`. `?` is an unknown writer.
@@ -43,7 +43,7 @@ describe("recording which write removed or set a field", () => {
       what: "the writer also set a field, and has a new entry",
       after: live(
         { b: "1", c: "1", d: "1" },
-        oursWithoutA,
+        lockstepEntryWithoutA,
         rawEntry("k9s", fields("c")),
         rawEntry("edit", fields("d")),
       ),
@@ -51,29 +51,33 @@ describe("recording which write removed or set a field", () => {
     },
     {
       what: "the writer's entry has a new time",
-      after: live({ b: "1", c: "2" }, oursWithoutA, rawEntry("k9s", fields("c"), LATER)),
+      after: live({ b: "1", c: "2" }, lockstepEntryWithoutA, rawEntry("k9s", fields("c"), LATER)),
       seen: [`/data/a = "1" by k9s/Update`],
     },
     {
       what: "the writer's entry gained fields within the same second",
-      after: live({ b: "1", c: "1", d: "1" }, oursWithoutA, rawEntry("k9s", fields("c", "d"))),
+      after: live(
+        { b: "1", c: "1", d: "1" },
+        lockstepEntryWithoutA,
+        rawEntry("k9s", fields("c", "d")),
+      ),
       seen: [`/data/a = "1" by k9s/Update`],
     },
     {
       what: "the write only removed a field, so the writer is unknown",
-      after: live({ b: "1", c: "1" }, oursWithoutA, rawEntry("k9s", fields("c"))),
+      after: live({ b: "1", c: "1" }, lockstepEntryWithoutA, rawEntry("k9s", fields("c"))),
       seen: [`/data/a = "1" by ?`],
     },
     {
       what: "an entry that only shrank does not identify the writer",
-      after: live({ b: "1" }, oursWithoutA),
+      after: live({ b: "1" }, lockstepEntryWithoutA),
       seen: [`/data/a = "1" by ?`, `/data/c = "1" by ?`],
     },
     {
       what: "two entries gained fields, because the server merged old ones",
       after: live(
         { b: "1", c: "1", d: "1" },
-        oursWithoutA,
+        lockstepEntryWithoutA,
         rawEntry("ancient-changes", fields("c")),
         rawEntry("edit", fields("d")),
       ),
@@ -84,7 +88,7 @@ describe("recording which write removed or set a field", () => {
       what: "an apply set a value",
       after: live(
         { a: "2", b: "1", c: "1", d: "1" },
-        oursWithoutA,
+        lockstepEntryWithoutA,
         rawEntry("k9s", fields("c")),
         rawEntry("helm/Apply", fields("a", "d")),
       ),
@@ -92,7 +96,7 @@ describe("recording which write removed or set a field", () => {
     },
     {
       what: "Lockstep's own apply is not recorded",
-      after: live({ a: "2", b: "1", c: "1" }, marked, rawEntry("k9s", fields("c"))),
+      after: live({ a: "2", b: "1", c: "1" }, reappliedEntry, rawEntry("k9s", fields("c"))),
       seen: [],
     },
     {
@@ -105,7 +109,7 @@ describe("recording which write removed or set a field", () => {
   });
 
   test("a later write to the same path replaces the earlier edit", () => {
-    const known: readonly WatchedEdit[] = [
+    const earlierEdits: readonly WatchedEdit[] = [
       {
         path: "/data/a",
         before: "1",
@@ -119,9 +123,11 @@ describe("recording which write removed or set a field", () => {
         writer: { manager: "k9s", operation: "Update", time: "" },
       },
     ];
-    const without = live({ b: "1", c: "1" }, oursWithoutA);
-    expect(brief(recordEdits(known, without, before))).toEqual([`/data/z = "1" by k9s/Update`]);
-    expect(brief(recordEdits(known, before, without))).toEqual([
+    const without = live({ b: "1", c: "1" }, lockstepEntryWithoutA);
+    expect(brief(recordEdits(earlierEdits, without, before))).toEqual([
+      `/data/z = "1" by k9s/Update`,
+    ]);
+    expect(brief(recordEdits(earlierEdits, before, without))).toEqual([
       `/data/z = "1" by k9s/Update`,
       `/data/a = "1" by ?`,
     ]);
@@ -129,11 +135,11 @@ describe("recording which write removed or set a field", () => {
 
   test("keeps at most 16 edits, and none with a large value", () => {
     const many = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`k${index}`, "1"]));
-    expect(recordEdits([], live({ ...many, a: "1" }, ours), live({ a: "1" }, ours))).toHaveLength(
-      16,
-    );
-    const large = live({ a: "1", b: "x".repeat(5000) }, ours);
-    expect(recordEdits([], large, live({ a: "1" }, ours))).toEqual([]);
+    expect(
+      recordEdits([], live({ ...many, a: "1" }, lockstepEntry), live({ a: "1" }, lockstepEntry)),
+    ).toHaveLength(16);
+    const large = live({ a: "1", b: "x".repeat(5000) }, lockstepEntry);
+    expect(recordEdits([], large, live({ a: "1" }, lockstepEntry))).toEqual([]);
   });
 });
 
@@ -151,64 +157,73 @@ const REMOVED: Drift = {
 };
 
 describe("attributing a removal", () => {
-  const held = { x: "1", list: [{ y: 1, isDefault: true }], more: "2" };
+  const previous = { x: "1", list: [{ y: 1, isDefault: true }], more: "2" };
   const k9s = { manager: "k9s", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{
     what: string;
     seen?: Partial<WatchedEdit>;
     value?: Json;
     drift?: Partial<Drift>;
-    named: string;
+    expected: string;
   }>([
-    { what: "the write removed the whole desired value", named: "k9s (recorded)" },
-    { what: "part of it was gone before", value: { x: "1" }, named: " (unknown)" },
-    { what: "it had another value before", value: { ...held, x: "2" }, named: " (unknown)" },
-    { what: "an edit of another path", seen: { path: "/data/b" }, named: " (unknown)" },
-    { what: "the writer is unknown", seen: { writer: undefined }, named: " (unknown)" },
+    { what: "the write removed the whole desired value", expected: "k9s (recorded)" },
+    { what: "part of it was gone before", value: { x: "1" }, expected: " (unknown)" },
+    { what: "it had another value before", value: { ...previous, x: "2" }, expected: " (unknown)" },
+    { what: "an edit of another path", seen: { path: "/data/b" }, expected: " (unknown)" },
+    { what: "the writer is unknown", seen: { writer: undefined }, expected: " (unknown)" },
     {
       what: "Lockstep's own apply",
       seen: { writer: { ...k9s, manager: "lockstep", operation: "Apply" } },
-      named: " (unknown)",
+      expected: " (unknown)",
     },
     {
       what: "another drift class keeps its attribution",
       drift: { class: "changed" },
-      named: " (unknown)",
+      expected: " (unknown)",
     },
-  ])("$what → $expected", ({ seen = {}, value = held, drift = {}, named }) => {
+  ])("$what → $expected", ({ seen = {}, value = previous, drift = {}, expected }) => {
     const edits = [{ path: "/data/a", before: value, after: undefined, writer: k9s, ...seen }];
     const { manager, attribution } = attributeFromWatch(
       { ...REMOVED, ...drift },
       { edits, ownManager: "lockstep" },
     );
-    expect(`${manager} (${attribution})`).toBe(named);
+    expect(`${manager} (${attribution})`).toBe(expected);
   });
 });
 
 describe("attributing a value that an apply set", () => {
-  const held: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
+  const previous: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
   const helm = { manager: "helm", operation: "Apply", time: "2026-01-01T00:00:00Z" } as const;
-  test.each<{ what: string; seen?: Partial<WatchedEdit>; drift?: Partial<Drift>; named: string }>([
-    { what: "the watch saw a writer that no longer owns the value", named: "helm (recorded)" },
-    { what: "the live value has changed since", seen: { after: "3" }, named: "argocd (unknown)" },
-    { what: "an edit of another path", seen: { path: "/data/b" }, named: "argocd (unknown)" },
-    { what: "the writer is unknown", seen: { writer: undefined }, named: "argocd (unknown)" },
+  test.each<{
+    what: string;
+    seen?: Partial<WatchedEdit>;
+    drift?: Partial<Drift>;
+    expected: string;
+  }>([
+    { what: "the watch saw a writer that no longer owns the value", expected: "helm (recorded)" },
+    {
+      what: "the live value has changed since",
+      seen: { after: "3" },
+      expected: "argocd (unknown)",
+    },
+    { what: "an edit of another path", seen: { path: "/data/b" }, expected: "argocd (unknown)" },
+    { what: "the writer is unknown", seen: { writer: undefined }, expected: "argocd (unknown)" },
     {
       what: "an Update owner keeps its attribution",
       drift: { operation: "Update", attribution: "recorded" },
-      named: "argocd (recorded)",
+      expected: "argocd (recorded)",
     },
     {
       what: "ownership drift keeps its attribution",
       drift: { class: "coowned", attribution: "recorded" },
-      named: "argocd (recorded)",
+      expected: "argocd (recorded)",
     },
-  ])("$what → $expected", ({ seen = {}, drift = {}, named }) => {
+  ])("$what → $expected", ({ seen = {}, drift = {}, expected }) => {
     const edits = [{ path: "/data/a", before: "1", after: "2", writer: helm, ...seen }];
     const { manager, attribution } = attributeFromWatch(
-      { ...REMOVED, class: "changed", ...held, ...drift },
+      { ...REMOVED, class: "changed", ...previous, ...drift },
       { edits, ownManager: "lockstep" },
     );
-    expect(`${manager} (${attribution})`).toBe(named);
+    expect(`${manager} (${attribution})`).toBe(expected);
   });
 });

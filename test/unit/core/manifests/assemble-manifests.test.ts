@@ -4,21 +4,21 @@ import { assembleManifests } from "../../../../src/core/manifests/parsing/assemb
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { objectKey, parseObjectId } from "../../../../src/core/model/object/object-id.ts";
 
-function served({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {
+function scopeFromDiscovery({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {
   return kind === "Served" ? "cluster" : undefined;
 }
 
 function assembled(...texts: readonly string[]): ReturnType<typeof assembleManifests> {
-  const written = texts.flatMap((text, index) => {
+  const manifests = texts.flatMap((text, index) => {
     const parsed = parseFile({ path: `f${String(index)}.yaml`, text });
     return parsed.ok ? parsed.value.manifests : [];
   });
-  expect(written).not.toHaveLength(0);
-  const own = parseObjectId("ConfigMap/agent/parent");
-  return assembleManifests(written, {
+  expect(manifests).not.toHaveLength(0);
+  const stateConfigMapId = parseObjectId("ConfigMap/agent/parent");
+  return assembleManifests(manifests, {
     defaultNamespace: "shop",
-    scopeOf: served,
-    ownObjects: new Set(own === undefined ? [] : [objectKey(own)]),
+    scopeOf: scopeFromDiscovery,
+    ownObjects: new Set(stateConfigMapId === undefined ? [] : [objectKey(stateConfigMapId)]),
   });
 }
 
@@ -33,8 +33,8 @@ function brief(...texts: readonly string[]): readonly string[] {
   ];
 }
 
-function object(kind: string, metadata: string, rest = ""): string {
-  return `{apiVersion: v1, kind: ${kind}, metadata: {${metadata}}${rest}}`;
+function object(kind: string, metadata: string, otherFields = ""): string {
+  return `{apiVersion: v1, kind: ${kind}, metadata: {${metadata}}${otherFields}}`;
 }
 
 function deployment(podSpec: string): string {
@@ -82,8 +82,8 @@ describe("assembleManifests, namespaces", () => {
       object("Unknown", "name: a"),
       ['Unknown/shop/a {"name":"a","namespace":"shop"}'],
     ],
-  ])("%s", (_, text, want) => {
-    expect(brief(text)).toEqual(want);
+  ])("%s", (_, text, expected) => {
+    expect(brief(text)).toEqual(expected);
   });
 
   test("a CRD in any file sets the scope of its kind", () => {
@@ -132,8 +132,8 @@ describe("assembleManifests, errors", () => {
       [object("ConfigMap", "name: parent, namespace: agent")],
       ["f0.yaml:1:1 ConfigMap/agent/parent: this ConfigMap is reserved for Lockstep's own state"],
     ],
-  ])("%s", (_, texts, want) => {
-    expect(brief(...texts)).toEqual(want);
+  ])("%s", (_, texts, expected) => {
+    expect(brief(...texts)).toEqual(expected);
   });
 
   test.each([
@@ -155,8 +155,8 @@ describe("assembleManifests, errors", () => {
       "{imagePullSecrets: [{name: v}, {name: v}]}",
       'spec.template.spec.imagePullSecrets: two items named "v"',
     ],
-  ])("%s → %s", (podSpec, want) => {
-    expect(brief(deployment(podSpec))).toEqual([`f0.yaml:1:1 Deployment.apps/shop/d: ${want}`]);
+  ])("%s → %s", (podSpec, expected) => {
+    expect(brief(deployment(podSpec))).toEqual([`f0.yaml:1:1 Deployment.apps/shop/d: ${expected}`]);
   });
 
   test.each([
@@ -188,20 +188,22 @@ describe("assembleManifests, errors", () => {
       "{volumes: [{name: v}, {name: v}]}",
       'Pod/shop/x: spec.volumes: two items named "v"',
     ],
-  ])("%s", (type, spec, want) => {
-    expect(brief(`{${type}, metadata: {name: x}, spec: ${spec}}`)).toEqual([`f0.yaml:1:1 ${want}`]);
+  ])("%s", (type, spec, expected) => {
+    expect(brief(`{${type}, metadata: {name: x}, spec: ${spec}}`)).toEqual([
+      `f0.yaml:1:1 ${expected}`,
+    ]);
   });
 
   test("more than 100,000 objects are rejected", () => {
     const result = assembled(object("A", "name: a"));
     const [one] = result.ok ? result.value.manifests : [];
     const many = Array.from({ length: 100_001 }, () => one).filter((each) => each !== undefined);
-    const answer = assembleManifests(many, {
+    const largeResult = assembleManifests(many, {
       defaultNamespace: "x",
-      scopeOf: served,
+      scopeOf: scopeFromDiscovery,
       ownObjects: new Set(),
     });
-    expect(answer).toEqual({
+    expect(largeResult).toEqual({
       ok: false,
       problems: [
         {
@@ -210,7 +212,7 @@ describe("assembleManifests, errors", () => {
           expected: "at most 100000 objects in a stack",
         },
       ],
-      rest: [],
+      readableManifests: [],
     });
   });
 });

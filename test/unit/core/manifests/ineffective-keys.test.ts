@@ -5,7 +5,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 const AFTER = "Deployment.apps/shop/db";
 const WATCHED = { "lockstep.dev/watched-by": "lockstep" };
 
-function reported(body: JsonObject): readonly string[] {
+function warningsOf(body: JsonObject): readonly string[] {
   const found = findIneffectiveKeys({ apiVersion: "apps/v1", kind: "Deployment", ...body });
   return found.map(({ path, what }) => `${path.slice(0, -1).join(".")}: ${what}`);
 }
@@ -25,7 +25,7 @@ describe("findIneffectiveKeys", () => {
     const template = {
       metadata: { annotations: { "lockstep.dev/version": "1", "lockstep.dev/after": AFTER } },
     };
-    expect(reported({ metadata: { annotations, labels: WATCHED }, spec: { template } })).toEqual(
+    expect(warningsOf({ metadata: { annotations, labels: WATCHED }, spec: { template } })).toEqual(
       [],
     );
   });
@@ -61,15 +61,15 @@ describe("findIneffectiveKeys", () => {
       { spec: { template: { metadata: { annotations: { "lockstep.dev/mode": "off" } } } } },
       'spec.template.metadata.annotations: annotation of the pod template "lockstep.dev/mode" has no effect here; it is expected as annotation',
     ],
-  ])("%s", (_, body, is) => {
-    expect(reported(body)).toEqual([is]);
+  ])("%s", (_, body, expected) => {
+    expect(warningsOf(body)).toEqual([expected]);
   });
 
   test("does not check a Pod, or the template of a kind that is not a workload", () => {
     const template = { metadata: { labels: WATCHED } };
     const sealed = { apiVersion: "bitnami.com/v1alpha1", kind: "SealedSecret", spec: { template } };
-    expect(reported(sealed)).toEqual([]);
+    expect(warningsOf(sealed)).toEqual([]);
     const metadata = { annotations: { "lockstep.dev/version": "1" } };
-    expect(reported({ apiVersion: "v1", kind: "Pod", metadata })).toEqual([]);
+    expect(warningsOf({ apiVersion: "v1", kind: "Pod", metadata })).toEqual([]);
   });
 });

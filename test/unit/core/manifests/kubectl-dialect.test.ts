@@ -16,10 +16,10 @@ function read(content: string | Buffer): readonly unknown[] {
   if (!parsed.ok) {
     return parsed.problems.map(({ where, what, expected }) => `${where} ${what}; ${expected}`);
   }
-  const { manifests, warnings: lints } = parsed.value;
+  const { manifests, warnings } = parsed.value;
   return [
     ...manifests.map(({ body }) => body["data"]),
-    ...lints.map(({ where, what }) => `${where} ${what}`),
+    ...warnings.map(({ where, what }) => `${where} ${what}`),
   ];
 }
 
@@ -71,8 +71,8 @@ describe("input that kubectl accepts is parsed", () => {
       `${HEAD}p: &p {a: b}\nq: &q {c: d}\ndata:\n  <<: *p\n  <<: *q`,
       [{ a: "b", c: "d" }],
     ],
-  ])("%s", (_, content, want) => {
-    expect(read(content)).toEqual(want);
+  ])("%s", (_, content, expected) => {
+    expect(read(content)).toEqual(expected);
   });
 });
 
@@ -102,8 +102,8 @@ describe("one error names the line and the cause", () => {
       `${HEAD}data:\n  a: &a ${"x".repeat(600_000)}\n${aliases}`,
       /^f:12:7 too many aliases/,
     ],
-  ])("%s", (_, content, want) => {
-    expect(read(content)).toEqual([expect.stringMatching(want)]);
+  ])("%s", (_, content, expected) => {
+    expect(read(content)).toEqual([expect.stringMatching(expected)]);
   });
 });
 

@@ -130,8 +130,8 @@ describe("parseFile, errors", () => {
       `${CONFIG_MAP}a: ${"€".repeat(2 * 1024 * 1024)}`,
       ["f.yaml:1:1 the document is larger than 4 MiB"],
     ],
-  ])("%s", (_, text, want) => {
-    expect(brief(text)).toEqual(want);
+  ])("%s", (_, text, expected) => {
+    expect(brief(text)).toEqual(expected);
   });
 
   test("a document of exactly 4 MiB is accepted", () => {
@@ -201,9 +201,9 @@ describe("parseFile, misspelt keys", () => {
       "Kind: 'A\n",
       ["f.yaml:2:1: not valid YAML: a missing quote, bracket, comma, colon or space"],
     ],
-  ])("%s", (_, text, want) => {
+  ])("%s", (_, text, expected) => {
     const parsed = parseFile({ path: "f.yaml", text });
     const reported = parsed.ok ? [] : parsed.problems.map(describeValidationError);
-    expect(reported.map((line) => line.replace(/; expected .*/, ""))).toEqual(want);
+    expect(reported.map((line) => line.replace(/; expected .*/, ""))).toEqual(expected);
   });
 });

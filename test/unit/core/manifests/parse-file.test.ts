@@ -13,8 +13,8 @@ function brief(text: string): readonly string[] {
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `${where} ${what}`);
   return [
     ...parsed.value.manifests.map(
-      ({ id, location: place }) =>
-        `${objectKey(id)} at ${String(place.line)}:${String(place.column)}`,
+      ({ id, location }) =>
+        `${objectKey(id)} at ${String(location.line)}:${String(location.column)}`,
     ),
     ...parsed.value.warnings.map(({ where, what }) => `lint ${where} ${what}`),
   ];
@@ -54,8 +54,8 @@ describe("parseFile, objects", () => {
       "{apiVersion: v1, kind: R, metadata: {name: 'system:x'}}",
       ["R/system:x at 1:1"],
     ],
-  ])("%s", (_, text, want) => {
-    expect(brief(text)).toEqual(want);
+  ])("%s", (_, text, expected) => {
+    expect(brief(text)).toEqual(expected);
   });
 
   test.each([
@@ -95,13 +95,13 @@ describe("parseFile, objects", () => {
       "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: P, metadata: {}}\n",
       ["f.yaml:4:29 metadata.name is missing"],
     ],
-  ])("%s", (_, text, want) => {
-    expect(brief(text)).toEqual(want);
+  ])("%s", (_, text, expected) => {
+    expect(brief(text)).toEqual(expected);
   });
 });
 
 /** How a skipped file is reported: `f.yaml`, or the location and cause of its syntax error. */
-function leftOut(text: string): readonly string[] {
+function skipReport(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `problem ${where} ${what}`);
   const reported = parsed.value.leftOut.map(({ where, fault }) => `${where} ${fault ?? ""}`.trim());
@@ -123,7 +123,7 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
     ["two documents", "a: 1\n---\nb: 2\n"],
     ["a long file of invalid YAML", `${"# comment\n".repeat(30_000)}a: [\n`],
   ])("%s", (_, text) => {
-    expect(leftOut(text)).toEqual(["f.yaml"]);
+    expect(skipReport(text)).toEqual(["f.yaml"]);
   });
 
   test.each([
@@ -145,13 +145,13 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
     ],
     ["a control character", "a: b\u0007\n", "f.yaml:1:5 control characters are not allowed"],
     ["a directive", "%TAG ! x\n---\na: 1\n", "f.yaml:1:1 unsupported YAML directive"],
-  ])("%s without object keys is skipped with its syntax error", (_, text, want) => {
-    const [reported = "", ...others] = leftOut(text);
-    expect([reported.slice(0, want.length), ...others]).toEqual([want]);
+  ])("%s without object keys is skipped with its syntax error", (_, text, expected) => {
+    const [reported = "", ...others] = skipReport(text);
+    expect([reported.slice(0, expected.length), ...others]).toEqual([expected]);
   });
 
   test("a file with an object is not skipped", () => {
-    expect(leftOut(`${CONFIG_MAP}---\n# nothing\n`)).toEqual(["ConfigMap/a at 1:1"]);
+    expect(skipReport(`${CONFIG_MAP}---\n# nothing\n`)).toEqual(["ConfigMap/a at 1:1"]);
   });
 
   test("a non-object document among objects gives a warning", () => {

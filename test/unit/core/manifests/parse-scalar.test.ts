@@ -10,7 +10,7 @@ function brief(text: string): string {
  * How kubectl 1.32 reads each scalar (`kubectl annotate --local -o json`). Each row is `type
  * value`, then its spellings.
  */
-const KUBECTL: readonly (readonly [means: string, ...texts: readonly string[]])[] = [
+const KUBECTL_RESULTS: readonly (readonly [means: string, ...texts: readonly string[]])[] = [
   ["null", "", "~", "null", "Null", "NULL"],
   ["text nULL", "nULL"],
   ["boolean true", "y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"],
@@ -72,9 +72,11 @@ const KUBECTL: readonly (readonly [means: string, ...texts: readonly string[]])[
 ];
 
 describe("parseScalar reads as kubectl does", () => {
-  const rows = KUBECTL.flatMap(([means, ...texts]) => texts.map((text) => ({ text, means })));
-  test.each(rows)("$text → $expected", ({ text, means }) => {
-    expect(brief(text)).toBe(means);
+  const rows = KUBECTL_RESULTS.flatMap(([expected, ...texts]) =>
+    texts.map((text) => ({ text, expected })),
+  );
+  test.each(rows)("$text → $expected", ({ text, expected }) => {
+    expect(brief(text)).toBe(expected);
   });
 });
 

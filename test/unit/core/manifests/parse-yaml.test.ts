@@ -69,8 +69,8 @@ describe("parseYaml, values", () => {
     ],
     ["a tagged merge key", "{!!merge <<: {a: b}}", '{"a":"b"}'],
     ["a quoted `<<` is a key", "{'<<': 1}", '{"<<":1}'],
-  ])("%s", (_, text, want) => {
-    expect(brief(text)).toBe(want);
+  ])("%s", (_, text, expected) => {
+    expect(brief(text)).toBe(expected);
   });
 });
 
@@ -111,8 +111,8 @@ describe("parseYaml, errors", () => {
       "a: {b: 9007199254740993, b: 1}",
       '1:8 a.b: the integer is beyond 2^53 and would lose digits & 1:26 a: key "b" is written twice',
     ],
-  ])("%s → %s", (text, want) => {
-    expect(brief(text)).toBe(want);
+  ])("%s → %s", (text, expected) => {
+    expect(brief(text)).toBe(expected);
   });
 
   test("an error never quotes a value", () => {
@@ -168,8 +168,8 @@ describe("parseYaml, positions", () => {
     [0, ["none"], "2:1"],
     [1, ["z", "y"], "7:1"],
     [1, ["m", "y"], "8:1"],
-  ])("in document %i, the path %j is at %s", (index, steps, want) => {
-    const place = [...parseYaml(text)][index]?.positionOf(steps);
-    expect(`${String(place?.line)}:${String(place?.column)}`).toBe(want);
+  ])("in document %i, the path %j is at %s", (index, steps, expected) => {
+    const position = [...parseYaml(text)][index]?.positionOf(steps);
+    expect(`${String(position?.line)}:${String(position?.column)}`).toBe(expected);
   });
 });

@@ -8,8 +8,8 @@ const HEAD = "apiVersion: v1\nkind: Secret\nmetadata:\n  name: a\n";
 function messagesOf(text: string): string {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return JSON.stringify(parsed.problems);
-  const { warnings: lints, leftOut } = parsed.value;
-  return JSON.stringify([lints, leftOut]);
+  const { warnings, leftOut } = parsed.value;
+  return JSON.stringify([warnings, leftOut]);
 }
 
 /**

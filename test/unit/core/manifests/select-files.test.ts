@@ -10,15 +10,20 @@ function treeOf(lines: readonly string[]): {
   readonly texts: ReadonlyMap<string, string>;
 } {
   const parsed = lines.map((line) => {
-    const [, path = "", sign = "", text = ""] = /^(.*?)(?:( -> |: | @)(.*))?$/s.exec(line) ?? [];
-    return { path, sign, text };
+    const [, path = "", separator = "", text = ""] =
+      /^(.*?)(?:( -> |: | @)(.*))?$/s.exec(line) ?? [];
+    return { path, sign: separator, text };
   });
   const kinds = new Map<string, TreeEntry["kind"]>([
     [" -> ", "symlink"],
     [" @", "submodule"],
   ]);
   return {
-    entries: parsed.map(({ path, sign }) => ({ path, kind: kinds.get(sign) ?? "file", oid: path })),
+    entries: parsed.map(({ path, sign: separator }) => ({
+      path,
+      kind: kinds.get(separator) ?? "file",
+      oid: path,
+    })),
     texts: new Map(parsed.map(({ path, text }) => [path, text])),
   };
 }
@@ -53,52 +58,52 @@ function brief(
   ].join(" | ");
 }
 
-const INERT = "the kustomization in a parent folder does not refer to this one";
+const UNREFERENCED = "the kustomization in a parent folder does not refer to this one";
 
 describe("selectFiles, plain files", () => {
   test.each([
     {
       title: "selects files by extension",
       lines: ["b.yaml", "a.yml", "c.json", "d.txt", "README.md", "yaml"],
-      want: "a.yml | b.yaml | c.json",
+      expected: "a.yml | b.yaml | c.json",
     },
     {
       title: "selects only files under the path",
       lines: ["a/x.yaml", "ab/x.yaml", "x.yaml"],
       options: { path: "a" },
-      want: "a/x.yaml",
+      expected: "a/x.yaml",
     },
     {
       title: "normalizes the path",
       lines: ["a/b/x.yaml", "x.yaml"],
       options: { path: "./a//b/" },
-      want: "a/b/x.yaml",
+      expected: "a/b/x.yaml",
     },
     {
       title: "skips the report folder",
       lines: ["drift-reports/c/s.json", "drift-reports2/x.json"],
-      want: "drift-reports2/x.json",
+      expected: "drift-reports2/x.json",
     },
     {
       title: "skips a nested report folder",
       lines: ["a/r/s.json", "a/x.json"],
       options: { reportsPath: "a/r" },
-      want: "a/x.json",
+      expected: "a/x.json",
     },
     {
       title: "a submodule is reported",
       lines: ["sub @", "x.yaml"],
-      want: "x.yaml | unread sub: Git submodules are not supported",
+      expected: "x.yaml | unread sub: Git submodules are not supported",
     },
     {
       title: "a submodule outside the path is not reported",
       lines: ["sub @", "a/x.yaml"],
       options: { path: "a" },
-      want: "a/x.yaml",
+      expected: "a/x.yaml",
     },
-    { title: "selects nothing if there is no manifest", lines: ["README.md"], want: "" },
-  ])("$title", ({ lines, options, want }) => {
-    expect(brief(lines, options)).toBe(want);
+    { title: "selects nothing if there is no manifest", lines: ["README.md"], expected: "" },
+  ])("$title", ({ lines, options, expected }) => {
+    expect(brief(lines, options)).toBe(expected);
   });
 });
 
@@ -142,8 +147,8 @@ describe("selectFiles, .lockstepignore", () => {
       [".lockstepignore: kustomization.yaml", "kustomization.yaml: {}", "x.yaml"],
       "x.yaml",
     ],
-  ])("%s", (_, lines, want) => {
-    expect(brief(lines)).toBe(want);
+  ])("%s", (_, lines, expected) => {
+    expect(brief(lines)).toBe(expected);
   });
 });
 
@@ -175,8 +180,8 @@ describe("selectFiles, symlinks", () => {
       [".lockstepignore: link", "link -> /etc", "x.yaml"],
       "x.yaml",
     ],
-  ])("%s", (_, lines, want) => {
-    expect(brief(lines)).toBe(want);
+  ])("%s", (_, lines, expected) => {
+    expect(brief(lines)).toBe(expected);
   });
 });
 
@@ -215,7 +220,7 @@ describe("selectFiles, kustomizations", () => {
     [
       "an unreferenced subfolder is reported",
       ["kustomization.yaml: {resources: [x.yaml]}", "a/kustomization.yaml: {}"],
-      `build . | unread a: ${INERT}`,
+      `build . | unread a: ${UNREFERENCED}`,
     ],
     [
       "a base of an unused kustomization is still built",
@@ -224,7 +229,7 @@ describe("selectFiles, kustomizations", () => {
         "a/off/kustomization.yaml: {resources: [../../b]}",
         "b/kustomization.yaml: {}",
       ],
-      `build a | build b | unread a/off: ${INERT}`,
+      `build a | build b | unread a/off: ${UNREFERENCED}`,
     ],
     [
       "overlays below their base are built",
@@ -256,8 +261,8 @@ describe("selectFiles, kustomizations", () => {
       "build a",
     ],
     ["files in its subfolders are not read", ["kustomization.yaml: {}", "a/x.yaml"], "build ."],
-  ])("%s", (_, lines, want) => {
-    expect(brief(lines)).toBe(want);
+  ])("%s", (_, lines, expected) => {
+    expect(brief(lines)).toBe(expected);
   });
 
   test("a kustomization above the path does not hide it", () => {
@@ -310,8 +315,8 @@ test.each([
     ["prod/kustomization.yaml: {transformers: [t]}", "prod/t/kustomization.yaml: {}"],
     "build prod",
   ],
-])("the stack at prod with %s", (_, lines, want) => {
-  expect(brief(lines, { path: "prod" })).toEqual(want);
+])("the stack at prod with %s", (_, lines, expected) => {
+  expect(brief(lines, { path: "prod" })).toEqual(expected);
 });
 
 test.each([
@@ -319,8 +324,10 @@ test.each([
   ["a/install", "a/install"],
   ["a/kustomization.yaml", "build a"],
   ["a/missing.yaml", "a/missing.yaml: no such file or folder in the repository"],
-])("source.path names the file %s", (path, want) => {
-  expect(brief(["a/kustomization.yaml: {}", "a/install.yaml", "a/install"], { path })).toBe(want);
+])("source.path names the file %s", (path, expected) => {
+  expect(brief(["a/kustomization.yaml: {}", "a/install.yaml", "a/install"], { path })).toBe(
+    expected,
+  );
 });
 
 test("more than 50,000 files are rejected", () => {

@@ -9,10 +9,10 @@ const SECRET = { apiVersion: "v1", kind: "Secret" };
  * and errors, joined by `|`.
  */
 function brief(body: JsonObject): string {
-  const { body: bare, warnings: lints, problems } = stripManifest({ ...SECRET, ...body });
-  const { apiVersion: _, kind: __, ...rest } = bare;
-  const reported = [...lints, ...problems].map(({ path, what }) => `${path.join(".")}: ${what}`);
-  return [JSON.stringify(rest), ...reported].join(" | ");
+  const { body: strippedBody, warnings, problems } = stripManifest({ ...SECRET, ...body });
+  const { apiVersion: _, kind: __, ...content } = strippedBody;
+  const reported = [...warnings, ...problems].map(({ path, what }) => `${path.join(".")}: ${what}`);
+  return [JSON.stringify(content), ...reported].join(" | ");
 }
 
 describe("stripManifest", () => {
@@ -78,8 +78,8 @@ describe("stripManifest", () => {
         ["annotations", "annotation", "revert"],
       ]
         .map(
-          ([field, word, key]) =>
-            `metadata.${field}.lockstep.dev/${key}: ${word} "lockstep.dev/${key}" only has an effect on the live object and is ignored`,
+          ([field, noun, key]) =>
+            `metadata.${field}.lockstep.dev/${key}: ${noun} "lockstep.dev/${key}" only has an effect on the live object and is ignored`,
         )
         .join(" | ")}`,
     ],
@@ -101,8 +101,8 @@ describe("stripManifest", () => {
         "spec.template",
       ]
         .map(
-          (place) =>
-            `${place}.metadata.annotations.lockstep.dev/content-1: annotation "lockstep.dev/content-1" is reserved for Lockstep and is ignored`,
+          (path) =>
+            `${path}.metadata.annotations.lockstep.dev/content-1: annotation "lockstep.dev/content-1" is reserved for Lockstep and is ignored`,
         )
         .join(
           " | ",
@@ -158,7 +158,7 @@ describe("stripManifest", () => {
       { apiVersion: "x.io/v1", stringData: { a: "b" } },
       '{"stringData":{"a":"b"}}',
     ],
-  ])("%s", (_, body, want) => {
-    expect(brief(body)).toBe(want);
+  ])("%s", (_, body, expected) => {
+    expect(brief(body)).toBe(expected);
   });
 });

@@ -10,9 +10,9 @@ import { StatusSummarizer } from "../../../../src/core/report/status/summary.ts"
 import type { RolloutStatus } from "../../../../src/core/rollout/rollout-status.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../support/plan/decide.ts";
-import { learnOutcomes, planPass, planWith } from "../../../support/plan/full-pass.ts";
+import { historyAfterPass, planPass, planWith } from "../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
-import { passRecord } from "../../../support/plan/plan-builder.ts";
+import { passResultOf } from "../../../support/plan/plan-builder.ts";
 import { planLines } from "../../../support/plan/plan-lines.ts";
 import {
   appliedAt,
@@ -21,7 +21,7 @@ import {
   keyOf,
   NEW,
   OLD,
-  readingOf,
+  rolloutStatusOf,
   rulesOf,
   runningAt,
   snapshotOf,
@@ -29,22 +29,22 @@ import {
 import { findChangedKeys } from "../../../support/plan/snapshot-changes.ts";
 
 const ID = "ConfigMap/shop/a";
-const a = manifest(ID, { rest: "data: {x: '1'}" });
-const a2 = manifest(ID, { rest: "data: {x: '2'}" });
+const a = manifest(ID, { extraFields: "data: {x: '1'}" });
+const changedA = manifest(ID, { extraFields: "data: {x: '2'}" });
 const live = appliedAt(a, NEW);
 
 /** The snapshot of a converged object after one pass. */
-function restedSnapshot(object: JsonObject): Snapshot {
+function convergedSnapshot(object: JsonObject): Snapshot {
   const first = decide(snapshotOf({ git: [a], live: [object] }));
   const snapshot = {
     ...first.snapshot,
-    history: learnOutcomes(first.plan, new Map(), first.snapshot),
+    history: historyAfterPass(first.plan, new Map(), first.snapshot),
   };
   return snapshot;
 }
 
 /** A later snapshot with new maps that hold the same objects. */
-function again(snapshot: Snapshot): Snapshot {
+function laterCopy(snapshot: Snapshot): Snapshot {
   return {
     ...snapshot,
     nowMs: snapshot.nowMs + 1,
@@ -54,50 +54,50 @@ function again(snapshot: Snapshot): Snapshot {
   };
 }
 
-function withReading(snapshot: Snapshot, more: Partial<RolloutStatus>): Snapshot {
-  const reading = { ...readingOf(live, "cache"), ...more };
-  return { ...snapshot, rollouts: new Map([...snapshot.rollouts, [keyFrom(ID), reading]]) };
+function withRolloutStatus(snapshot: Snapshot, overrides: Partial<RolloutStatus>): Snapshot {
+  const rollout = { ...rolloutStatusOf(live, "cache"), ...overrides };
+  return { ...snapshot, rollouts: new Map([...snapshot.rollouts, [keyFrom(ID), rollout]]) };
 }
 
-function withFacts(snapshot: Snapshot, more: Partial<RolloutStatus["facts"]>): Snapshot {
-  const { facts } = readingOf(live, "cache");
-  return withReading(snapshot, { facts: { ...facts, ...more } });
+function withFacts(snapshot: Snapshot, overrides: Partial<RolloutStatus["facts"]>): Snapshot {
+  const { facts } = rolloutStatusOf(live, "cache");
+  return withRolloutStatus(snapshot, { facts: { ...facts, ...overrides } });
 }
 
 function withLive(snapshot: Snapshot, object: JsonObject): Snapshot {
   return {
     ...snapshot,
     observations: new Map([[keyOf(object), { kind: "present", object }]]),
-    rollouts: new Map([[keyOf(object), readingOf(object, "cache")]]),
+    rollouts: new Map([[keyOf(object), rolloutStatusOf(object, "cache")]]),
   };
 }
 
 describe("a converged object", () => {
   test("keeps its plan while its inputs are unchanged", () => {
-    const snapshot = restedSnapshot(live);
+    const snapshot = convergedSnapshot(live);
     const planner = new Planner();
     const { objects } = planWith(planner, snapshot, "all");
-    expect(planWith(planner, again(snapshot), new Set()).objects).toBe(objects);
-    expect(planWith(planner, again(snapshot), new Set([keyFrom(ID)])).objects).toBe(objects);
-    expect(planLines(planPass(again(snapshot)))).toEqual([`keep ${ID} [Ready]`]);
+    expect(planWith(planner, laterCopy(snapshot), new Set()).objects).toBe(objects);
+    expect(planWith(planner, laterCopy(snapshot), new Set([keyFrom(ID)])).objects).toBe(objects);
+    expect(planLines(planPass(laterCopy(snapshot)))).toEqual([`keep ${ID} [Ready]`]);
   });
 
   test.each<{ readonly what: string; readonly change: (snapshot: Snapshot) => Snapshot }>([
-    { what: "the live object", change: (snapshot) => withLive(snapshot, edited()) },
-    { what: "Git", change: (snapshot) => ({ ...snapshot, desired: desiredOf([a2]) }) },
+    { what: "the live object", change: (snapshot) => withLive(snapshot, editedObject()) },
+    { what: "Git", change: (snapshot) => ({ ...snapshot, desired: desiredOf([changedA]) }) },
     {
       what: "the active commit",
       change: (snapshot) => ({
         ...snapshot,
         desired: desiredOf([a], OLD),
-        earlier: new Map([[manifestAtKey(keyFrom(ID), NEW), a]]),
+        earlierManifests: new Map([[manifestAtKey(keyFrom(ID), NEW), a]]),
       }),
     },
     { what: "the mode", change: (snapshot) => ({ ...snapshot, rules: rulesOf({ mode: "off" }) }) },
     { what: "the history", change: (snapshot) => ({ ...snapshot, history: new Map() }) },
     {
       what: "its pods",
-      change: (snapshot) => withReading(snapshot, { pods: [yaml("kind: Pod")] }),
+      change: (snapshot) => withRolloutStatus(snapshot, { pods: [yaml("kind: Pod")] }),
     },
     {
       what: "whether its kind has a status",
@@ -116,28 +116,28 @@ describe("a converged object", () => {
       },
     },
   ])("after $what changed, the plan equals one made from scratch", ({ change }) => {
-    const snapshot = restedSnapshot(live);
+    const snapshot = convergedSnapshot(live);
     const planner = new Planner();
     planWith(planner, snapshot, "all");
     const changed = change(snapshot);
     const plan = planWith(planner, changed, findChangedKeys(snapshot, changed));
     expect(plan).toEqual(planPass(changed));
     // A clone shares no object identity with the original, so no memoized result applies.
-    expect(planLines(plan)).toEqual(planLines(planPass(cloned(changed))));
+    expect(planLines(plan)).toEqual(planLines(planPass(cloneSnapshot(changed))));
   });
 });
 
-function edited(): JsonObject {
+function editedObject(): JsonObject {
   return editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
 /** A deep copy with empty memos. The digest function cannot be cloned, so it is shared. */
-function cloned({ digest, ...snapshot }: Snapshot): Snapshot {
+function cloneSnapshot({ digest, ...snapshot }: Snapshot): Snapshot {
   return { ...structuredClone(snapshot), digest, memos: new Memos() };
 }
 
 /** A map that records which keys are looked up. */
-class WatchedMap<Value> extends Map<ObjectKey, Value> {
+class LookupRecordingMap<Value> extends Map<ObjectKey, Value> {
   readonly lookups = new Set<string>();
 
   override get(key: ObjectKey): Value | undefined {
@@ -154,20 +154,20 @@ describe("in a larger stack", () => {
   const orphan = manifest("ConfigMap/shop/orphan");
   const git = [a, held, ...others];
 
-  function settle(): {
+  function planOnce(): {
     planner: Planner;
     snapshot: Snapshot;
-    observations: WatchedMap<Observation>;
+    observations: LookupRecordingMap<Observation>;
   } {
     const applied = [a, orphan, ...others].map((each) => appliedAt(each, NEW));
     const first = decide(
       snapshotOf({ git, live: applied, absent: ["ConfigMap/shop/missing"], unparsed: ["x.yaml"] }),
     );
-    const observations = new WatchedMap(first.snapshot.observations);
+    const observations = new LookupRecordingMap(first.snapshot.observations);
     const snapshot = {
       ...first.snapshot,
       observations,
-      history: learnOutcomes(first.plan, new Map(), first.snapshot),
+      history: historyAfterPass(first.plan, new Map(), first.snapshot),
     };
     const planner = new Planner();
     expect(planWith(planner, snapshot, "all").active.map(({ ref }) => ref.id.name)).toEqual([
@@ -178,20 +178,20 @@ describe("in a larger stack", () => {
   }
 
   test("an event replans neither converged nor held objects", () => {
-    const { planner, snapshot, observations } = settle();
-    observations.set(keyFrom(ID), { kind: "present", object: edited() });
+    const { planner, snapshot, observations } = planOnce();
+    observations.set(keyFrom(ID), { kind: "present", object: editedObject() });
     const plan = planWith(
       planner,
       { ...snapshot, nowMs: snapshot.nowMs + 1 },
       new Set([keyFrom(ID)]),
     );
     expect([...observations.lookups]).toEqual([ID]);
-    expect(plan.queries.map(({ type: ask }) => ask)).toEqual(["dry-run"]);
+    expect(plan.queries.map(({ type }) => type)).toEqual(["dry-run"]);
   });
 
   test("a commit skips unchanged converged objects, and needs no checkout of the previous commit", () => {
-    const { planner, snapshot, observations } = settle();
-    const next = { ...snapshot, desired: desiredOf([a2, held, ...others], OLD) };
+    const { planner, snapshot, observations } = planOnce();
+    const next = { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD) };
     const plan = planWith(planner, next, new Set());
     expect([...observations.lookups].filter((key) => key.includes("other"))).toEqual([]);
     expect(plan.queries).toEqual([]);
@@ -201,20 +201,20 @@ describe("in a larger stack", () => {
   });
 
   test("the status of unchanged objects keeps its identity", () => {
-    const { planner, snapshot } = settle();
+    const { planner, snapshot } = planOnce();
     const summarizer = new StatusSummarizer();
     let previous = emptyStatus("shop");
-    const [first, same, changed] = [
+    const [first, unchanged, changed] = [
       snapshot,
       snapshot,
-      { ...snapshot, desired: desiredOf([a2, held, ...others], OLD) },
+      { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD) },
     ].map((each) => {
       previous = summarizer.summarize(
-        passRecord(planWith(planner, each, new Set()), { previous }),
+        passResultOf(planWith(planner, each, new Set()), { previous }),
       ).status;
       return previous.objects;
     });
-    expect(same).toBe(first);
+    expect(unchanged).toBe(first);
     expect(changed?.filter((each) => first?.includes(each) === false).map(({ id }) => id)).toEqual([
       ID,
     ]);
@@ -222,11 +222,11 @@ describe("in a larger stack", () => {
 });
 
 describe("an unreadable object", () => {
-  const seen = { [ID]: { kind: "unreadable", reason: "the request is slow" } } as const;
+  const unreadable = { [ID]: { kind: "unreadable", reason: "the request is slow" } } as const;
 
   test("holds only itself and its dependents", () => {
     const git = [a, manifest("ConfigMap/shop/b"), manifest("ConfigMap/shop/c", { after: ID })];
-    const { plan } = decide(snapshotOf({ git, seen }));
+    const { plan } = decide(snapshotOf({ git, observations: unreadable }));
     expect(plan.objects.map(({ ref, action }) => `${action} ${ref.id.name}`)).toEqual([
       "hold a",
       "apply b",
@@ -240,7 +240,7 @@ describe("an unreadable object", () => {
       snapshotOf({
         git: [manifest(web)],
         live: [live, appliedAt(manifest(web), NEW)],
-        seen: { [web]: seen[ID] },
+        observations: { [web]: unreadable[ID] },
       }),
     );
     expect(plan.orphans.map(({ action }) => action)).toEqual(["hold"]);
@@ -257,7 +257,7 @@ describe("an unreadable object", () => {
       git: [es, kb].map((id) => manifest(id, { spec: "version: 9.0.0" })),
       before: [target],
       live: [runningAt(target, OLD, "9.1.0")],
-      seen: { [kb]: seen[ID] },
+      observations: { [kb]: unreadable[ID] },
     });
     const { plan } = decide(snapshot, { dependents: { objects: [dependent], listFailed: [] } });
     expect(plan.objects[0]?.blockers).toMatchObject([{ to: { name: "kb" }, reason: "Unreadable" }]);
@@ -268,7 +268,7 @@ describe("an unreadable object", () => {
     const snapshot = snapshotOf({
       git: [b],
       live: [live, appliedAt(b, NEW), appliedAt(manifest("ConfigMap/shop/c"))],
-      seen,
+      observations: unreadable,
     });
     expect(
       decide(snapshot).plan.orphans.map(({ ref, action }) => `${action} ${ref.id.name}`),

@@ -8,38 +8,45 @@ import { appliedAt, keyFrom, snapshotOf } from "../../../support/plan/snapshot-b
 import { endpointOf, workload } from "../../../support/rollout/rollout-builders.ts";
 
 /** A copy of the object that counts the reads of one field. */
-function counting(object: JsonObject, member: string): { object: JsonObject; count: () => number } {
-  let looks = 0;
-  const counted = Object.defineProperty({ ...object }, member, {
+function withReadCounter(
+  object: JsonObject,
+  member: string,
+): { object: JsonObject; count: () => number } {
+  let readCount = 0;
+  const copy = Object.defineProperty({ ...object }, member, {
     enumerable: true,
     get() {
-      looks += 1;
+      readCount += 1;
       return object[member];
     },
   });
-  return { object: counted, count: () => looks };
+  return { object: copy, count: () => readCount };
 }
 
 test("a target's status is assessed once, however many edges end at it", () => {
-  const reading = workload("Deployment", "9.1.0", { pods: [{ version: "9.1.0" }] });
-  const { object, count } = counting(reading.object, "status");
-  const target = endpointOf({ ...reading, object });
+  const rollout = workload("Deployment", "9.1.0", { pods: [{ version: "9.1.0" }] });
+  const { object, count } = withReadCounter(rollout.object, "status");
+  const target = endpointOf({ ...rollout, object });
   const options = { paths: new Map(), trust: "status" } as const;
   const first = assessRolledOut(target, options);
-  const looks = count();
-  expect([assessRolledOut(target, options), looks > 0, count()]).toEqual([first, true, looks]);
+  const readCount = count();
+  expect([assessRolledOut(target, options), readCount > 0, count()]).toEqual([
+    first,
+    true,
+    readCount,
+  ]);
 });
 
 test("an observed object is compared with its manifest once for each snapshot", () => {
-  const settings = manifest("ConfigMap/shop/settings", { rest: "data: {size: '2'}" });
-  const { object, count } = counting(appliedAt(settings), "data");
+  const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {size: '2'}" });
+  const { object, count } = withReadCounter(appliedAt(settings), "data");
   const snapshot = snapshotOf({ git: [settings], live: [object], rules: { mode: "observe" } });
-  const item = contextOf(snapshot).states.get(keyFrom("ConfigMap/shop/settings"));
-  const first = isSyncedExternally(item, snapshot.memos);
-  const looks = count();
-  expect([isSyncedExternally(item, snapshot.memos), looks > 0, count()]).toEqual([
+  const objectState = contextOf(snapshot).states.get(keyFrom("ConfigMap/shop/settings"));
+  const first = isSyncedExternally(objectState, snapshot.memos);
+  const readCount = count();
+  expect([isSyncedExternally(objectState, snapshot.memos), readCount > 0, count()]).toEqual([
     first,
     true,
-    looks,
+    readCount,
   ]);
 });

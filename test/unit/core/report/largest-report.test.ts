@@ -3,7 +3,7 @@ import { utf8Size } from "../../../../src/core/model/base/encoding.ts";
 import { maskedName } from "../../../../src/core/model/base/masking.ts";
 import type { Json } from "../../../../src/core/model/object/json.ts";
 import type { DriftReport } from "../../../../src/core/report/documents/drift-report.ts";
-import { redactStored, showPath } from "../../../../src/core/report/documents/redaction.ts";
+import { redactStored, redactPath } from "../../../../src/core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
@@ -19,11 +19,11 @@ import {
 const MARKDOWN_BYTES_MAX = 500_000;
 /** Half of the largest file that Gitea's API serves by default. */
 const JSON_BYTES_MAX = 5_000_000;
-const MANY = 1_100;
+const ENTRY_COUNT = 1_100;
 const EVERY_MS = 60_000;
 
 /** The values that grow most when they are escaped. */
-const WORST: readonly (readonly [what: string, value: Json, text: string])[] = [
+const WORST_CASES: readonly (readonly [what: string, value: Json, text: string])[] = [
   ["plain text", "x".repeat(5_000), "x".repeat(5_000)],
   ["backticks", "`".repeat(5_000), "`".repeat(5_000)],
   ["control characters", "\u0001".repeat(5_000), "\u0001".repeat(5_000)],
@@ -36,39 +36,39 @@ function nested(depth: number): Json {
 }
 
 function driftsOf(value: Json, text: string, action: string): readonly DriftStatus[] {
-  const [shown, path, live] = [maskedName(text), showPath(`/data/${text}`), redactStored(value)];
-  return Array.from({ length: MANY }, (_, index) =>
+  const [name, path, live] = [maskedName(text), redactPath(`/data/${text}`), redactStored(value)];
+  return Array.from({ length: ENTRY_COUNT }, (_, index) =>
     driftStatus(`ConfigMap/shop/a${index}`, {
       path,
-      manager: shown,
+      manager: name,
       desired: live,
       live,
       action,
-      rule: shown,
+      rule: name,
       unadoptable: { reason: "kustomize", where: `${"folder/".repeat(100)}kustomization.yaml:1` },
     }),
   );
 }
 
-interface Committed {
+interface ReportFiles {
   readonly markdown: string;
   readonly json: string;
   readonly report: DriftReport;
 }
 
-function commit(value: Json, text: string): Committed {
+function commit(value: Json, text: string): ReportFiles {
   const decision = plan(value, text, undefined);
   if (decision.kind !== "commit") throw new Error("nothing to commit");
   const { files, report } = decision;
-  const [markdown = "", json = ""] = ["md", "json"].map((ending) =>
-    files.get(`drift-reports/demo/shop.${ending}`),
+  const [markdown = "", json = ""] = ["md", "json"].map((extension) =>
+    files.get(`drift-reports/demo/shop.${extension}`),
   );
   return { markdown, json, report };
 }
 
 function plan(value: Json, text: string, previous: DriftReport | undefined): ReportDecision {
-  const ids = Array.from({ length: MANY }, (_, index) => `ConfigMap/shop/a${index}`);
-  const shown = maskedName(text);
+  const ids = Array.from({ length: ENTRY_COUNT }, (_, index) => `ConfigMap/shop/a${index}`);
+  const name = maskedName(text);
   return planReport({
     location: { path: "drift-reports", cluster: "demo", stack: "shop" },
     previous,
@@ -81,21 +81,21 @@ function plan(value: Json, text: string, previous: DriftReport | undefined): Rep
       revision: "c0ffee",
       objects: ids.map((id) =>
         objectStatus(id, {
-          blockers: [blockerStatus(id, { have: shown })],
-          skip: { label: shown, by: shown, at: "", until: "" },
-          conditions: [{ type: "VersionOverridden", since: "", message: shown }],
+          blockers: [blockerStatus(id, { have: name })],
+          skip: { label: name, by: name, at: "", until: "" },
+          conditions: [{ type: "VersionOverridden", since: "", message: name }],
         }),
       ),
       fights: ids.map((id) => ({
         id,
-        path: shown,
-        managers: [shown, shown],
+        path: name,
+        managers: [name, name],
         count: 1,
         first: "",
         last: "",
         contested: true,
       })),
-      orphans: ids.map((id) => ({ id, action: "hold", reason: shown })),
+      orphans: ids.map((id) => ({ id, action: "hold", reason: name })),
       restarts: ids.slice(0, 20).map((source) => ({ source, consumers: ids, at: "" })),
     },
     graph: graphOf(...ids),
@@ -103,7 +103,7 @@ function plan(value: Json, text: string, previous: DriftReport | undefined): Rep
 }
 
 describe("the largest report", () => {
-  test.each(WORST)("fits a forge's limits with %s", (_, value, text) => {
+  test.each(WORST_CASES)("fits a forge's limits with %s", (_, value, text) => {
     const { json, markdown } = commit(value, text);
     expect(utf8Size(markdown)).toBeLessThan(MARKDOWN_BYTES_MAX);
     expect(utf8Size(json)).toBeLessThan(JSON_BYTES_MAX);
@@ -112,7 +112,7 @@ describe("the largest report", () => {
 
 describe("a report with omitted entries", () => {
   const value = "\u0001".repeat(5_000);
-  let committed: Committed;
+  let committed: ReportFiles;
   beforeAll(() => {
     committed = commit(value, "x");
   });
@@ -120,18 +120,18 @@ describe("a report with omitted entries", () => {
   test("counts what it omits, and can be parsed", () => {
     const { json, markdown } = committed;
     const report = parseReport(JSON.parse(json)) ?? driftReport();
-    expect(report.entries.length + report.dropped).toBe(MANY);
+    expect(report.entries.length + report.dropped).toBe(ENTRY_COUNT);
     const { held, ignored, fights, orphans = [], overrides = [], skipped = [], tiers } = report;
     const lists = { held, ignored, fights, orphans, overrides, skipped, tiers };
     const counts = Object.entries(lists).map(
       ([name, list]) => `${name}: ${list.length + (report.omitted?.[name] ?? 0)}`,
     );
-    expect(counts).toEqual(Object.keys(lists).map((name) => `${name}: ${MANY}`));
-    expect(markdown).toContain(`; ${MANY} held, ${MANY} ignored.`);
+    expect(counts).toEqual(Object.keys(lists).map((name) => `${name}: ${ENTRY_COUNT}`));
+    expect(markdown).toContain(`; ${ENTRY_COUNT} held, ${ENTRY_COUNT} ignored.`);
     const [, differences = ""] = markdown.split(/^## .*$/m);
     const rows = differences.split("\n").filter((line) => line.startsWith("| open"));
-    const left = /The JSON file has (\d+) more rows?\./.exec(differences)?.[1] ?? "0";
-    expect(rows.length + Number(left)).toBe(report.entries.length);
+    const omittedRows = /The JSON file has (\d+) more rows?\./.exec(differences)?.[1] ?? "0";
+    expect(rows.length + Number(omittedRows)).toBe(report.entries.length);
     expect(differences).toContain(`${report.dropped} more are not listed.`);
   });
 

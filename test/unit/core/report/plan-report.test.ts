@@ -6,22 +6,22 @@ import { ReportHistory } from "../../../support/documents/report-history.ts";
 describe("when a report is committed", () => {
   test("no report is written if there was never any drift", () => {
     const reportBranch = new ReportHistory();
-    expect([reportBranch.at(0), reportBranch.at(1, []), reportBranch.at(9, [])]).toEqual([
-      "keep",
-      "keep",
-      "keep",
-    ]);
+    expect([
+      reportBranch.passAt(0),
+      reportBranch.passAt(1, []),
+      reportBranch.passAt(9, []),
+    ]).toEqual(["keep", "keep", "keep"]);
   });
 
   test("a drift that is found and reverted in one pass: one commit at once, one closing commit", () => {
     const reportBranch = new ReportHistory();
     expect([
-      reportBranch.at(0, ["a=1"]),
-      reportBranch.at(1, []),
-      reportBranch.at(4, []),
-      reportBranch.at(5),
-      reportBranch.at(6, []),
-      reportBranch.at(60, []),
+      reportBranch.passAt(0, ["a=1"]),
+      reportBranch.passAt(1, []),
+      reportBranch.passAt(4, []),
+      reportBranch.passAt(5),
+      reportBranch.passAt(6, []),
+      reportBranch.passAt(60, []),
     ]).toEqual([
       "commit found: a=1 reverted",
       "wait until 5",
@@ -34,14 +34,14 @@ describe("when a report is committed", () => {
 
   test("drift that recurs before the report is closed causes no commit, and delays the closing one", () => {
     const reportBranch = new ReportHistory();
-    const looks = [
-      reportBranch.at(0, ["a=1"]),
-      reportBranch.at(1, []),
-      reportBranch.at(2, ["a=1"]),
-      reportBranch.at(6, ["a=1"]),
+    const decisions = [
+      reportBranch.passAt(0, ["a=1"]),
+      reportBranch.passAt(1, []),
+      reportBranch.passAt(2, ["a=1"]),
+      reportBranch.passAt(6, ["a=1"]),
     ];
-    expect(looks).toEqual(["commit found: a=1 reverted", "wait until 5", "keep", "keep"]);
-    expect([reportBranch.at(7, []), reportBranch.at(11)]).toEqual([
+    expect(decisions).toEqual(["commit found: a=1 reverted", "wait until 5", "keep", "keep"]);
+    expect([reportBranch.passAt(7, []), reportBranch.passAt(11)]).toEqual([
       "wait until 11",
       "commit none: a=1 reverted",
     ]);
@@ -49,9 +49,9 @@ describe("when a report is committed", () => {
 
   test("drift that recurs after the closing commit is reported again", () => {
     const reportBranch = new ReportHistory();
-    reportBranch.at(0, ["a=1"]);
-    reportBranch.at(5, []);
-    expect([reportBranch.at(6, ["a=1"]), reportBranch.at(10, ["a=1"])]).toEqual([
+    reportBranch.passAt(0, ["a=1"]);
+    reportBranch.passAt(5, []);
+    expect([reportBranch.passAt(6, ["a=1"]), reportBranch.passAt(10, ["a=1"])]).toEqual([
       "wait until 10",
       "commit found: a=1 reverted",
     ]);
@@ -59,32 +59,32 @@ describe("when a report is committed", () => {
 
   test("50 different drifts in a minute: two commits, none lost", () => {
     const reportBranch = new ReportHistory();
-    for (let index = 0; index < 50; index += 1) reportBranch.at(index / 50, [`d${index}=1`]);
-    for (let minute = 1; minute < 60; minute += 1) reportBranch.at(minute, []);
+    for (let index = 0; index < 50; index += 1) reportBranch.passAt(index / 50, [`d${index}=1`]);
+    for (let minute = 1; minute < 60; minute += 1) reportBranch.passAt(minute, []);
     expect(reportBranch.commits.map((line) => line.split(":")[0])).toEqual([
       "commit found",
       "commit none",
     ]);
-    const named = new Set(reportBranch.commits.join(" ").match(/d\d+=1 reverted/g));
-    expect(named.size).toBe(50);
+    const reportedDrifts = new Set(reportBranch.commits.join(" ").match(/d\d+=1 reverted/g));
+    expect(reportedDrifts.size).toBe(50);
   });
 
   test("open drift is reported once, and again as soon as it is gone", () => {
     const reportBranch = new ReportHistory();
     expect([
-      reportBranch.at(0, ["a=1 observed"]),
-      reportBranch.at(10, ["a=1 observed"]),
-      reportBranch.at(20, []),
-      reportBranch.at(21, []),
+      reportBranch.passAt(0, ["a=1 observed"]),
+      reportBranch.passAt(10, ["a=1 observed"]),
+      reportBranch.passAt(20, []),
+      reportBranch.passAt(21, []),
     ]).toEqual(["commit found: a=1 open", "keep", "commit none: a=1 gone", "keep"]);
   });
 
   test("when one of two drifts ends, the report is updated and stays open until the other ends", () => {
     const reportBranch = new ReportHistory();
     expect([
-      reportBranch.at(0, ["a=1 observed", "b=1 observed"]),
-      reportBranch.at(10, ["b=1 observed"]),
-      reportBranch.at(20, []),
+      reportBranch.passAt(0, ["a=1 observed", "b=1 observed"]),
+      reportBranch.passAt(10, ["b=1 observed"]),
+      reportBranch.passAt(20, []),
     ]).toEqual([
       "commit found: a=1 open, b=1 open",
       "commit found: a=1 gone, b=1 open",
@@ -95,10 +95,10 @@ describe("when a report is committed", () => {
   test("a new value, a failed revert and a successful retry each cause a commit", () => {
     const reportBranch = new ReportHistory();
     expect([
-      reportBranch.at(0, ["a=1 failed"]),
-      reportBranch.at(10, ["a=1 reverted"]),
-      reportBranch.at(11, ["a=2 reverted"]),
-      reportBranch.at(15),
+      reportBranch.passAt(0, ["a=1 failed"]),
+      reportBranch.passAt(10, ["a=1 reverted"]),
+      reportBranch.passAt(11, ["a=2 reverted"]),
+      reportBranch.passAt(15),
     ]).toEqual([
       "commit found: a=1 open",
       "commit found: a=1 reverted",
@@ -109,18 +109,18 @@ describe("when a report is committed", () => {
 
   test("a new action on open drift causes a commit", () => {
     const reportBranch = new ReportHistory();
-    expect([reportBranch.at(0, ["a=1 observed"]), reportBranch.at(9, ["a=1 failed"])]).toEqual([
-      "commit found: a=1 open",
-      "commit found: a=1 open",
-    ]);
+    expect([
+      reportBranch.passAt(0, ["a=1 observed"]),
+      reportBranch.passAt(9, ["a=1 failed"]),
+    ]).toEqual(["commit found: a=1 open", "commit found: a=1 open"]);
   });
 
   test("drift that appears and ends between two commits is listed once", () => {
     const reportBranch = new ReportHistory();
-    reportBranch.at(0, ["a=1"]);
-    reportBranch.at(1, ["b=1 observed"]);
-    reportBranch.at(2, ["c=1 observed"]);
-    expect([reportBranch.at(5), reportBranch.at(10, ["c=1 observed"])]).toEqual([
+    reportBranch.passAt(0, ["a=1"]);
+    reportBranch.passAt(1, ["b=1 observed"]);
+    reportBranch.passAt(2, ["c=1 observed"]);
+    expect([reportBranch.passAt(5), reportBranch.passAt(10, ["c=1 observed"])]).toEqual([
       "commit found: b=1 gone, c=1 open",
       "keep",
     ]);
@@ -129,8 +129,8 @@ describe("when a report is committed", () => {
   test("ignored differences cause no commit", () => {
     const reportBranch = new ReportHistory();
     expect([
-      reportBranch.at(0, ["a=1 ignored"]),
-      reportBranch.at(9, ["b=1", "a=1 ignored"]),
+      reportBranch.passAt(0, ["a=1 ignored"]),
+      reportBranch.passAt(9, ["b=1", "a=1 ignored"]),
     ]).toEqual(["keep", "commit found: b=1 reverted"]);
   });
 });
@@ -139,11 +139,11 @@ describe("the report branch is unreachable", () => {
   test("the drift found during the outage is delivered in one commit", () => {
     const reportBranch = new ReportHistory();
     reportBranch.isDown = true;
-    reportBranch.at(0, ["a=1"]);
-    reportBranch.at(1, ["b=1"]);
-    reportBranch.at(2, []);
+    reportBranch.passAt(0, ["a=1"]);
+    reportBranch.passAt(1, ["b=1"]);
+    reportBranch.passAt(2, []);
     reportBranch.isDown = false;
-    expect([reportBranch.at(3), reportBranch.at(4, [])]).toEqual([
+    expect([reportBranch.passAt(3), reportBranch.passAt(4, [])]).toEqual([
       "commit none: a=1 reverted, b=1 reverted",
       "keep",
     ]);
@@ -152,13 +152,13 @@ describe("the report branch is unreachable", () => {
   test("more than 1,000 drifts: the newest are kept and the rest is counted", () => {
     const reportBranch = new ReportHistory();
     reportBranch.isDown = true;
-    reportBranch.at(
+    reportBranch.passAt(
       0,
       Array.from({ length: 1003 }, (_, index) => `d${index}=1`),
     );
-    reportBranch.at(2, []);
+    reportBranch.passAt(2, []);
     reportBranch.isDown = false;
-    const line = reportBranch.at(3);
+    const line = reportBranch.passAt(3);
     expect([line.split(", ").length, line.includes("d2=1"), line.includes("d3=1")]).toEqual([
       1001,
       false,
@@ -170,24 +170,30 @@ describe("the report branch is unreachable", () => {
   test("more than 1,000 open drifts do not cause repeated commits", () => {
     const reportBranch = new ReportHistory();
     const many = Array.from({ length: 1500 }, (_, index) => `d${index}=1 observed`);
-    expect(reportBranch.at(0, many)).toContain("500 dropped");
-    expect([reportBranch.at(10, many), reportBranch.at(20, many)]).toEqual(["keep", "keep"]);
+    expect(reportBranch.passAt(0, many)).toContain("500 dropped");
+    expect([reportBranch.passAt(10, many), reportBranch.passAt(20, many)]).toEqual([
+      "keep",
+      "keep",
+    ]);
   });
 });
 
 describe("the agent was restarted", () => {
   test("open drift that is already in the report causes no commit", () => {
     const reportBranch = new ReportHistory();
-    reportBranch.at(0, ["a=1 observed"]);
+    reportBranch.passAt(0, ["a=1 observed"]);
     reportBranch.restart();
-    expect([reportBranch.at(1), reportBranch.at(2, ["a=1 observed"])]).toEqual(["keep", "keep"]);
+    expect([reportBranch.passAt(1), reportBranch.passAt(2, ["a=1 observed"])]).toEqual([
+      "keep",
+      "keep",
+    ]);
   });
 
   test("drift that ended during the restart is reported, and the report is closed", () => {
     const reportBranch = new ReportHistory();
-    reportBranch.at(0, ["a=1 observed", "b=1"]);
+    reportBranch.passAt(0, ["a=1 observed", "b=1"]);
     reportBranch.restart();
-    expect([reportBranch.at(1), reportBranch.at(2, [])]).toEqual([
+    expect([reportBranch.passAt(1), reportBranch.passAt(2, [])]).toEqual([
       "keep",
       "commit none: a=1 gone, b=1 reverted",
     ]);
@@ -195,18 +201,18 @@ describe("the agent was restarted", () => {
 
   test("a closed report stays closed", () => {
     const reportBranch = new ReportHistory();
-    reportBranch.at(0, ["a=1"]);
-    reportBranch.at(5, []);
+    reportBranch.passAt(0, ["a=1"]);
+    reportBranch.passAt(5, []);
     reportBranch.restart();
-    expect(reportBranch.at(20, [])).toBe("keep");
+    expect(reportBranch.passAt(20, [])).toBe("keep");
   });
 });
 
 test("a hot-fix that is repeated in a suspended stack corrects the report at once", () => {
   const reportBranch = new ReportHistory();
-  expect(reportBranch.at(0, ["a=1 reverted"])).toBe("commit found: a=1 reverted");
-  expect(reportBranch.at(1, ["a=1 open"])).toBe("wait until 5");
+  expect(reportBranch.passAt(0, ["a=1 reverted"])).toBe("commit found: a=1 reverted");
+  expect(reportBranch.passAt(1, ["a=1 open"])).toBe("wait until 5");
   reportBranch.isSuspended = true;
-  expect(reportBranch.at(2, ["a=1 open"])).toBe("commit found: a=1 open");
-  expect(reportBranch.at(3, ["a=1 open", "b=1 open"])).toBe("wait until 7");
+  expect(reportBranch.passAt(2, ["a=1 open"])).toBe("commit found: a=1 open");
+  expect(reportBranch.passAt(3, ["a=1 open", "b=1 open"])).toBe("wait until 7");
 });

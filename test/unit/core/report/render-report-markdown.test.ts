@@ -195,30 +195,45 @@ describe("untrusted text is escaped", () => {
     ["a terminal's escape", "\u001B[2J", '"\\u001b[2J"'],
     ["half a character", "\uD800", '"\\ud800"'],
     ["a long text", "x".repeat(500), `"${"x".repeat(59)}…`],
-  ])("%s", (_title, live, shown) => {
+  ])("%s", (_title, live, expected) => {
     const entry = reportEntry("ConfigMap/shop/a", { live: redactStored(live) });
     const text = renderReportMarkdown(driftReport({ entries: [entry] }), "");
     const row = text.split("\n").find((line) => line.startsWith("| reverted"));
-    expect(row?.split(" | ").at(1)?.split(" → ").at(1)).toBe(`\`${shown}\``);
+    expect(row?.split(" | ").at(1)?.split(" → ").at(1)).toBe(`\`${expected}\``);
   });
 
   test("in every field that comes from the cluster", () => {
-    const bad = "`</code>|\n@team\u202E";
-    const entry = reportEntry(bad, {
-      path: bad,
-      manager: bad,
-      operation: bad,
-      at: bad,
-      class: bad,
-      action: bad,
-      sharedWith: [bad],
+    const hostileText = "`</code>|\n@team\u202E";
+    const entry = reportEntry(hostileText, {
+      path: hostileText,
+      manager: hostileText,
+      operation: hostileText,
+      at: hostileText,
+      class: hostileText,
+      action: hostileText,
+      sharedWith: [hostileText],
     });
     const held = {
-      id: bad,
+      id: hostileText,
       tier: 0,
-      blockers: [blockerStatus(bad, { gate: bad, reason: bad, want: bad, have: bad, since: bad })],
+      blockers: [
+        blockerStatus(hostileText, {
+          gate: hostileText,
+          reason: hostileText,
+          want: hostileText,
+          have: hostileText,
+          since: hostileText,
+        }),
+      ],
     };
-    const fight = { id: bad, path: bad, managers: [bad], count: 2, first: bad, last: bad };
+    const fight = {
+      id: hostileText,
+      path: hostileText,
+      managers: [hostileText],
+      count: 2,
+      first: hostileText,
+      last: hostileText,
+    };
     const text = renderReportMarkdown(
       driftReport({
         entries: [entry],
@@ -226,9 +241,9 @@ describe("untrusted text is escaped", () => {
         held: [held],
         fights: [
           { ...fight, contested: true },
-          { ...fight, contested: false, state: "left", left: `set by ${bad}` },
+          { ...fight, contested: false, state: "left", left: `set by ${hostileText}` },
         ],
-        revision: bad,
+        revision: hostileText,
       }),
       "",
     );

@@ -4,7 +4,7 @@ import { parseReport } from "../../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../../../src/core/report/queue.ts";
 import { graphOf } from "../../../support/documents/report-builder.ts";
-import { driftAt, EVERY_MS } from "../../../support/documents/report-history.ts";
+import { driftAt, REPORT_INTERVAL_MS } from "../../../support/documents/report-history.ts";
 import { blockerStatus, objectStatus } from "../../../support/documents/status-builder.ts";
 
 describe("the report files", () => {
@@ -14,7 +14,7 @@ describe("the report files", () => {
     queue: EMPTY_QUEUE,
     nowMs: 0,
     lastCommitAtMs: undefined,
-    everyMs: EVERY_MS,
+    everyMs: REPORT_INTERVAL_MS,
     status: {
       revision: "c0ffee",
       objects: [
@@ -56,10 +56,10 @@ describe("the report files", () => {
   });
 
   test("with several drifts, the opening and closing commit messages name each with its manager", () => {
-    const drifts = Array.from({ length: 22 }, (_, at) => driftAt(`k${at}=1`, 0));
-    const found = planReport({ ...input, drifts, previous: undefined });
-    if (found.kind !== "commit") throw new Error(found.kind);
-    const [subject, , counts, , first, ...rest] = found.message.split("\n");
+    const drifts = Array.from({ length: 22 }, (_, index) => driftAt(`k${index}=1`, 0));
+    const openingDecision = planReport({ ...input, drifts, previous: undefined });
+    if (openingDecision.kind !== "commit") throw new Error(openingDecision.kind);
+    const [subject, , counts, , first, ...rest] = openingDecision.message.split("\n");
     expect(subject).toMatch(/ by kubectl-edit and 21 more$/);
     expect([counts, first]).toEqual([
       "22 reverted",
@@ -67,9 +67,13 @@ describe("the report files", () => {
     ]);
     expect(rest.slice(19)).toEqual(["- and 2 more", "", "Lockstep-Report: demo/shop", ""]);
 
-    const one = commitOf(undefined);
-    const over = planReport({ ...input, previous: one?.report, drifts: [] });
-    expect(over).toMatchObject({
+    const singleDriftCommit = commitOf(undefined);
+    const closingDecision = planReport({
+      ...input,
+      previous: singleDriftCommit?.report,
+      drifts: [],
+    });
+    expect(closingDecision).toMatchObject({
       message:
         "No drift of shop on demo: 1 reverted\n\n- reverted: ConfigMap/shop/a data.x by kubectl-edit\n\nLockstep-Report: demo/shop\n",
     });
@@ -83,7 +87,7 @@ describe("the report files", () => {
     ({ names, length, isShown }) => {
       const ids = Array.from(
         { length: names },
-        (_, at) => `ConfigMap/shop/${"a".repeat(length)}${at}`,
+        (_, index) => `ConfigMap/shop/${"a".repeat(length)}${index}`,
       );
       const decision = planReport({ ...input, graph: graphOf(...ids), previous: undefined });
       const markdown = decision.kind === "commit" ? [...decision.files.values()][0] : "";

@@ -2,16 +2,16 @@ import { expect, test } from "vitest";
 import {
   EMPTY_QUEUE,
   enqueueDrift,
-  forgetCommitted,
+  removeCommitted,
   type ReportQueue,
 } from "../../../../src/core/report/queue.ts";
 import { driftAt } from "../../../support/documents/report-history.ts";
 
 /** The queue after a series of passes, each of which found the given drifts. */
-function after(queue: ReportQueue, ...looks: readonly (readonly string[])[]): ReportQueue {
-  return looks.reduce(
-    (before, written) =>
-      enqueueDrift(before, { drifts: written.map((text) => driftAt(text, 0)), nowMs: 0 }),
+function queueAfter(queue: ReportQueue, ...passes: readonly (readonly string[])[]): ReportQueue {
+  return passes.reduce(
+    (before, driftSpecs) =>
+      enqueueDrift(before, { drifts: driftSpecs.map((text) => driftAt(text, 0)), nowMs: 0 }),
     queue,
   );
 }
@@ -20,32 +20,32 @@ function after(queue: ReportQueue, ...looks: readonly (readonly string[])[]): Re
  * Formats the ConfigMap names in the queue as `present: a; passed: b, c`, for current and ended
  * drift.
  */
-function brief({ present, passed }: ReportQueue): string {
-  const [now, then] = [present ?? [], passed].map((drifts) =>
+function brief({ present, ended }: ReportQueue): string {
+  const [now, then] = [present ?? [], ended].map((drifts) =>
     drifts.map(({ id }) => id.split("/")[2]).join(", "),
   );
   return `present: ${now}; passed: ${then}`;
 }
 
 test("ended drift is queued once, newest last", () => {
-  expect(brief(after(EMPTY_QUEUE, ["a=1"], ["b=1"], ["a=1"], ["c=1"], []))).toBe(
+  expect(brief(queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"], ["a=1"], ["c=1"], []))).toBe(
     "present: ; passed: b, a, c",
   );
 });
 
 test("drift that ends during a push stays in the queue", () => {
-  const committed = after(EMPTY_QUEUE, ["a=1"], ["b=1"]);
-  const now = after(committed, ["c=1"], ["a=1"], []);
-  expect([brief(now), brief(forgetCommitted(now, committed))]).toEqual([
+  const committed = queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"]);
+  const now = queueAfter(committed, ["c=1"], ["a=1"], []);
+  expect([brief(now), brief(removeCommitted(now, committed))]).toEqual([
     "present: ; passed: b, c, a",
     "present: ; passed: b, c, a",
   ]);
 });
 
 test("published drift leaves the queue, even if a pass ran during the push", () => {
-  const committed = after(EMPTY_QUEUE, ["a=1"], []);
-  const now = after(committed, ["b=1"], []);
-  expect([brief(now), brief(forgetCommitted(now, committed))]).toEqual([
+  const committed = queueAfter(EMPTY_QUEUE, ["a=1"], []);
+  const now = queueAfter(committed, ["b=1"], []);
+  expect([brief(now), brief(removeCommitted(now, committed))]).toEqual([
     "present: ; passed: a, b",
     "present: ; passed: b",
   ]);

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { shrinkFrame } from "../../../../src/web/events/frames.ts";
+import { diffFrame } from "../../../../src/web/events/frames.ts";
 import { element, type PageNode } from "../../../../src/web/html/node.ts";
 import { pageLines } from "../../../support/web/page-text.ts";
 
@@ -23,7 +23,7 @@ test.each([
   ["the order", list(card("b", "2"), card("a", "1")), ["(kept b)(kept a)", "end"]],
   ["the list (a removed item)", list(card("b", "2")), ["(kept b)", "end"]],
 ])("when %s changed, unchanged elements are sent as references", (_, next, lines) => {
-  expect(pageLines(shrinkFrame(list(card("a", "1"), card("b", "2")), next))).toEqual(lines);
+  expect(pageLines(diffFrame(list(card("a", "1"), card("b", "2")), next))).toEqual(lines);
 });
 
 test("an element that moved to another parent is sent in full", () => {
@@ -39,14 +39,14 @@ test("an element that moved to another parent is sent in full", () => {
     element("ul", { id: "x" }),
     element("ul", { id: "y" }, card("a", "1")),
   );
-  expect(pageLines(shrinkFrame(before, next))).toEqual(["1"]);
+  expect(pageLines(diffFrame(before, next))).toEqual(["1"]);
 });
 
 /**
  * Mimics the browser: resolves each reference among the children of the same parent in the previous
  * frame.
  */
-function patched(before: PageNode | undefined, next: PageNode): PageNode {
+function applyFrame(before: PageNode | undefined, next: PageNode): PageNode {
   const children = next.children.map((child) => {
     if (typeof child === "string") return child;
     const id = "kept" in child ? child.kept : child.attributes["id"];
@@ -54,7 +54,7 @@ function patched(before: PageNode | undefined, next: PageNode): PageNode {
       (each): each is PageNode =>
         typeof each !== "string" && "tag" in each && each.attributes["id"] === id,
     );
-    if (!("kept" in child)) return patched(old, child);
+    if (!("kept" in child)) return applyFrame(old, child);
     if (old === undefined) throw new Error(`nothing to keep for ${child.kept}`);
     return old;
   });
@@ -92,7 +92,7 @@ const frames = fc.uniqueArray(fc.constantFrom("x", "y", "z")).chain((ids) =>
 test("any reduced frame, applied to the previous one, gives the full frame", () => {
   fc.assert(
     fc.property(frames, frames, (before, next) => {
-      expect(patched(before, shrinkFrame(before, next))).toEqual(next);
+      expect(applyFrame(before, diffFrame(before, next))).toEqual(next);
     }),
   );
 });

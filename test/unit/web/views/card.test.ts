@@ -15,8 +15,8 @@ const WEB = "Deployment.apps/shop/web";
 const DB = "StatefulSet.apps/shop/db";
 
 /** Renders a card, and returns its group followed by the text that shows while it is collapsed. */
-function brief(written: Partial<ObjectStatus>): readonly (string | undefined)[] {
-  const object = objectStatus(WEB, written);
+function brief(overrides: Partial<ObjectStatus>): readonly (string | undefined)[] {
+  const object = objectStatus(WEB, overrides);
   const status = stackStatus({ objects: [object, objectStatus(DB)] });
   const card = renderCard(object, createStackContext(pageStack(status)));
   const [summary = ""] = pageLines(card);
@@ -136,8 +136,8 @@ test.each<[Partial<ObjectStatus>, readonly string[]]>([
       "and 2 more blockers",
     ],
   ],
-])("renders the card of an object with %j", (written, lines) => {
-  expect(brief(written)).toEqual(lines);
+])("renders the card of an object with %j", (overrides, lines) => {
+  expect(brief(overrides)).toEqual(lines);
 });
 
 test("an expanded card shows the full id, the commit, and the dependencies in both directions", () => {
@@ -146,8 +146,8 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
     pageEdge(WEB, DB, "ready", "annotation:lockstep.dev/after"),
     pageEdge(WEB, "Secret/shop/gone", "exists", "association:spec.secret"),
   ];
-  const scene = createStackContext(pageStack(stackStatus({ objects }), { edges }));
-  expect(objects.map((object) => pageLines(renderCard(object, scene)).slice(1))).toEqual([
+  const context = createStackContext(pageStack(stackStatus({ objects }), { edges }));
+  expect(objects.map((object) => pageLines(renderCard(object, context)).slice(1))).toEqual([
     [
       "Object",
       "StatefulSet.apps/shop/db",
@@ -174,18 +174,18 @@ test("an expanded card shows the full id, the commit, and the dependencies in bo
       "nothing",
     ],
   ]);
-  const [, web] = objects.map((object) => renderCard(object, scene));
-  expect(web?.attributes["data-targets"]).toBe(scene.cardOf(DB));
+  const [, web] = objects.map((object) => renderCard(object, context));
+  expect(web?.attributes["data-targets"]).toBe(context.cardOf(DB));
 });
 
 test("an object with many edges lists twelve and counts the rest", () => {
   const ids = Array.from({ length: 15 }, (_, index) => `ConfigMap/shop/c${index}`);
   const hub = objectStatus("Namespace/shop");
   const edges = ids.map((id) => pageEdge(id, hub.id, "exists", "structure:Namespace"));
-  const scene = createStackContext(
+  const context = createStackContext(
     pageStack(stackStatus({ objects: [hub, ...ids.map((id) => objectStatus(id))] }), { edges }),
   );
-  expect(pageLines(renderCard(hub, scene)).slice(-2)).toEqual([
+  expect(pageLines(renderCard(hub, context)).slice(-2)).toEqual([
     "ConfigMap/shop/c11 exists · structure:Namespace",
     "and 3 more",
   ]);

@@ -16,13 +16,13 @@ import { pageLines, withClass } from "../../../support/web/page-text.ts";
 import { stalledPage } from "../../../support/web/stalled-page.ts";
 
 /** Renders the page, and returns the text of the elements with this CSS class. */
-function lines(document: PageDocument, part: string): readonly string[] {
-  return withClass(renderPage(document), part).flatMap(pageLines);
+function lines(document: PageDocument, className: string): readonly string[] {
+  return withClass(renderPage(document), className).flatMap(pageLines);
 }
 
-function shop(written: Partial<StackStatus>): PageDocument {
+function shop(overrides: Partial<StackStatus>): PageDocument {
   return pageOf(
-    pageStack(stackStatus({ objects: [objectStatus("ConfigMap/shop/a")], ...written })),
+    pageStack(stackStatus({ objects: [objectStatus("ConfigMap/shop/a")], ...overrides })),
   );
 }
 
@@ -189,11 +189,13 @@ test.each([
 });
 
 describe("reverted drift", () => {
-  const now = driftStatus("ConfigMap/shop/now", { action: "open" });
-  const before = Array.from({ length: 8 }, (_, index) => driftStatus(`ConfigMap/shop/c${index}`));
+  const openDrift = driftStatus("ConfigMap/shop/now", { action: "open" });
+  const revertedDrifts = Array.from({ length: 8 }, (_, index) =>
+    driftStatus(`ConfigMap/shop/c${index}`),
+  );
 
   test("is collapsed beyond the newest five, with a note on how long it is kept", () => {
-    const page = renderPage(shop({ drift: [now, ...before] }));
+    const page = renderPage(shop({ drift: [openDrift, ...revertedDrifts] }));
     const lists = withClass(page, "entries").map((each) => each.children.length);
     expect(lists).toEqual([6, 3]);
     expect(withClass(page, "older").map((each) => [each.tag, pageLines(each)[0]])).toEqual([
@@ -206,9 +208,9 @@ describe("reverted drift", () => {
   });
 
   test("is not collapsed up to five entries, and has no note if there is none", () => {
-    const few = renderPage(shop({ drift: [now, ...before.slice(0, 5)] }));
+    const few = renderPage(shop({ drift: [openDrift, ...revertedDrifts.slice(0, 5)] }));
     expect(withClass(few, "older")).toEqual([]);
-    expect(JSON.stringify(renderPage(shop({ drift: [now] })))).not.toContain(
+    expect(JSON.stringify(renderPage(shop({ drift: [openDrift] })))).not.toContain(
       "Reverted drift stays",
     );
   });
@@ -224,11 +226,11 @@ test("a fight shows the managers, and whether reverts continue", () => {
     "Deployment/elastic/web: k9s and kubectl-scale changed spec.replicas 7 times",
     "Contested: further reverts are rate-limited last 12s ago first 8m ago",
   ]);
-  const told = { id: "ConfigMap/shop/a", count: 3, first: ago(480), last: ago(12) };
+  const fight = { id: "ConfigMap/shop/a", count: 3, first: ago(480), last: ago(12) };
   const fights = [
-    { ...told, path: "/data", managers: ["k9s"], contested: true, stopped: true },
-    { ...told, path: "", managers: [], contested: true, nextRevertAt: "2026-01-01T00:00:00Z" },
-    { ...told, path: "/data/x", managers: ["k9s"], contested: false },
+    { ...fight, path: "/data", managers: ["k9s"], contested: true, stopped: true },
+    { ...fight, path: "", managers: [], contested: true, nextRevertAt: "2026-01-01T00:00:00Z" },
+    { ...fight, path: "/data/x", managers: ["k9s"], contested: false },
   ];
   expect(lines(shop({ fights }), "entries")).toEqual([
     "ConfigMap/shop/a: k9s changed data 3 times",

@@ -10,23 +10,23 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { pointerOf } from "../../../model/object/pointer.ts";
-import { fieldEditFor, findChange, nest } from "../changes.ts";
-import { openText } from "../text/document.ts";
+import { fieldEditFor, findChange, wrapInPath } from "../changes.ts";
+import { parseEditableText } from "../text/document.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
-import { type FieldGoal, type Image, imagesOf } from "./proof.ts";
+import { type RenderedField, type Image, imagesOf } from "./proof.ts";
 import {
   editSource,
-  openSourceText,
+  parseSourceText,
   type SourceEdit,
   type SourceText,
-  yamlText,
+  renderYaml,
 } from "./source-edit.ts";
 
 /**
  * The paths of the patches and resources that a kustomization lists inside its own folder, last
  * first.
  */
-export function ownFilesOf(overlay: SourceText): readonly string[] {
+export function localFilesOf(overlay: SourceText): readonly string[] {
   const root = rootOf(overlay);
   const patches = [...listAt(root, "patches"), ...listAt(root, "patchesJson6902")];
   return [
@@ -45,26 +45,28 @@ export function ownFilesOf(overlay: SourceText): readonly string[] {
  * readable first.
  */
 export function* overlayEdits(
-  goal: FieldGoal,
+  driftedField: RenderedField,
   overlay: SourceText,
-  ownFiles: readonly SourceText[],
+  localFiles: readonly SourceText[],
 ): Generator<SourceEdit> {
   const root = rootOf(overlay);
-  for (const change of changedEntries(goal, root)) yield* editSource(overlay, change);
-  yield* patchEdits(overlay, ownFiles, (document) => changedField(goal, document));
-  for (const change of newEntries(goal, root)) yield* editSource(overlay, change);
-  yield* patchEdits(overlay, ownFiles, (document) =>
-    documentChanges(goal, document, mergeValueOf(goal)),
+  for (const change of existingEntryChanges(driftedField, root)) yield* editSource(overlay, change);
+  yield* patchEdits(overlay, localFiles, (document) =>
+    existingFieldChanges(driftedField, document),
   );
-  for (const change of newPatches(goal, root)) yield* editSource(overlay, change);
+  for (const change of newEntryChanges(driftedField, root)) yield* editSource(overlay, change);
+  yield* patchEdits(overlay, localFiles, (document) =>
+    documentChanges(driftedField, document, mergeValueOf(driftedField)),
+  );
+  for (const change of newPatchChanges(driftedField, root)) yield* editSource(overlay, change);
 }
 
 function rootOf(file: SourceText): Json {
   return file.documents[0]?.value ?? null;
 }
 
-function changedEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
-  const images = imagesOf(goal);
+function existingEntryChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
+  const images = imagesOf(driftedField);
   if (images !== undefined) {
     return listAt(root, "images").flatMap((entry, index): TextChange[] => {
       if (!isJsonObject(entry) || (entry["newName"] ?? entry["name"]) !== images.from.name) {
@@ -73,33 +75,38 @@ function changedEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
       return [{ kind: "set", steps: ["images", index], value: withImage(entry, images) }];
     });
   }
-  if (!isReplicaCount(goal)) return changedLiterals(goal, root);
+  if (!isReplicaCount(driftedField)) return literalChanges(driftedField, root);
   return listAt(root, "replicas").flatMap((entry, index) =>
-    mayReferTo(goal, textAt(entry, "name"))
-      ? [{ kind: "set", steps: ["replicas", index, "count"], value: goal.live ?? null }]
+    mayReferTo(driftedField, textAt(entry, "name"))
+      ? [{ kind: "set", steps: ["replicas", index, "count"], value: driftedField.live ?? null }]
       : [],
   );
 }
 
-function changedLiterals(goal: FieldGoal, root: Json): readonly TextChange[] {
-  const { live, change, object } = goal;
+function literalChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
+  const { live, change, object } = driftedField;
   const [field, key] = change.steps;
   if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
   return listAt(root, "configMapGenerator").flatMap((entry, index) => {
     const literal = textsAt(entry, "literals").findIndex((each) => each.startsWith(`${key}=`));
-    if (literal < 0 || !mayReferTo(goal, textAt(entry, "name"))) return [];
+    if (literal < 0 || !mayReferTo(driftedField, textAt(entry, "name"))) return [];
     const steps = ["configMapGenerator", index, "literals", literal];
     return [{ kind: "set", steps, value: `${key}=${live}` }];
   });
 }
 
-function newEntries(goal: FieldGoal, root: Json): readonly TextChange[] {
-  const images = imagesOf(goal);
+function newEntryChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
+  const images = imagesOf(driftedField);
   if (images !== undefined) {
-    return [append(root, "images", withImage({ name: images.from.name }, images))];
+    return [appendChange(root, "images", withImage({ name: images.from.name }, images))];
   }
-  return isReplicaCount(goal)
-    ? [append(root, "replicas", { name: baseNameOf(goal, root), count: goal.live ?? null })]
+  return isReplicaCount(driftedField)
+    ? [
+        appendChange(root, "replicas", {
+          name: baseNameOf(driftedField, root),
+          count: driftedField.live ?? null,
+        }),
+      ]
     : [];
 }
 
@@ -110,14 +117,14 @@ function withImage(entry: JsonObject, { from, to }: Record<"from" | "to", Image>
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
 }
 
-function isReplicaCount({ change, live }: FieldGoal): boolean {
+function isReplicaCount({ change, live }: RenderedField): boolean {
   return pointerOf(change.steps) === "/spec/replicas" && typeof live === "number";
 }
 
 /** Candidate edits of the overlay's inline patches, patch files and local resources. */
 function* patchEdits(
   overlay: SourceText,
-  ownFiles: readonly SourceText[],
+  localFiles: readonly SourceText[],
   changesOf: (document: Json) => readonly TextChange[],
 ): Generator<SourceEdit> {
   function editsOf(file: SourceText): readonly SourceEdit[] {
@@ -126,7 +133,7 @@ function* patchEdits(
     );
   }
   for (const [index, entry] of [...listAt(rootOf(overlay), "patches").entries()].toReversed()) {
-    const inline = openSourceText(overlay.path, textAt(entry, "patch"));
+    const inline = parseSourceText(overlay.path, textAt(entry, "patch"));
     for (const { text } of inline === undefined ? [] : editsOf(inline)) {
       yield* editSource(overlay, {
         kind: "set",
@@ -135,36 +142,36 @@ function* patchEdits(
       });
     }
   }
-  for (const file of ownFiles) yield* editsOf(file);
+  for (const file of localFiles) yield* editsOf(file);
 }
 
-function changedField(goal: FieldGoal, document: Json): readonly TextChange[] {
+function existingFieldChanges(driftedField: RenderedField, document: Json): readonly TextChange[] {
   if (isJsonList(document)) {
     return document.flatMap((operation, index) =>
-      goal.live !== undefined &&
+      driftedField.live !== undefined &&
       textAt(operation, "op") !== "test" &&
-      textAt(operation, "path") === pointerOf(goal.change.steps)
-        ? [{ kind: "set", steps: [index, "value"], value: goal.live }]
+      textAt(operation, "path") === pointerOf(driftedField.change.steps)
+        ? [{ kind: "set", steps: [index, "value"], value: driftedField.live }]
         : [],
     );
   }
-  return documentChanges(goal, document, goal.live).filter(
+  return documentChanges(driftedField, document, driftedField.live).filter(
     ({ steps }) => valueAt(document, ...steps) !== undefined,
   );
 }
 
 function documentChanges(
-  goal: FieldGoal,
+  driftedField: RenderedField,
   document: Json,
   live: Json | undefined,
 ): readonly TextChange[] {
   if (
-    textAt(document, "kind") !== goal.object.id.kind ||
-    !mayReferTo(goal, textAt(document, "metadata", "name"))
+    textAt(document, "kind") !== driftedField.object.id.kind ||
+    !mayReferTo(driftedField, textAt(document, "metadata", "name"))
   ) {
     return [];
   }
-  const change = findChange(document, [], fieldEditFor(goal.path, live));
+  const change = findChange(document, [], fieldEditFor(driftedField.path, live));
   return typeof change === "string" ? [] : [change];
 }
 
@@ -172,16 +179,16 @@ function documentChanges(
  * Candidate new patches: a merge patch, then a JSON patch. Some fields need the latter, because
  * kustomize moves the items that a merge patch names to the front of their list.
  */
-function newPatches(goal: FieldGoal, root: Json): readonly TextChange[] {
-  const { kind, namespace } = goal.object.id;
-  const name = baseNameOf(goal, root);
-  const patches = [mergePatchOf(goal, name), jsonPatchOf(goal)].filter(
+function newPatchChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
+  const { kind, namespace } = driftedField.object.id;
+  const name = baseNameOf(driftedField, root);
+  const patches = [mergePatchOf(driftedField, name), jsonPatchOf(driftedField)].filter(
     (each) => each !== undefined,
   );
   const targets = [{ kind, name }, ...(namespace === "" ? [] : [{ kind, name, namespace }])];
   return targets.flatMap((target) =>
     patches.map((patch) =>
-      append(root, "patches", { target, patch: inlinePatch(yamlText(patch)) }),
+      appendChange(root, "patches", { target, patch: inlinePatch(renderYaml(patch)) }),
     ),
   );
 }
@@ -190,7 +197,7 @@ function newPatches(goal: FieldGoal, root: Json): readonly TextChange[] {
  * The object's name as patches see it: without the overlay's prefix and suffix, and without the
  * 10-character hash that a ConfigMap generator appends.
  */
-function baseNameOf({ object: { id } }: FieldGoal, root: Json): string {
+function baseNameOf({ object: { id } }: RenderedField, root: Json): string {
   const prefix = textAt(root, "namePrefix") ?? "";
   const suffix = textAt(root, "nameSuffix") ?? "";
   const name = id.kind === "ConfigMap" ? id.name.replace(/-[245-9bcdfghkmt]{10}$/, "") : id.name;
@@ -203,11 +210,11 @@ function baseNameOf({ object: { id } }: FieldGoal, root: Json): string {
  * Whether a name in a kustomization may mean the object. Any layer may have added a prefix or
  * suffix.
  */
-function mayReferTo({ object }: FieldGoal, name: string | undefined): boolean {
+function mayReferTo({ object }: RenderedField, name: string | undefined): boolean {
   return name !== undefined && object.id.name.includes(name);
 }
 
-function append(root: Json, field: string, entry: Json): TextChange {
+function appendChange(root: Json, field: string, entry: Json): TextChange {
   const { length } = listAt(root, field);
   return length === 0
     ? { kind: "set", steps: [field], value: [entry] }
@@ -215,22 +222,22 @@ function append(root: Json, field: string, entry: Json): TextChange {
 }
 
 /** The value that a strategic merge patch needs at the drifted path. */
-function mergeValueOf({ path, live }: FieldGoal): Json {
+function mergeValueOf({ path, live }: RenderedField): Json {
   if (live !== undefined) return live;
   const last = path.at(-1);
   return last?.kind === "key" ? { ...Object.fromEntries(last.keys), $patch: "delete" } : null;
 }
 
-function mergePatchOf(goal: FieldGoal, name: string): JsonObject | undefined {
-  const fields = nest(goal.path, mergeValueOf(goal));
+function mergePatchOf(driftedField: RenderedField, name: string): JsonObject | undefined {
+  const fields = wrapInPath(driftedField.path, mergeValueOf(driftedField));
   if (!isJsonObject(fields)) return undefined;
-  const { metadata, ...rest } = fields;
-  const { apiVersion, id } = goal.object;
+  const { metadata, ...otherFields } = fields;
+  const { apiVersion, id } = driftedField.object;
   return {
     apiVersion,
     kind: id.kind,
     metadata: { name, ...(isJsonObject(metadata) ? metadata : {}) },
-    ...rest,
+    ...otherFields,
   };
 }
 
@@ -238,7 +245,7 @@ function mergePatchOf(goal: FieldGoal, name: string): JsonObject | undefined {
  * A JSON patch that sets the live value. It addresses list items by position, so it first tests
  * their keys in case the base reorders them later.
  */
-function jsonPatchOf({ object: { body }, path, change }: FieldGoal): readonly JsonObject[] {
+function jsonPatchOf({ object: { body }, path, change }: RenderedField): readonly JsonObject[] {
   const { steps } = change;
   const tests = path.slice(0, steps.length).flatMap((element, depth) => {
     const item = steps.slice(0, depth + 1);
@@ -264,7 +271,7 @@ function jsonPatchOf({ object: { body }, path, change }: FieldGoal): readonly Js
  */
 function inlinePatch(text: string): string {
   const losesLineBreak =
-    endsInLineBreak(openText(text)?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
+    endsInLineBreak(parseEditableText(text)?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
   return losesLineBreak
     ? `${text}# kustomize needs this line to keep the final line break.\n`
     : text;

@@ -10,7 +10,7 @@ import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
 
 /** A drifted field of a rendered object, and the change that would give it the live value. */
-export interface FieldGoal {
+export interface RenderedField {
   readonly object: ParsedManifest;
   readonly path: FieldPath;
   readonly rendered: Json | undefined;
@@ -23,19 +23,19 @@ export interface FieldGoal {
  * cluster-scoped.
  */
 function findObject(objects: readonly ParsedManifest[], id: ObjectId): ParsedManifest | undefined {
-  const named = objects.filter(
+  const sameName = objects.filter(
     (each) => each.id.name === id.name && each.id.kind === id.kind && each.id.group === id.group,
   );
   return (
-    named.find((each) => each.id.namespace === id.namespace) ??
-    named.find((each) => each.id.namespace === "" || id.namespace === "")
+    sameName.find((each) => each.id.namespace === id.namespace) ??
+    sameName.find((each) => each.id.namespace === "" || id.namespace === "")
   );
 }
 
-export function findGoal(
+export function findRenderedField(
   objects: readonly ParsedManifest[],
   drift: AdoptableDrift,
-): FieldGoal | UnadoptedReason {
+): RenderedField | UnadoptedReason {
   const object = findObject(objects, drift.id);
   const path = parsePath(drift.path);
   if (object === undefined) return "no-manifest";
@@ -67,12 +67,12 @@ export function compareRenders<D extends AdoptableDrift>(
   const expected = comparableBodies(before);
   const adopted = drifts.filter((drift) => isAdopted(before, after, drift));
   for (const drift of adopted) {
-    const goal = findGoal(before, drift);
-    if (typeof goal === "string") continue;
-    const key = objectKey(goal.object.id);
+    const driftedField = findRenderedField(before, drift);
+    if (typeof driftedField === "string") continue;
+    const key = objectKey(driftedField.object.id);
     const body = expected.get(key) ?? null;
     // An earlier change may have moved the items of a list.
-    const change = findChange(body, [], fieldEditFor(goal.path, goal.live));
+    const change = findChange(body, [], fieldEditFor(driftedField.path, driftedField.live));
     if (typeof change === "string") continue;
     const parent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
     expected.set(key, withoutEmpty(withChange(body, change), parent));
@@ -89,15 +89,15 @@ function isAdopted(
   after: readonly ParsedManifest[],
   drift: AdoptableDrift,
 ): boolean {
-  const goal = findGoal(before, drift);
-  if (typeof goal === "string") return false;
-  const { change, object } = goal;
+  const driftedField = findRenderedField(before, drift);
+  if (typeof driftedField === "string") return false;
+  const { change, object } = driftedField;
   // A reordered list is rendered without the defaults that its live items have.
   const live =
     change.kind === "reorder"
       ? valueAt(withChange(object.body, change), ...change.steps)
       : drift.live;
-  return findGoal(after, { ...drift, live }) === "already";
+  return findRenderedField(after, { ...drift, live }) === "already";
 }
 
 /** Whether an edit renamed or dropped the object, as it does with a generated ConfigMap. */
@@ -139,17 +139,17 @@ export function imagesOf({
   change,
   rendered,
   live,
-}: FieldGoal): { readonly from: Image; readonly to: Image } | undefined {
+}: RenderedField): { readonly from: Image; readonly to: Image } | undefined {
   return change.steps.at(-1) === "image" && typeof rendered === "string" && typeof live === "string"
     ? { from: parseImage(rendered), to: parseImage(live) }
     : undefined;
 }
 
 function parseImage(text: string): Image {
-  const [tagged = "", digest = ""] = text.split("@");
-  const colon = tagged.lastIndexOf(":");
+  const [nameAndTag = "", digest = ""] = text.split("@");
+  const colon = nameAndTag.lastIndexOf(":");
   // A colon before the last slash belongs to the registry's port.
-  return colon > tagged.lastIndexOf("/")
-    ? { name: tagged.slice(0, colon), tag: tagged.slice(colon + 1), digest }
-    : { name: tagged, tag: "", digest };
+  return colon > nameAndTag.lastIndexOf("/")
+    ? { name: nameAndTag.slice(0, colon), tag: nameAndTag.slice(colon + 1), digest }
+    : { name: nameAndTag, tag: "", digest };
 }

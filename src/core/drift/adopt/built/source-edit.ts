@@ -1,16 +1,16 @@
 import { CIPHERTEXT } from "../../../manifests/files/ciphertext.ts";
 import { locateNode } from "../../../manifests/yaml/document.ts";
 import { isJsonEqual, type Json, type Step } from "../../../model/object/json.ts";
-import { type OpenText, openText } from "../text/document.ts";
+import { type EditableText, parseEditableText } from "../text/document.ts";
 import { editText } from "../text/edits.ts";
 import { renderBlock } from "../text/rendering.ts";
 import { splitChange, type TextChange, withChange } from "../text/text-change.ts";
 
 const TEXT_LENGTH_MAX = 1024 * 1024;
-const NEW_STYLE = { indent: 2, dashIndent: 2, quotes: "none", hasBlockTexts: true } as const;
+const DEFAULT_STYLE = { indent: 2, dashIndent: 2, quotes: "none", usesBlockScalars: true } as const;
 
 /** An editable input of a build: a kustomization, a patch or a values file. */
-export interface SourceText extends OpenText {
+export interface SourceText extends EditableText {
   readonly path: string;
 }
 
@@ -29,12 +29,12 @@ export interface SourceEdit {
  * Parses a build input. Returns `undefined` if it is missing, too large, encrypted or not valid
  * YAML.
  */
-export function openSourceText(path: string, text: string | undefined): SourceText | undefined {
+export function parseSourceText(path: string, text: string | undefined): SourceText | undefined {
   if (text === undefined || text.length > TEXT_LENGTH_MAX || CIPHERTEXT.test(text)) {
     return undefined;
   }
-  const open = openText(text);
-  return open && { ...open, path };
+  const editable = parseEditableText(text);
+  return editable && { ...editable, path };
 }
 
 /**
@@ -47,39 +47,42 @@ export function editSource(
   document = 0,
 ): readonly SourceEdit[] {
   const before = file.documents[document]?.value ?? null;
-  const wanted = withChange(before, change);
+  const expected = withChange(before, change);
   const edited =
     before === null
-      ? appendDocument(file, wanted)
+      ? appendDocument(file, expected)
       : applyChanges(file, splitChange(before, change), document);
-  return edited !== undefined && isJsonEqual(edited.documents[document]?.value, wanted)
+  return edited !== undefined && isJsonEqual(edited.documents[document]?.value, expected)
     ? [{ path: file.path, text: edited.text, document, steps: change.steps }]
     : [];
 }
 
 function applyChanges(
-  file: OpenText,
+  file: EditableText,
   changes: readonly TextChange[],
   index: number,
-): OpenText | undefined {
-  return changes.reduce<OpenText | undefined>((open, change) => {
-    const document = open?.documents[index];
-    const edited = open && document && editText(open, document, change);
-    return typeof edited === "object" ? openText(edited.text) : undefined;
+): EditableText | undefined {
+  return changes.reduce<EditableText | undefined>((editable, change) => {
+    const document = editable?.documents[index];
+    const edited = editable && document && editText(editable, document, change);
+    return typeof edited === "object" ? parseEditableText(edited.text) : undefined;
   }, file);
 }
 
 /** Appends a value to a file that is empty or has only comments, as a values file may. */
-function appendDocument({ text, style }: OpenText, value: Json): OpenText | undefined {
+function appendDocument({ text, style }: EditableText, value: Json): EditableText | undefined {
   const separator = text === "" || text.endsWith("\n") ? "" : "\n";
-  return openText(text + `${separator}${yamlText(value)}`.replaceAll("\n", style.eol));
+  return parseEditableText(text + `${separator}${renderYaml(value)}`.replaceAll("\n", style.eol));
 }
 
-export function yamlText(value: Json): string {
-  return `${renderBlock(value, NEW_STYLE).join("\n")}\n`;
+export function renderYaml(value: Json): string {
+  return `${renderBlock(value, DEFAULT_STYLE).join("\n")}\n`;
 }
 
 /** The line of an edit in the file's final text, where later edits may have moved it. */
-export function lineOfEdit({ document, steps }: SourceEdit, file: OpenText | undefined): number {
+export function lineOfEdit(
+  { document, steps }: SourceEdit,
+  file: EditableText | undefined,
+): number {
   return file?.lineAt(locateNode(file.documents[document]?.root, steps)) ?? 1;
 }

@@ -11,7 +11,7 @@ import { formatPath } from "../../ownership/fields/path.ts";
 import { fieldEditFor, findChange } from "../changes.ts";
 import { followPath } from "../paths.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
-import { type FieldGoal, imagesOf } from "./proof.ts";
+import { type RenderedField, imagesOf } from "./proof.ts";
 import { editSource, type SourceEdit, type SourceText } from "./source-edit.ts";
 
 const DEPTH_MAX = 12;
@@ -34,12 +34,12 @@ interface ValueNode {
  * field, and -1 for each other word.
  */
 export function* valuesEdits(
-  goal: FieldGoal,
+  driftedField: RenderedField,
   file: SourceText,
   values: ChartValues,
 ): Generator<SourceEdit> {
-  const { id } = goal.object;
-  const words = new Set(wordsOf(`${id.kind} ${id.name} ${formatPath(goal.path)}`));
+  const { id } = driftedField.object;
+  const words = new Set(wordsOf(`${id.kind} ${id.name} ${formatPath(driftedField.path)}`));
   const candidates = [...nodesOf(values.merged, [])].flatMap((node) => {
     const score = wordsOf(node.steps.join(" ")).reduce(
       (sum, word) => sum + (words.has(word) ? 2 : -1),
@@ -47,13 +47,14 @@ export function* valuesEdits(
     );
     return [
       // A value that appears in the rendered field is stronger evidence than a similar name.
-      ...scalarChanges(goal, node).map((change) => ({ change, score: score + 3 })),
-      ...blockChanges(goal, node, values.merged).map((change) => ({ change, score })),
+      ...scalarChanges(driftedField, node).map((change) => ({ change, score: score + 3 })),
+      ...blockChanges(driftedField, node, values.merged).map((change) => ({ change, score })),
     ];
   });
-  const written = file.documents[0]?.value ?? null;
+  const fileValues = file.documents[0]?.value ?? null;
   for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
-    for (const override of overridesOf(change, written, values)) yield* editSource(file, override);
+    for (const override of overridesOf(change, fileValues, values))
+      yield* editSource(file, override);
   }
 }
 
@@ -73,22 +74,25 @@ function wordsOf(text: string): readonly string[] {
 }
 
 /** Handles a template that prints the value as the whole field or as part of it. */
-function scalarChanges(goal: FieldGoal, { steps, value }: ValueNode): readonly TextChange[] {
-  const images = imagesOf(goal);
+function scalarChanges(
+  driftedField: RenderedField,
+  { steps, value }: ValueNode,
+): readonly TextChange[] {
+  const images = imagesOf(driftedField);
   if (value === "" || value === null) {
     // An empty tag defaults to the chart's appVersion.
     const isTag = images !== undefined && /tag$/i.test(String(steps.at(-1)));
     return isTag ? [{ kind: "set", steps, value: images.to.tag }] : [];
   }
-  const [from, to] = changedLeaf(goal.rendered, goal.live);
+  const [from, to] = firstDifferingLeaves(driftedField.rendered, driftedField.live);
   if (!isScalar(value) || !isScalar(from) || !isScalar(to)) return [];
   if (value === from) return [{ kind: "set", steps, value: to }];
   const text = replacedPart(String(from), String(to), String(value));
   if (text === undefined) return [];
-  const typed = [Number(text), true, false].find(
+  const parsedScalar = [Number(text), true, false].find(
     (each) => typeof each === typeof value && JSON.stringify(each) === text,
   );
-  return [{ kind: "set", steps, value: typed ?? text }];
+  return [{ kind: "set", steps, value: parsedScalar ?? text }];
 }
 
 function isScalar(value: Json | undefined): value is string | number | boolean {
@@ -99,11 +103,14 @@ function isScalar(value: Json | undefined): value is string | number | boolean {
  * The first pair of scalars that differ. An atomic list such as `args` drifts as a whole, even if
  * only one item differs.
  */
-function changedLeaf(from: Json | undefined, to: Json | undefined): readonly (Json | undefined)[] {
+function firstDifferingLeaves(
+  from: Json | undefined,
+  to: Json | undefined,
+): readonly (Json | undefined)[] {
   if (typeof from !== "object" || from === null) return [from, to];
   const steps: readonly Step[] = isJsonList(from) ? [...from.keys()] : Object.keys(from);
   const step = steps.find((each) => !isJsonEqual(valueAt(from, each), valueAt(to, each)));
-  return step === undefined ? [] : changedLeaf(valueAt(from, step), valueAt(to, step));
+  return step === undefined ? [] : firstDifferingLeaves(valueAt(from, step), valueAt(to, step));
 }
 
 /**
@@ -124,7 +131,7 @@ function replacedPart(from: string, to: string, part: string): string | undefine
  * .Values.resources`.
  */
 function blockChanges(
-  { object, path, live }: FieldGoal,
+  { object, path, live }: RenderedField,
   node: ValueNode,
   merged: Json,
 ): readonly TextChange[] {
@@ -158,23 +165,27 @@ function isSameShape(one: Json, other: Json): boolean {
  */
 function overridesOf(
   change: TextChange,
-  written: Json,
+  fileValues: Json,
   { merged, hasSecrets }: ChartValues,
 ): readonly TextChange[] {
   const { steps } = change;
-  const item = steps.findIndex((step) => typeof step === "number");
-  if (item < 0 && change.kind !== "reorder") {
+  const listDepth = steps.findIndex((step) => typeof step === "number");
+  if (listDepth < 0 && change.kind !== "reorder") {
     if (change.kind !== "remove") return [change];
     return [
-      ...(valueAt(written, ...steps) === undefined ? [] : [change]),
+      ...(valueAt(fileValues, ...steps) === undefined ? [] : [change]),
       { kind: "set", steps, value: null },
     ];
   }
-  const list = item < 0 ? steps : steps.slice(0, item);
-  const before = valueAt(merged, ...list);
-  if (isJsonEqual(valueAt(written, ...list), before)) return [change];
+  const listSteps = listDepth < 0 ? steps : steps.slice(0, listDepth);
+  const before = valueAt(merged, ...listSteps);
+  if (isJsonEqual(valueAt(fileValues, ...listSteps), before)) return [change];
   if (hasSecrets && !isEmptyValue(before)) return [];
   return [
-    { kind: "set", steps: list, value: valueAt(withChange(merged, change), ...list) ?? null },
+    {
+      kind: "set",
+      steps: listSteps,
+      value: valueAt(withChange(merged, change), ...listSteps) ?? null,
+    },
   ];
 }

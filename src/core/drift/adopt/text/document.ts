@@ -4,7 +4,7 @@ import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 
 /** One YAML document, as a syntax tree and as a value. */
-export interface OpenDocument {
+export interface EditableDocument {
   /** The root node, from the `yaml` package. */
   readonly root: unknown;
   /** The value as kubectl reads it. */
@@ -12,10 +12,10 @@ export interface OpenDocument {
 }
 
 /** A valid YAML or JSON text with its parsed documents. */
-export interface OpenText {
+export interface EditableText {
   readonly text: string;
   readonly style: TextStyle;
-  readonly documents: readonly OpenDocument[];
+  readonly documents: readonly EditableDocument[];
   /** The 1-based line of an offset. */
   readonly lineAt: (offset: number) => number;
   /** The offset at which a 1-based line starts. */
@@ -27,7 +27,7 @@ export interface OpenText {
  * must already have passed `parseFile`.
  * @returns `undefined` if a document is invalid or uses unsupported YAML.
  */
-export function openText(text: string): OpenText | undefined {
+export function parseEditableText(text: string): EditableText | undefined {
   const lines = new LineCounter();
   const composer = new Composer({
     schema: "failsafe",
@@ -58,7 +58,7 @@ export function openText(text: string): OpenText | undefined {
 }
 
 /** Whether the text may contain an anchor. False positives are possible. */
-export function hasAnchor({ text }: OpenText): boolean {
+export function hasAnchor({ text }: EditableText): boolean {
   return /(?:^|[\s,[{])&\S/.test(text);
 }
 
@@ -72,7 +72,7 @@ interface TextStyle {
   /** The whole text is JSON. */
   readonly isJson: boolean;
   /** Multi-line strings are written as block scalars (`|`). */
-  readonly hasBlockTexts: boolean;
+  readonly usesBlockScalars: boolean;
 }
 
 /** How many nodes are examined to detect the style. */
@@ -88,7 +88,7 @@ function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
     indent: samples.find(({ isList, columns }) => !isList && columns > 0)?.columns ?? 2,
     dashIndent: samples.find(({ isList }) => isList)?.columns ?? 0,
     isJson: isJsonText(text),
-    hasBlockTexts: true,
+    usesBlockScalars: true,
   };
 }
 
@@ -156,6 +156,7 @@ export function splitDocuments(text: string): readonly TextPart[] {
 
 export function countLineBreaks(text: string): number {
   let count = 0;
-  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) count += 1;
+  for (let offset = text.indexOf("\n"); offset >= 0; offset = text.indexOf("\n", offset + 1))
+    count += 1;
   return count;
 }

@@ -1,15 +1,15 @@
 import { type CST, isMap, type YAMLMap, type YAMLSeq } from "yaml";
 import type { Json } from "../../../model/object/json.ts";
-import type { OpenText } from "./document.ts";
+import type { EditableText } from "./document.ts";
 import {
   columnOfMembers,
   endOf,
   itemEnd,
   itemStart,
-  itemsOf,
+  itemTokensOf,
   memberEnd,
   memberStart,
-  membersOf,
+  memberTokensOf,
   type Span,
   spanOf,
   startOf,
@@ -17,7 +17,7 @@ import {
 import {
   flowFormatOf,
   isBlock,
-  quotesIn,
+  defaultQuotesOf,
   renderFlow,
   renderFlowMember,
   renderItem,
@@ -39,73 +39,77 @@ import {
 export function addMember(
   map: YAMLMap,
   member: { readonly key: string; readonly value: Json },
-  open: OpenText,
+  editable: EditableText,
 ): readonly Splice[] {
   const { key, value } = member;
-  const end = memberEnd(open.text, map, map.items.length - 1);
+  const end = memberEnd(editable.text, map, map.items.length - 1);
   if (end === undefined) return [];
   if (map.flow === true) {
-    const format = flowFormatOf(open, map);
+    const format = flowFormatOf(editable, map);
     const start = memberStart(map, map.items.length - 1);
-    const put = renderFlowMember(key, value, format);
-    const multiline = isMultiline(open.text, map, start)
-      ? `${renderFlowMember(key, null, format).slice(0, -"null".length)}${multilineValue(value, map, open, start)}`
+    const newText = renderFlowMember(key, value, format);
+    const multiline = isMultiline(editable.text, map, start)
+      ? `${renderFlowMember(key, null, format).slice(0, -"null".length)}${multilineValue(value, map, editable, start)}`
       : undefined;
     return addInFlow(
       map,
-      { end, put: multiline ?? put, column: multilineColumn(open, map, start) },
-      open,
+      { end, newText: multiline ?? newText, column: multilineColumn(editable, map, start) },
+      editable,
     );
   }
-  const lines = renderMember(key, value, { ...open.style, quotes: quotesIn(open) });
-  return addLines(end, indented(lines, columnOfMembers(open.text, map)), open);
+  const lines = renderMember(key, value, { ...editable.style, quotes: defaultQuotesOf(editable) });
+  return addLines(end, indented(lines, columnOfMembers(editable.text, map)), editable);
 }
 
 /** Inserts an item into a non-empty list at an index. */
 export function addItem(
   seq: YAMLSeq,
   item: { readonly index: number; readonly value: Json },
-  open: OpenText,
+  editable: EditableText,
 ): readonly Splice[] {
   const { index, value } = item;
-  if (index === 0) return addFirst(seq, value, open);
-  const end = itemEnd(open.text, seq, index - 1);
+  if (index === 0) return addFirstItem(seq, value, editable);
+  const end = itemEnd(editable.text, seq, index - 1);
   if (end === undefined) return [];
   if (seq.flow === true) {
     const start = itemStart(seq, index - 1);
-    const put = isMultiline(open.text, seq, start)
-      ? multilineValue(value, seq, open, start)
-      : renderFlow(value, flowFormatOf(open, seq));
-    return addInFlow(seq, { end, put, column: multilineColumn(open, seq, start) }, open);
+    const newText = isMultiline(editable.text, seq, start)
+      ? multilineValue(value, seq, editable, start)
+      : renderFlow(value, flowFormatOf(editable, seq));
+    return addInFlow(
+      seq,
+      { end, newText, column: multilineColumn(editable, seq, start) },
+      editable,
+    );
   }
-  const lines = renderItem(value, { ...open.style, quotes: quotesIn(open) });
-  return addLines(end, indented(lines, columnOfMembers(open.text, seq)), open);
+  const lines = renderItem(value, { ...editable.style, quotes: defaultQuotesOf(editable) });
+  return addLines(end, indented(lines, columnOfMembers(editable.text, seq)), editable);
 }
 
-function addFirst(seq: YAMLSeq, value: Json, open: OpenText): readonly Splice[] {
-  const { text, style } = open;
+function addFirstItem(seq: YAMLSeq, value: Json, editable: EditableText): readonly Splice[] {
+  const { text, style } = editable;
   const start = itemStart(seq, 0);
   if (start === undefined) return [];
   if (seq.flow === true) {
-    const format = flowFormatOf(open, seq);
-    const column = multilineColumn(open, seq, start);
+    const format = flowFormatOf(editable, seq);
+    const column = multilineColumn(editable, seq, start);
     const gap = column === undefined ? format.space : style.eol + " ".repeat(column);
     return [{ start, end: start, text: `${renderFlow(value, format)},${gap}` }];
   }
-  const lines = renderItem(value, { ...style, quotes: quotesIn(open) });
+  const lines = renderItem(value, { ...style, quotes: defaultQuotesOf(editable) });
   const column = columnOf(text, start);
   const [first = "", ...rest] = lines;
-  const put = [first, ...indented(rest, column), ""].join(style.eol) + " ".repeat(column);
-  return [{ start, end: start, text: put }];
+  const newText = [first, ...indented(rest, column), ""].join(style.eol) + " ".repeat(column);
+  return [{ start, end: start, text: newText }];
 }
 
 function addLines(
   end: number,
   lines: readonly string[],
-  { text, style }: OpenText,
+  { text, style }: EditableText,
 ): readonly Splice[] {
-  const at = lineEnd(text, end);
-  return [{ start: at, end: at, text: lines.map((line) => style.eol + line).join("") }];
+  const offset = lineEnd(text, end);
+  return [{ start: offset, end: offset, text: lines.map((line) => style.eol + line).join("") }];
 }
 
 /**
@@ -116,22 +120,22 @@ function addInFlow(
   node: YAMLMap | YAMLSeq,
   {
     end,
-    put,
+    newText,
     column,
-  }: { readonly end: number; readonly put: string; readonly column: number | undefined },
-  open: OpenText,
+  }: { readonly end: number; readonly newText: string; readonly column: number | undefined },
+  editable: EditableText,
 ): readonly Splice[] {
-  const { text, style } = open;
+  const { text, style } = editable;
 
-  const { space } = flowFormatOf(open, node);
-  if (column === undefined) return [{ start: end, end, text: `,${space}${put}` }];
-  const line = style.eol + " ".repeat(column) + put;
+  const { space } = flowFormatOf(editable, node);
+  if (column === undefined) return [{ start: end, end, text: `,${space}${newText}` }];
+  const line = style.eol + " ".repeat(column) + newText;
   const rest = text.slice(end, lineEnd(text, end));
   if (!/^[ \t]*#/.test(rest)) return [{ start: end, end, text: `,${line}` }];
-  const at = end + rest.length;
+  const offset = end + rest.length;
   return [
     { start: end, end, text: "," },
-    { start: at, end: at, text: line },
+    { start: offset, end: offset, text: line },
   ];
 }
 
@@ -147,18 +151,27 @@ function isMultiline(text: string, node: YAMLMap | YAMLSeq, start: number | unde
 }
 
 function multilineColumn(
-  { text }: OpenText,
+  { text }: EditableText,
   node: YAMLMap | YAMLSeq,
   start: number | undefined,
 ): number | undefined {
   return start !== undefined && isMultiline(text, node, start) ? columnOf(text, start) : undefined;
 }
 
-function multilineValue(value: Json, map: YAMLMap | YAMLSeq, open: OpenText, start = 0): string {
-  const format = flowFormatOf(open, map);
+function multilineValue(
+  value: Json,
+  map: YAMLMap | YAMLSeq,
+  editable: EditableText,
+  start = 0,
+): string {
+  const format = flowFormatOf(editable, map);
   if (!format.isJson || !isBlock(value)) return renderFlow(value, format);
-  const column = columnOf(open.text, start);
-  return renderMultilineFlow(value, { indent: open.style.indent, column, eol: open.style.eol });
+  const column = columnOf(editable.text, start);
+  return renderMultilineFlow(value, {
+    indent: editable.style.indent,
+    column,
+    eol: editable.style.eol,
+  });
 }
 
 /**
@@ -168,14 +181,14 @@ function multilineValue(value: Json, map: YAMLMap | YAMLSeq, open: OpenText, sta
 export function removeMember(
   node: YAMLMap | YAMLSeq,
   index: number,
-  open: OpenText,
+  editable: EditableText,
 ): readonly Splice[] {
   const start = startOf(node, index);
-  const end = endOf(open.text, node, index);
+  const end = endOf(editable.text, node, index);
   if (start === undefined || end === undefined) return [];
   return node.flow === true
-    ? removeInFlow(node, { index, start, end }, open.text)
-    : removeLines(node, { index, start, end }, open.text);
+    ? removeInFlow(node, { index, start, end }, editable.text)
+    : removeLines(node, { index, start, end }, editable.text);
 }
 
 interface Member extends Span {
@@ -206,33 +219,37 @@ function removeInFlow(
 ): readonly Splice[] {
   const comma = tokensBefore(node, index).find(({ type }) => type === "comma");
   const next = startOf(node, index + 1);
-  const ownEnd =
+  const endWithComment =
     end +
     (/^[ \t]*,?[ \t]*(?:#[^\r\n]*)?/.exec(text.slice(end, lineEnd(text, end)))?.[0] ?? "").length;
-  if (comma === undefined) return removeFirst({ start, ownEnd, next }, text);
+  if (comma === undefined) return removeFirstInFlow({ start, endWithComment, next }, text);
   // Keep the trailing comment of the previous member.
   const comment = tokensBefore(node, index).findLast(({ type }) => type === "comment");
   if (comment === undefined) return [{ start: comma.offset, end, text: "" }];
   const commentEnd = comment.offset + comment.source.length;
   // Keep the line break if more text follows, or that text would become part of the comment.
-  const isLast = ownEnd === lineEnd(text, ownEnd);
-  const own: Splice = { start: isLast ? commentEnd : start, end: ownEnd, text: "" };
+  const isLast = endWithComment === lineEnd(text, endWithComment);
+  const removal: Splice = { start: isLast ? commentEnd : start, end: endWithComment, text: "" };
   return next === undefined
-    ? [{ start: comma.offset, end: comma.offset + 1, text: "" }, own]
-    : [own];
+    ? [{ start: comma.offset, end: comma.offset + 1, text: "" }, removal]
+    : [removal];
 }
 
 /** Removes the first member of a flow collection. Comments before the second member are kept. */
-function removeFirst(
-  first: { readonly start: number; readonly ownEnd: number; readonly next: number | undefined },
+function removeFirstInFlow(
+  first: {
+    readonly start: number;
+    readonly endWithComment: number;
+    readonly next: number | undefined;
+  },
   text: string,
 ): readonly Splice[] {
-  const { start, ownEnd, next } = first;
-  const hasComment = next === undefined || text.slice(ownEnd, next).includes("#");
+  const { start, endWithComment, next } = first;
+  const hasComment = next === undefined || text.slice(endWithComment, next).includes("#");
   if (!hasComment) return [{ start, end: next, text: "" }];
-  return beginsLine(text, start) && ownEnd === lineEnd(text, ownEnd)
-    ? [{ start: lineStart(text, start), end: afterBreak(text, ownEnd), text: "" }]
-    : [{ start, end: ownEnd, text: "" }];
+  return beginsLine(text, start) && endWithComment === lineEnd(text, endWithComment)
+    ? [{ start: lineStart(text, start), end: afterBreak(text, endWithComment), text: "" }]
+    : [{ start, end: endWithComment, text: "" }];
 }
 
 /**
@@ -241,19 +258,19 @@ function removeFirst(
  */
 export function removeOnlyInFlow(
   node: YAMLMap | YAMLSeq,
-  { text }: OpenText,
+  { text }: EditableText,
 ): readonly Splice[] | undefined {
   const [span, start, end] = [spanOf(text, node), startOf(node, 0), endOf(text, node, 0)];
   if (node.flow !== true || !span || start === undefined || end === undefined) return undefined;
   const splices = removeInFlow(node, { index: 0, start, end }, text);
   const [first = span] = splices;
-  const unresolved = text.slice(span.start, first.start) + text.slice(first.end, span.end);
-  return unresolved.includes("#") ? splices : undefined;
+  const remainingText = text.slice(span.start, first.start) + text.slice(first.end, span.end);
+  return remainingText.includes("#") ? splices : undefined;
 }
 
 function tokensBefore(node: YAMLMap | YAMLSeq, index: number): readonly CST.SourceToken[] {
-  const written = isMap(node) ? membersOf(node) : itemsOf(node);
-  return written[index]?.before ?? [];
+  const tokens = isMap(node) ? memberTokensOf(node) : itemTokensOf(node);
+  return tokens[index]?.before ?? [];
 }
 
 /**
@@ -263,13 +280,13 @@ function tokensBefore(node: YAMLMap | YAMLSeq, index: number): readonly CST.Sour
 export function reorderItems(
   seq: YAMLSeq,
   order: readonly number[],
-  { text }: OpenText,
+  { text }: EditableText,
 ): readonly Splice[] {
   const spans = seq.items.map((_, index) => ({
     start: itemStart(seq, index) ?? 0,
     end: itemEnd(text, seq, index) ?? 0,
   }));
-  const pieces = seq.flow === true ? spans : linesOf(text, spans);
+  const pieces = seq.flow === true ? spans : extendToLines(text, spans);
   return pieces.map(({ start, end }, index) => {
     const from = pieces[order[index] ?? index] ?? { start, end };
     return { start, end, text: text.slice(from.start, from.end) };
@@ -277,15 +294,15 @@ export function reorderItems(
 }
 
 /** Extends each span from the end of the previous item's line to the end of its own last line. */
-function linesOf(text: string, spans: readonly Span[]): readonly Span[] {
+function extendToLines(text: string, spans: readonly Span[]): readonly Span[] {
   let previousEnd: number | undefined;
   return spans.map(({ start, end }) => {
-    const from = previousEnd ?? firstStart(text, start);
+    const from = previousEnd ?? firstItemStart(text, start);
     previousEnd = lineEnd(text, end);
     return { start: from, end: previousEnd };
   });
 }
 
-function firstStart(text: string, start: number): number {
+function firstItemStart(text: string, start: number): number {
   return beginsLine(text, start) ? beforeBreak(text, lineStart(text, start)) : start;
 }

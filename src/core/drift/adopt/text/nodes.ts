@@ -36,7 +36,7 @@ const PREFIX_TOKENS: ReadonlySet<string> = new Set([
 ]);
 
 /** The tokens of each member, in the order of `map.items`. */
-export function membersOf(map: YAMLMap): readonly MemberTokens[] {
+export function memberTokensOf(map: YAMLMap): readonly MemberTokens[] {
   return map.items.map(({ srcToken }) => ({
     before: srcToken?.start ?? [],
     between: srcToken?.sep ?? [],
@@ -44,7 +44,7 @@ export function membersOf(map: YAMLMap): readonly MemberTokens[] {
 }
 
 /** The tokens of each item, in the order of `seq.items`. */
-export function itemsOf(seq: YAMLSeq): readonly MemberTokens[] {
+export function itemTokensOf(seq: YAMLSeq): readonly MemberTokens[] {
   const token = seq.srcToken;
   if (token === undefined || !("items" in token)) return [];
   const items = token.items.filter(
@@ -104,35 +104,37 @@ export function endOf(text: string, node: YAMLMap | YAMLSeq, index: number): num
 /** The end offset of a map member, before any trailing comment. */
 export function memberEnd(text: string, map: YAMLMap, index: number): number | undefined {
   const pair = map.items[index];
-  const written = membersOf(map)[index];
-  if (pair === undefined || written === undefined) return undefined;
-  return spanOf(text, pair.value)?.end ?? prefixEnd(written) ?? spanOf(text, pair.key)?.end;
+  const tokens = memberTokensOf(map)[index];
+  if (pair === undefined || tokens === undefined) return undefined;
+  return spanOf(text, pair.value)?.end ?? prefixEnd(tokens) ?? spanOf(text, pair.key)?.end;
 }
 
 /** The end offset of a list item, before any trailing comment. */
 export function itemEnd(text: string, seq: YAMLSeq, index: number): number | undefined {
-  const written = itemsOf(seq)[index];
+  const tokens = itemTokensOf(seq)[index];
   return (
-    spanOf(text, seq.items[index])?.end ?? (written === undefined ? undefined : prefixEnd(written))
+    spanOf(text, seq.items[index])?.end ?? (tokens === undefined ? undefined : prefixEnd(tokens))
   );
 }
 
 /** The start offset of a map member: its key, or an anchor or indicator before the key. */
 export function memberStart(map: YAMLMap, index: number): number | undefined {
-  const { before = [] } = membersOf(map)[index] ?? {};
-  const lead = before.find(({ type }) => PREFIX_TOKENS.has(type) || type === "explicit-key-ind");
+  const { before = [] } = memberTokensOf(map)[index] ?? {};
+  const prefixToken = before.find(
+    ({ type }) => PREFIX_TOKENS.has(type) || type === "explicit-key-ind",
+  );
   const key = map.items[index]?.key;
   const range = isScalar(key) || isAlias(key) ? key.range : undefined;
-  return lead?.offset ?? range?.[0];
+  return prefixToken?.offset ?? range?.[0];
 }
 
 /** The start offset of a list item: its dash, or in flow style its anchor, tag or value. */
 export function itemStart(seq: YAMLSeq, index: number): number | undefined {
-  const { before = [] } = itemsOf(seq)[index] ?? {};
-  const lead = before.find(({ type }) => PREFIX_TOKENS.has(type));
+  const { before = [] } = itemTokensOf(seq)[index] ?? {};
+  const prefixToken = before.find(({ type }) => PREFIX_TOKENS.has(type));
   const node = seq.items[index];
   const range = isNode(node) ? node.range : null;
-  return lead?.offset ?? range?.[0];
+  return prefixToken?.offset ?? range?.[0];
 }
 
 /** The column of a block map's keys or a block list's dashes. Returns 0 for a scalar. */
@@ -145,7 +147,7 @@ export function columnOfMembers(text: string, node: unknown): number {
 export interface NodeInParent {
   readonly node: unknown;
   /** `undefined` for the root of a document. */
-  readonly written: MemberTokens | undefined;
+  readonly tokens: MemberTokens | undefined;
   /** The node is inside a flow collection. */
   readonly isInFlow: boolean;
   /** `undefined` for the root of a document. */
@@ -167,25 +169,25 @@ export type TracedNode =
 
 /** Follows a path from the root of a document, without resolving aliases or merge keys. */
 export function traceNode(root: unknown, steps: readonly Step[]): TracedNode {
-  let located: NodeInParent = {
+  let current: NodeInParent = {
     node: root,
-    written: undefined,
+    tokens: undefined,
     isInFlow: false,
     parent: undefined,
   };
   for (const [depth, step] of steps.entries()) {
-    const { node } = located;
-    if (isAlias(node)) return { kind: "alias", depth, ...located };
-    const next = childOf(located, step);
+    const { node } = current;
+    if (isAlias(node)) return { kind: "alias", depth, ...current };
+    const next = childOf(current, step);
     if (next === undefined) {
       const isMerged = isMap(node) && node.items.some(({ key }) => isMergeKey(key));
       return isMerged
-        ? { kind: "merged", map: node, depth, ...located }
-        : { kind: "missing", depth, ...located };
+        ? { kind: "merged", map: node, depth, ...current }
+        : { kind: "missing", depth, ...current };
     }
-    located = next;
+    current = next;
   }
-  return { kind: "node", ...located };
+  return { kind: "node", ...current };
 }
 
 /** The index of a key in `map.items`, or -1. */
@@ -201,15 +203,15 @@ function isMergeKey(key: unknown): boolean {
   return isScalar(key) && key.value === "<<" && key.type === Scalar.PLAIN;
 }
 
-function childOf(located: NodeInParent, step: Step): NodeInParent | undefined {
-  const { node } = located;
-  const isInFlow = located.isInFlow || isFlow(node);
+function childOf(current: NodeInParent, step: Step): NodeInParent | undefined {
+  const { node } = current;
+  const isInFlow = current.isInFlow || isFlow(node);
   if (isMap(node)) {
     const index = indexOfKey(node, step);
     const pair = node.items[index];
     if (pair === undefined) return undefined;
-    return { node: pair.value, written: membersOf(node)[index], isInFlow, parent: node };
+    return { node: pair.value, tokens: memberTokensOf(node)[index], isInFlow, parent: node };
   }
   if (!isSeq(node) || typeof step !== "number" || step >= node.items.length) return undefined;
-  return { node: node.items[step], written: itemsOf(node)[step], isInFlow, parent: node };
+  return { node: node.items[step], tokens: itemTokensOf(node)[step], isInFlow, parent: node };
 }

@@ -1,6 +1,6 @@
 import { parseScalar } from "../../../manifests/yaml/scalars.ts";
 import { isJsonList, isJsonObject, type Json } from "../../../model/object/json.ts";
-import type { OpenText } from "./document.ts";
+import type { EditableText } from "./document.ts";
 import { spanOf } from "./nodes.ts";
 import { indented } from "./text-lines.ts";
 
@@ -9,7 +9,7 @@ interface BlockFormat {
   readonly indent: number;
   readonly dashIndent: number;
   readonly quotes: Quotes;
-  readonly hasBlockTexts: boolean;
+  readonly usesBlockScalars: boolean;
 }
 
 /** Whether a value is written over several lines in block style. */
@@ -31,15 +31,15 @@ export function renderBlock(value: Json, format: BlockFormat): readonly string[]
 
 /** Renders `- item`. */
 export function renderItem(item: Json, format: BlockFormat): readonly string[] {
-  const literal = format.hasBlockTexts ? literalOf(item, 2) : undefined;
-  const [first = "", ...rest] = literal ?? renderBlock(item, format);
-  return [`- ${first}`, ...(literal === undefined ? indented(rest, 2) : rest)];
+  const literal = format.usesBlockScalars ? renderLiteralBlock(item, 2) : undefined;
+  const [first = "", ...otherLines] = literal ?? renderBlock(item, format);
+  return [`- ${first}`, ...(literal === undefined ? indented(otherLines, 2) : otherLines)];
 }
 
 /** Renders `key: value`. */
 export function renderMember(key: string, value: Json, format: BlockFormat): readonly string[] {
   const name = renderScalar(key, { quotes: "none", isInFlow: false });
-  const literal = format.hasBlockTexts ? literalOf(value, format.indent) : undefined;
+  const literal = format.usesBlockScalars ? renderLiteralBlock(value, format.indent) : undefined;
   if (literal !== undefined) return [`${name}: ${literal[0] ?? ""}`, ...literal.slice(1)];
   if (!isBlock(value)) return [`${name}: ${renderInline(value, format)}`];
   const columns = isJsonList(value) ? format.dashIndent : format.indent;
@@ -58,7 +58,7 @@ function renderInline(value: Json, format: BlockFormat): string {
  * `columns`. Returns `undefined` for other values, and for strings that a literal block cannot
  * represent.
  */
-export function literalOf(value: Json, columns: number): readonly string[] | undefined {
+export function renderLiteralBlock(value: Json, columns: number): readonly string[] | undefined {
   if (typeof value !== "string" || !value.includes("\n")) return undefined;
   const endsInLineBreak = value.endsWith("\n");
   const lines = (endsInLineBreak ? value.slice(0, -1) : value).split("\n");
@@ -106,10 +106,10 @@ export function renderFlowMember(key: string, value: Json, format: FlowFormat): 
 /** Renders a map or list as indented JSON. */
 export function renderMultilineFlow(
   value: Json,
-  at: { readonly indent: number; readonly column: number; readonly eol: string },
+  layout: { readonly indent: number; readonly column: number; readonly eol: string },
 ): string {
-  const [first = "", ...rest] = JSON.stringify(value, null, at.indent).split("\n");
-  return [first, ...indented(rest, at.column)].join(at.eol);
+  const [first = "", ...otherLines] = JSON.stringify(value, null, layout.indent).split("\n");
+  return [first, ...indented(otherLines, layout.column)].join(layout.eol);
 }
 
 /** The preferred quoting of a string. Double quotes are used if the content requires them. */
@@ -140,13 +140,13 @@ const AMBIGUOUS_SCALAR =
 function isPlain(text: string, isInFlow: boolean): boolean {
   if (!PLAIN_START.test(text) || ENDS_PLAIN_SCALAR.test(text) || !isPrintable(text)) return false;
   if (AMBIGUOUS_SCALAR.test(text) || (isInFlow && FLOW_INDICATOR.test(text))) return false;
-  const read = parseScalar(text);
-  return read.kind === "text" && read.value === text;
+  const parsed = parseScalar(text);
+  return parsed.kind === "text" && parsed.value === text;
 }
 
 /** Whether a string has no line breaks, control characters or invisible characters. */
 function isPrintable(text: string): boolean {
-  return !HIDDEN.test(text);
+  return !INVISIBLE_CHARACTER.test(text);
 }
 
 /**
@@ -154,8 +154,9 @@ function isPrintable(text: string): boolean {
  * bidirectional controls. Those above U+FFFF are left, because YAML and JSON have no common escape
  * for them.
  */
-const HIDDEN = /[\p{Cc}\p{Cs}\u2028\u2029\uFFFE\uFFFF]|(?![\u{10000}-\u{10FFFF}])[\p{Cf}\p{Co}]/u;
-const EVERY_HIDDEN = new RegExp(HIDDEN, "gu");
+const INVISIBLE_CHARACTER =
+  /[\p{Cc}\p{Cs}\u2028\u2029\uFFFE\uFFFF]|(?![\u{10000}-\u{10FFFF}])[\p{Cf}\p{Co}]/u;
+const INVISIBLE_CHARACTERS = new RegExp(INVISIBLE_CHARACTER, "gu");
 
 /**
  * JSON's escapes are a subset of YAML's.
@@ -163,20 +164,21 @@ const EVERY_HIDDEN = new RegExp(HIDDEN, "gu");
  */
 function doubleQuoted(text: string): string {
   return JSON.stringify(text).replaceAll(
-    EVERY_HIDDEN,
+    INVISIBLE_CHARACTERS,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }
 
 /** Detects the flow format of a node, falling back to the style of the whole text. */
-export function flowFormatOf({ text, style }: OpenText, node: unknown): FlowFormat {
+export function flowFormatOf({ text, style }: EditableText, node: unknown): FlowFormat {
   const span = spanOf(text, node);
-  const written = span === undefined ? "" : text.slice(span.start, span.end);
-  const isJson = style.isJson || /^\{\s*"/.test(written);
-  const isTight = /^[{[]\s*"(?:[^"\\]|\\.)*"[:,]\S/.test(written) || /^\[[^\s,]+,\S/.test(written);
-  return { isJson, quotes: isJson ? "double" : "none", space: isTight ? "" : " " };
+  const nodeText = span === undefined ? "" : text.slice(span.start, span.end);
+  const isJson = style.isJson || /^\{\s*"/.test(nodeText);
+  const isCompact =
+    /^[{[]\s*"(?:[^"\\]|\\.)*"[:,]\S/.test(nodeText) || /^\[[^\s,]+,\S/.test(nodeText);
+  return { isJson, quotes: isJson ? "double" : "none", space: isCompact ? "" : " " };
 }
 
-export function quotesIn({ style }: OpenText): Quotes {
+export function defaultQuotesOf({ style }: EditableText): Quotes {
   return style.isJson ? "double" : "none";
 }

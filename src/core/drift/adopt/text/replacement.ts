@@ -1,6 +1,6 @@
 import { isScalar, isSeq, Scalar } from "yaml";
 import { isJsonList, type Json } from "../../../model/object/json.ts";
-import type { OpenText } from "./document.ts";
+import type { EditableText } from "./document.ts";
 import {
   columnOfMembers,
   isBlockCollection,
@@ -14,9 +14,9 @@ import {
 import {
   flowFormatOf,
   isBlock,
-  literalOf,
+  renderLiteralBlock,
   type Quotes,
-  quotesIn,
+  defaultQuotesOf,
   renderBlock,
   renderFlow,
   renderFlowMember,
@@ -29,80 +29,90 @@ import { beforeBreak, indented, lineEnd, lineStart, type Splice } from "./text-l
  * Replaces a node's value and keeps its anchor, tag and surrounding comments. Returns no splices if
  * the node has no position in the text.
  */
-export function replaceNode(located: NodeInParent, value: Json, open: OpenText): readonly Splice[] {
-  const { node, written, isInFlow } = located;
-  const span = spanOf(open.text, node);
-  const lead = written === undefined ? undefined : prefixEnd(written);
+export function replaceNode(
+  located: NodeInParent,
+  value: Json,
+  editable: EditableText,
+): readonly Splice[] {
+  const { node, tokens, isInFlow } = located;
+  const span = spanOf(editable.text, node);
+  const afterPrefix = tokens === undefined ? undefined : prefixEnd(tokens);
   if (isInFlow || (isFlow(node) && node.items.length > 0)) {
-    const text = renderFlow(value, { ...flowFormatOf(open, node), quotes: quotesOf(node) });
+    const text = renderFlow(value, { ...flowFormatOf(editable, node), quotes: quotesOf(node) });
     if (span !== undefined) return [{ ...span, text }];
-    return lead === undefined ? [] : [{ start: lead, end: lead, text: ` ${text}` }];
+    return afterPrefix === undefined
+      ? []
+      : [{ start: afterPrefix, end: afterPrefix, text: ` ${text}` }];
   }
-  if (lead === undefined) return [];
-  const old: OldNode = { ...located, span, lead };
-  const lines = linesOf(old, value, open);
+  if (afterPrefix === undefined) return [];
+  const oldNode: OldNode = { ...located, span, afterPrefix };
+  const lines = renderLines(oldNode, value, editable);
   return lines === undefined
-    ? replaceInline(old, inlineText(node, value, open), open.text)
-    : replaceWithLines(old, lines, open);
+    ? replaceInline(oldNode, inlineText(node, value, editable), editable.text)
+    : replaceWithLines(oldNode, lines, editable);
 }
 
 /** Replaces an alias with a map that merges it and overrides one key. */
 export function overrideAlias(
   located: NodeInParent,
   member: { readonly key: string; readonly value: Json },
-  open: OpenText,
+  editable: EditableText,
 ): readonly Splice[] {
-  const { node, written, isInFlow } = located;
-  const span = spanOf(open.text, node);
-  const lead = written === undefined ? undefined : prefixEnd(written);
+  const { node, tokens, isInFlow } = located;
+  const span = spanOf(editable.text, node);
+  const afterPrefix = tokens === undefined ? undefined : prefixEnd(tokens);
   if (span === undefined) return [];
-  const merge = `<<: ${open.text.slice(span.start, span.end)}`;
+  const merge = `<<: ${editable.text.slice(span.start, span.end)}`;
   if (isInFlow) {
-    const put = renderFlowMember(member.key, member.value, flowFormatOf(open, node));
-    return [{ ...span, text: `{${merge}, ${put}}` }];
+    const newText = renderFlowMember(member.key, member.value, flowFormatOf(editable, node));
+    return [{ ...span, text: `{${merge}, ${newText}}` }];
   }
-  if (lead === undefined) return [];
-  const old: OldNode = { ...located, span, lead };
-  const format = { ...open.style, quotes: quotesIn(open) };
+  if (afterPrefix === undefined) return [];
+  const oldNode: OldNode = { ...located, span, afterPrefix };
+  const format = { ...editable.style, quotes: defaultQuotesOf(editable) };
   const lines = [merge, ...renderMember(member.key, member.value, format)];
   return replaceWithLines(
-    old,
-    { head: "", lines: indented(lines, columnOfLines(old, {}, open)) },
-    open,
+    oldNode,
+    { header: "", lines: indented(lines, columnOfLines(oldNode, {}, editable)) },
+    editable,
   );
 }
 
 interface OldNode extends NodeInParent {
   readonly span: Span | undefined;
   /** The offset after the node's colon or dash, anchor and tag. */
-  readonly lead: number;
+  readonly afterPrefix: number;
 }
 
 interface Lines {
   /** The block scalar header (`|` or `|-`) that follows the key or dash, if any. */
-  readonly head: string;
+  readonly header: string;
   readonly lines: readonly string[];
 }
 
 /** Renders a value as lines below its key or dash. Returns `undefined` if it is written inline. */
-function linesOf(old: OldNode, value: Json, open: OpenText): Lines | undefined {
-  const column = columnOfLines(old, value, open);
+function renderLines(oldNode: OldNode, value: Json, editable: EditableText): Lines | undefined {
+  const column = columnOfLines(oldNode, value, editable);
   if (isBlock(value)) {
-    const format = { ...open.style, quotes: quotesIn(open) };
-    return { head: "", lines: indented(renderBlock(value, format), column) };
+    const format = { ...editable.style, quotes: defaultQuotesOf(editable) };
+    return { header: "", lines: indented(renderBlock(value, format), column) };
   }
   // A double-quoted string stays on one line. So does a value with comments above it, which a block
   // scalar would absorb.
   const isOneLine =
-    !open.style.hasBlockTexts ||
-    quotesOf(old.node) === "double" ||
-    leadingCommentsEnd(old, open.text) !== undefined;
-  const [head, ...lines] = isOneLine ? [] : (literalOf(value, column) ?? []);
-  return head === undefined ? undefined : { head: ` ${head}`, lines };
+    !editable.style.usesBlockScalars ||
+    quotesOf(oldNode.node) === "double" ||
+    leadingCommentsEnd(oldNode, editable.text) !== undefined;
+  const [head, ...lines] = isOneLine ? [] : (renderLiteralBlock(value, column) ?? []);
+  return head === undefined ? undefined : { header: ` ${head}`, lines };
 }
 
-function columnOfLines({ node, parent, span }: OldNode, value: Json, open: OpenText): number {
-  const { style, text } = open;
+function columnOfLines(
+  { node, parent, span }: OldNode,
+  value: Json,
+  editable: EditableText,
+): number {
+  const { style, text } = editable;
   if (isBlockScalar(node) && !isBlock(value) && span !== undefined) {
     const indentation = /\n( +)\S/.exec(text.slice(span.start, span.end));
     if (indentation?.[1] !== undefined) return indentation[1].length;
@@ -112,11 +122,11 @@ function columnOfLines({ node, parent, span }: OldNode, value: Json, open: OpenT
   return column + (isJsonList(value) ? style.dashIndent : style.indent);
 }
 
-function inlineText(node: unknown, value: Json, open: OpenText): string {
+function inlineText(node: unknown, value: Json, editable: EditableText): string {
   if (typeof value === "object" && value !== null) return JSON.stringify(value);
   const quotes = quotesOf(node);
   return renderScalar(value, {
-    quotes: quotes === "none" ? quotesIn(open) : quotes,
+    quotes: quotes === "none" ? defaultQuotesOf(editable) : quotes,
     isInFlow: false,
   });
 }
@@ -130,51 +140,60 @@ function quotesOf(node: unknown): Quotes {
 /**
  * Replaces a node with a one-line value. Comments after the key or after the old value are kept.
  */
-function replaceInline(old: OldNode, put: string, text: string): readonly Splice[] {
-  const { span, lead } = old;
-  if (span === undefined) return [{ start: lead, end: lead, text: ` ${put}` }];
-  if (!isBelow(old, text)) return [{ ...span, text: put }];
-  const head: Splice = { start: lead, end: lead, text: ` ${put}` };
-  const kept = leadingCommentsEnd(old, text);
-  if (kept === undefined) return [head, { start: lineEnd(text, lead), end: span.end, text: "" }];
+function replaceInline(oldNode: OldNode, newText: string, text: string): readonly Splice[] {
+  const { span, afterPrefix } = oldNode;
+  if (span === undefined) return [{ start: afterPrefix, end: afterPrefix, text: ` ${newText}` }];
+  if (!startsOnLaterLine(oldNode, text)) return [{ ...span, text: newText }];
+  const head: Splice = { start: afterPrefix, end: afterPrefix, text: ` ${newText}` };
+  const commentsEnd = leadingCommentsEnd(oldNode, text);
+  if (commentsEnd === undefined)
+    return [head, { start: lineEnd(text, afterPrefix), end: span.end, text: "" }];
   // A trailing comment on the last line ends up below the leading comments.
   const to = lineEnd(text, span.end);
   const comment = text.slice(span.end, to).trimStart();
-  if (comment === "") return [head, { start: kept, end: to, text: "" }];
+  if (comment === "") return [head, { start: commentsEnd, end: to, text: "" }];
   return [head, { start: span.start, end: to, text: comment }];
 }
 
 /** The end of the comments between a key or dash and its nested block, if there are any. */
-function leadingCommentsEnd(old: OldNode, text: string): number | undefined {
-  const { span, lead } = old;
-  if (span === undefined || !isBelow(old, text)) return undefined;
+function leadingCommentsEnd(oldNode: OldNode, text: string): number | undefined {
+  const { span, afterPrefix } = oldNode;
+  if (span === undefined || !startsOnLaterLine(oldNode, text)) return undefined;
   const end = beforeBreak(text, lineStart(text, span.start));
-  return text.slice(lineEnd(text, lead), end).includes("#") ? end : undefined;
+  return text.slice(lineEnd(text, afterPrefix), end).includes("#") ? end : undefined;
 }
 
-function replaceWithLines(old: OldNode, { head, lines }: Lines, open: OpenText): readonly Splice[] {
-  const { span, lead } = old;
-  const { text } = open;
-  const below = lines.map((line) => open.style.eol + line).join("");
-  if (span !== undefined && isBelow(old, text)) {
+function replaceWithLines(
+  oldNode: OldNode,
+  { header, lines }: Lines,
+  editable: EditableText,
+): readonly Splice[] {
+  const { span, afterPrefix } = oldNode;
+  const { text } = editable;
+  const indentedText = lines.map((line) => editable.style.eol + line).join("");
+  if (span !== undefined && startsOnLaterLine(oldNode, text)) {
     // Remove a trailing comment that would become part of the block scalar.
-    const to = head === "" ? span.end : lineEnd(text, span.end);
+    const to = header === "" ? span.end : lineEnd(text, span.end);
     return [
-      { start: lead, end: lead, text: head },
-      { start: leadingCommentsEnd(old, text) ?? lineEnd(text, lead), end: to, text: below },
+      { start: afterPrefix, end: afterPrefix, text: header },
+      {
+        start: leadingCommentsEnd(oldNode, text) ?? lineEnd(text, afterPrefix),
+        end: to,
+        text: indentedText,
+      },
     ];
   }
-  const end = span?.end ?? lead;
-  if (isSeq(old.parent) && head === "") {
-    return [{ start: lead, end, text: ` ${below.trimStart()}` }];
+  const end = span?.end ?? afterPrefix;
+  if (isSeq(oldNode.parent) && header === "") {
+    return [{ start: afterPrefix, end, text: ` ${indentedText.trimStart()}` }];
   }
   return [
-    { start: lead, end, text: head },
-    { start: lineEnd(text, end), end: lineEnd(text, end), text: below },
+    { start: afterPrefix, end, text: header },
+    { start: lineEnd(text, end), end: lineEnd(text, end), text: indentedText },
   ];
 }
 
 /** Whether a map or list starts on a line below its key or dash. */
-function isBelow({ node, span, lead }: OldNode, text: string): boolean {
-  return isBlockCollection(node) && (span?.start ?? 0) > lineEnd(text, lead);
+function startsOnLaterLine({ node, span, afterPrefix }: OldNode, text: string): boolean {
+  return isBlockCollection(node) && (span?.start ?? 0) > lineEnd(text, afterPrefix);
 }

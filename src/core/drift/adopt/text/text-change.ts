@@ -26,21 +26,22 @@ export type TextChange =
     };
 
 export function withChange(value: Json, change: TextChange): Json {
-  return changedAt(value, change.steps, change);
+  return applyAt(value, change.steps, change);
 }
 
-function changedAt(value: Json | undefined, steps: readonly Step[], change: TextChange): Json {
-  const [step, ...rest] = steps;
+function applyAt(value: Json | undefined, steps: readonly Step[], change: TextChange): Json {
+  const [step, ...remainingSteps] = steps;
   if (step === undefined) return applyToValue(value, change);
   if (typeof step === "string") {
     const map = isJsonObject(value) ? value : {};
-    if (rest.length === 0 && change.kind === "remove") {
+    if (remainingSteps.length === 0 && change.kind === "remove") {
       return Object.fromEntries(Object.entries(map).filter(([key]) => key !== step));
     }
-    return { ...map, [step]: changedAt(valueAt(map, step), rest, change) };
+    return { ...map, [step]: applyAt(valueAt(map, step), remainingSteps, change) };
   }
   const list = isJsonList(value) ? value : [];
-  if (rest.length > 0) return list.with(step, changedAt(list[step], rest, change));
+  if (remainingSteps.length > 0)
+    return list.with(step, applyAt(list[step], remainingSteps, change));
   if (change.kind === "remove") return list.toSpliced(step, 1);
   if (change.kind === "insert") return list.toSpliced(step, 0, change.value);
   return list.toSpliced(step, 1, applyToValue(list[step], change));
@@ -65,7 +66,7 @@ export function withChanges(value: Json, changes: readonly TextChange[]): Json {
   const removals = changes.filter(({ kind }) => kind === "remove");
   const others = changes.filter(({ kind }) => kind !== "remove");
   const changed = others.reduce(
-    (now, change) => withChange(now, movedToEnd(change, value, now)),
+    (current, change) => withChange(current, withAppendIndex(change, value, current)),
     value,
   );
   // Remove the last items and the deepest paths first, so that the remaining indexes stay valid.
@@ -75,20 +76,20 @@ export function withChanges(value: Json, changes: readonly TextChange[]): Json {
 /**
  * Adjusts the index of an append, so that several appends to one list do not overwrite each other.
  */
-function movedToEnd(change: TextChange, before: Json, now: Json): TextChange {
+function withAppendIndex(change: TextChange, before: Json, current: Json): TextChange {
   const parentSteps = change.steps.slice(0, -1);
   const step = change.steps.at(-1);
   const old = typeof step === "number" ? valueAt(before, ...parentSteps) : undefined;
-  const list = valueAt(now, ...parentSteps);
+  const list = valueAt(current, ...parentSteps);
   return isJsonList(old) && isJsonList(list) && step === old.length
     ? { ...change, steps: [...parentSteps, list.length] }
     : change;
 }
 
 function compareSteps(a: readonly Step[], b: readonly Step[]): number {
-  const at = a.findIndex((step, index) => step !== b[index]);
-  if (at < 0 || at >= b.length) return a.length - b.length;
-  return Number(a[at]) - Number(b[at]) || 0;
+  const firstDifference = a.findIndex((step, index) => step !== b[index]);
+  if (firstDifference < 0 || firstDifference >= b.length) return a.length - b.length;
+  return Number(a[firstDifference]) - Number(b[firstDifference]) || 0;
 }
 
 /** If a change splits into more than this many, the whole value is replaced instead. */
@@ -98,10 +99,10 @@ const SPLIT_CHANGES_MAX = 64;
 export function splitChange(document: Json, change: TextChange): readonly TextChange[] {
   const old = valueAt(document, ...change.steps);
   if (change.kind !== "set" || old === undefined) return [change];
-  const small = diffValues(old, change.value, change.steps);
-  const [only] = small;
-  const isWhole = only === undefined || only.steps.length === change.steps.length;
-  return isWhole || small.length > SPLIT_CHANGES_MAX ? [change] : small;
+  const minimalChanges = diffValues(old, change.value, change.steps);
+  const [firstChange] = minimalChanges;
+  const isWhole = firstChange === undefined || firstChange.steps.length === change.steps.length;
+  return isWhole || minimalChanges.length > SPLIT_CHANGES_MAX ? [change] : minimalChanges;
 }
 
 /**
@@ -144,29 +145,34 @@ function diffLists(
   steps: readonly Step[],
 ): readonly TextChange[] {
   const shorter = Math.min(before.length, after.length);
-  const same = before.findIndex((item, index) => !isJsonEqual(item, after[index]));
-  const head = same < 0 ? shorter : Math.min(same, shorter);
-  let tail = 0;
+  const firstDifference = before.findIndex((item, index) => !isJsonEqual(item, after[index]));
+  const prefixLength = firstDifference < 0 ? shorter : Math.min(firstDifference, shorter);
+  let suffixLength = 0;
   while (
-    tail < shorter - head &&
-    isJsonEqual(before[before.length - 1 - tail], after[after.length - 1 - tail])
+    suffixLength < shorter - prefixLength &&
+    isJsonEqual(before[before.length - 1 - suffixLength], after[after.length - 1 - suffixLength])
   ) {
-    tail += 1;
+    suffixLength += 1;
   }
-  const old = before.slice(head, before.length - tail);
-  const wanted = after.slice(head, after.length - tail);
-  const common = Math.min(old.length, wanted.length);
-  const changed = wanted
-    .slice(0, common)
-    .flatMap((value, index) => diffValues(old[index] ?? null, value, [...steps, head + index]));
-  const added = wanted.slice(common).map((value, index) => ({
+  const old = before.slice(prefixLength, before.length - suffixLength);
+  const newItems = after.slice(prefixLength, after.length - suffixLength);
+  const pairedCount = Math.min(old.length, newItems.length);
+  const changed = newItems
+    .slice(0, pairedCount)
+    .flatMap((value, index) =>
+      diffValues(old[index] ?? null, value, [...steps, prefixLength + index]),
+    );
+  const added = newItems.slice(pairedCount).map((value, index) => ({
     kind: "insert" as const,
-    steps: [...steps, head + common + index],
+    steps: [...steps, prefixLength + pairedCount + index],
     value,
   }));
   const removed = old
-    .slice(common)
-    .map((_, index) => ({ kind: "remove" as const, steps: [...steps, head + common + index] }))
+    .slice(pairedCount)
+    .map((_, index) => ({
+      kind: "remove" as const,
+      steps: [...steps, prefixLength + pairedCount + index],
+    }))
     .toReversed();
   return [...changed, ...added, ...removed];
 }

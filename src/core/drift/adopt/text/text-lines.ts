@@ -13,8 +13,8 @@ export function lineStart(text: string, offset: number): number {
 
 /** The end of the line that contains an offset, before its line break. */
 export function lineEnd(text: string, offset: number): number {
-  const found = text.indexOf("\n", offset);
-  const end = found < 0 ? text.length : found;
+  const newline = text.indexOf("\n", offset);
+  const end = newline < 0 ? text.length : newline;
   return end > offset && text[end - 1] === "\r" ? end - 1 : end;
 }
 
@@ -43,16 +43,16 @@ export function beginsLine(text: string, offset: number): boolean {
 /** Applies splices, which must not overlap. Splices at the same offset keep their order. */
 export function applySplices(text: string, splices: readonly Splice[]): string {
   const pieces: string[] = [];
-  let at = 0;
-  for (const { start, end, text: put } of splices.toSorted((a, b) => a.start - b.start)) {
-    pieces.push(text.slice(at, start), put);
-    at = Math.max(at, end);
+  let offset = 0;
+  for (const { start, end, text: newText } of splices.toSorted((a, b) => a.start - b.start)) {
+    pieces.push(text.slice(offset, start), newText);
+    offset = Math.max(offset, end);
   }
-  return pieces.join("") + text.slice(at);
+  return pieces.join("") + text.slice(offset);
 }
 
 /** Indents every non-empty line. */
 export function indented(lines: readonly string[], columns: number): readonly string[] {
-  const blank = " ".repeat(columns);
-  return lines.map((line) => (line === "" ? line : blank + line));
+  const indentation = " ".repeat(columns);
+  return lines.map((line) => (line === "" ? line : indentation + line));
 }

@@ -18,8 +18,8 @@ export interface Mismatch {
 }
 
 /** The innermost differences. List items are matched by `name` if all have one, and otherwise by position. */
-export function findMismatches(at: Mismatch): readonly Mismatch[] {
-  const { path, live, desired } = at;
+export function findMismatches(mismatch: Mismatch): readonly Mismatch[] {
+  const { path, live, desired } = mismatch;
   if (isJsonEqual(live, desired)) return [];
   if (isJsonObject(live) && isJsonObject(desired)) {
     return [...new Set([...Object.keys(live), ...Object.keys(desired)])].flatMap((name) =>
@@ -32,7 +32,7 @@ export function findMismatches(at: Mismatch): readonly Mismatch[] {
   }
   const items =
     isJsonList(live) && isJsonList(desired) ? pairItems(path, live, desired) : undefined;
-  return items?.flatMap(findMismatches) ?? [at];
+  return items?.flatMap(findMismatches) ?? [mismatch];
 }
 
 /** Pairs the items of two lists. Returns `undefined` if desired items were removed or reordered. */
@@ -41,8 +41,8 @@ function pairItems(
   live: readonly Json[],
   desired: readonly Json[],
 ): readonly Mismatch[] | undefined {
-  const [present, wanted] = [live, desired].map((list) => itemsByName(list));
-  if (present === undefined || wanted === undefined) {
+  const [liveItems, desiredItems] = [live, desired].map((list) => itemsByName(list));
+  if (liveItems === undefined || desiredItems === undefined) {
     if (live.length < desired.length) return undefined;
     return live.map((item, index) => ({
       path: [...path, { kind: "index", index }],
@@ -50,12 +50,12 @@ function pairItems(
       desired: desired[index],
     }));
   }
-  const order = [...present.keys()].filter((name) => wanted.has(name));
-  if (!isJsonEqual(order, [...wanted.keys()])) return undefined;
-  return [...present].map(([name, item]) => ({
+  const order = [...liveItems.keys()].filter((name) => desiredItems.has(name));
+  if (!isJsonEqual(order, [...desiredItems.keys()])) return undefined;
+  return [...liveItems].map(([name, item]) => ({
     path: [...path, namedItem(name)],
     live: item,
-    desired: wanted.get(name),
+    desired: desiredItems.get(name),
   }));
 }
 

@@ -7,7 +7,7 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import type { MergeShape } from "./merge-shape.ts";
-import { elementText, type FieldPath, type PathElement } from "./path.ts";
+import { elementKey, type FieldPath, type PathElement } from "./path.ts";
 import { defaultOfKey } from "./resolution.ts";
 
 /** One path at which two values differ. */
@@ -39,8 +39,8 @@ type Pair = Omit<Difference, "kind">;
 function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[] {
   const { before, after } = pair;
   if (isJsonEqual(before, after)) return [];
-  const whole: readonly Difference[] = [{ ...pair, kind: "value" }];
-  if (shape?.isAtomic === true) return whole;
+  const wholeDifference: readonly Difference[] = [{ ...pair, kind: "value" }];
+  if (shape?.isAtomic === true) return wholeDifference;
   if (isJsonObject(before) && isJsonObject(after)) {
     const names = new Set([...Object.keys(before), ...Object.keys(after)]);
     return [...names].toSorted(compareText).flatMap((name) => {
@@ -50,9 +50,9 @@ function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[
     });
   }
   if (isJsonList(before) && isJsonList(after) && shape !== undefined) {
-    return diffLists(pair.path, { before, after }, shape) ?? whole;
+    return diffLists(pair.path, { before, after }, shape) ?? wholeDifference;
   }
-  return whole;
+  return wholeDifference;
 }
 
 /** Compares two lists item by item. Returns `undefined` if the items have no unique keys. */
@@ -64,21 +64,21 @@ function diffLists(
   const before = itemsByKey(lists.before, shape);
   const after = itemsByKey(lists.after, shape);
   if (before === undefined || after === undefined) return undefined;
-  const elements = new Map([...before, ...after].map(([text, { element }]) => [text, element]));
-  const differences = [...elements].flatMap(([text, element]) =>
+  const elements = new Map([...before, ...after].map(([key, { element }]) => [key, element]));
+  const differences = [...elements].flatMap(([key, element]) =>
     diffAt(
       {
         path: [...path, element],
-        before: before.get(text)?.value,
-        after: after.get(text)?.value,
+        before: before.get(key)?.value,
+        after: after.get(key)?.value,
       },
       shape.item,
     ),
   );
-  const common = [...before.keys()].filter((text) => after.has(text));
+  const commonKeys = [...before.keys()].filter((key) => after.has(key));
   const isReordered = [...after.keys()]
-    .filter((text) => before.has(text))
-    .some((text, index) => text !== common[index]);
+    .filter((key) => before.has(key))
+    .some((key, index) => key !== commonKeys[index]);
   return isReordered ? [...differences, { path, kind: "order", ...lists }] : differences;
 }
 
@@ -98,8 +98,8 @@ export function itemsByKey(
   const items = new Map<string, Item>();
   for (const value of list) {
     const element = elementOf(value, shape);
-    if (element === undefined || items.has(elementText(element))) return undefined;
-    items.set(elementText(element), { element, value });
+    if (element === undefined || items.has(elementKey(element))) return undefined;
+    items.set(elementKey(element), { element, value });
   }
   return items;
 }

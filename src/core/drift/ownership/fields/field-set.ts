@@ -1,5 +1,5 @@
 import { groupBy } from "../../../model/base/group-by.ts";
-import { compareElements, elementText, type FieldPath, type PathElement } from "./path.ts";
+import { compareElements, elementKey, type FieldPath, type PathElement } from "./path.ts";
 
 /** A node in the tree of a `FieldSet`. */
 export interface FieldNode {
@@ -29,22 +29,22 @@ export const EMPTY_SET: FieldSet = { nodes: new Map() };
  * @param depth The length of the common prefix to skip, used in recursion.
  */
 export function fieldSetOf(paths: readonly FieldPath[], depth = 0): FieldSet {
-  const longer = paths.filter((path) => path.length > depth);
-  if (longer.length === 0) return EMPTY_SET;
-  const groups = groupBy(longer, (path) => elementTextAt(path, depth));
+  const longerPaths = paths.filter((path) => path.length > depth);
+  if (longerPaths.length === 0) return EMPTY_SET;
+  const groups = groupBy(longerPaths, (path) => elementKeyAt(path, depth));
   const nodes = new Map<string, FieldNode>();
-  for (const [text, group] of groups) {
+  for (const [key, group] of groups) {
     const element = group[0]?.[depth];
     if (element === undefined) continue;
     const isMember = group.some((path) => path.length === depth + 1);
-    nodes.set(text, { element, isMember, children: fieldSetOf(group, depth + 1) });
+    nodes.set(key, { element, isMember, children: fieldSetOf(group, depth + 1) });
   }
   return { nodes };
 }
 
-function elementTextAt(path: FieldPath, depth: number): string {
+function elementKeyAt(path: FieldPath, depth: number): string {
   const element = path[depth];
-  return element === undefined ? "" : elementText(element);
+  return element === undefined ? "" : elementKey(element);
 }
 
 export function isEmptySet(set: FieldSet): boolean {
@@ -55,9 +55,9 @@ export function unionSets(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmptySet(a)) return b;
   if (isEmptySet(b)) return a;
   const nodes = new Map(a.nodes);
-  for (const [text, node] of b.nodes) {
-    const other = nodes.get(text);
-    nodes.set(text, other === undefined ? node : unionNodes(other, node));
+  for (const [key, node] of b.nodes) {
+    const other = nodes.get(key);
+    nodes.set(key, other === undefined ? node : unionNodes(other, node));
   }
   return { nodes };
 }
@@ -76,8 +76,8 @@ export function unionAll(sets: readonly FieldSet[]): FieldSet {
 /** The members of `a` that are not in `b`. Removing a container does not remove its children. */
 export function differenceSets(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmptySet(a) || isEmptySet(b)) return a;
-  return combine(a, (node, text) => {
-    const other = b.nodes.get(text);
+  return mapNodes(a, (node, key) => {
+    const other = b.nodes.get(key);
     if (other === undefined) return node;
     return {
       element: node.element,
@@ -88,8 +88,8 @@ export function differenceSets(a: FieldSet, b: FieldSet): FieldSet {
 }
 
 export function intersectSets(a: FieldSet, b: FieldSet): FieldSet {
-  return combine(a, (node, text) => {
-    const other = b.nodes.get(text);
+  return mapNodes(a, (node, key) => {
+    const other = b.nodes.get(key);
     if (other === undefined) return undefined;
     return {
       element: node.element,
@@ -109,7 +109,7 @@ export function nodeAt(set: FieldSet, path: FieldPath): FieldNode | undefined {
   let children = set;
   let found: FieldNode | undefined;
   for (const element of path) {
-    found = children.nodes.get(elementText(element));
+    found = children.nodes.get(elementKey(element));
     if (found === undefined) return undefined;
     children = found.children;
   }
@@ -143,7 +143,7 @@ export function filterSet(
   keep: (path: FieldPath) => boolean,
   prefix: FieldPath = [],
 ): FieldSet {
-  return combine(set, (node) => {
+  return mapNodes(set, (node) => {
     const path = [...prefix, node.element];
     return {
       element: node.element,
@@ -156,12 +156,12 @@ export function filterSet(
 function collectPaths(
   set: FieldSet,
   prefix: FieldPath,
-  take: (node: FieldNode) => boolean,
+  isSelected: (node: FieldNode) => boolean,
 ): readonly FieldPath[] {
   return sortedNodes(set).flatMap((node) => {
     const path = [...prefix, node.element];
-    const below = collectPaths(node.children, path, take);
-    return take(node) ? [path, ...below] : below;
+    const childPaths = collectPaths(node.children, path, isSelected);
+    return isSelected(node) ? [path, ...childPaths] : childPaths;
   });
 }
 
@@ -175,15 +175,15 @@ export function unionNodes(a: FieldNode, b: FieldNode): FieldNode {
 }
 
 /** Maps each node of `set`, and drops those that become empty. */
-function combine(
+function mapNodes(
   set: FieldSet,
-  change: (node: FieldNode, text: string) => FieldNode | undefined,
+  change: (node: FieldNode, key: string) => FieldNode | undefined,
 ): FieldSet {
   const nodes = new Map<string, FieldNode>();
-  for (const [text, node] of set.nodes) {
-    const changed = change(node, text);
+  for (const [key, node] of set.nodes) {
+    const changed = change(node, key);
     if (changed !== undefined && (changed.isMember || !isEmptySet(changed.children))) {
-      nodes.set(text, changed);
+      nodes.set(key, changed);
     }
   }
   return nodes.size === 0 ? EMPTY_SET : { nodes };
@@ -195,12 +195,16 @@ function combine(
  * @param allOwned The paths of all managers. An ancestor with children in any set is not atomic,
  * even if it is a leaf in `set`. That happens when a manager's last key in a map is removed.
  */
-export function ownsPath(set: FieldSet, path: FieldPath, all: FieldSet): boolean {
+export function ownsPath(set: FieldSet, path: FieldPath, allOwned: FieldSet): boolean {
   if (nodeAt(set, path) !== undefined) return true;
   return path.some((_, index) => {
     const ancestor = path.slice(0, index);
-    const above = nodeAt(set, ancestor);
-    const whole = nodeAt(all, ancestor);
-    return above !== undefined && isLeaf(above) && (whole === undefined || isLeaf(whole));
+    const ancestorNode = nodeAt(set, ancestor);
+    const ancestorInAll = nodeAt(allOwned, ancestor);
+    return (
+      ancestorNode !== undefined &&
+      isLeaf(ancestorNode) &&
+      (ancestorInAll === undefined || isLeaf(ancestorInAll))
+    );
   });
 }

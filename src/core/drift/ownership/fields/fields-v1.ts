@@ -8,7 +8,7 @@ import {
   sortedNodes,
   unionNodes,
 } from "./field-set.ts";
-import { elementText, type ParsedElement, parseElement } from "./path.ts";
+import { elementKey, type ParsedElement, parseElement } from "./path.ts";
 
 /**
  * The nesting limit, far deeper than any Kubernetes object. It keeps untrusted input from
@@ -38,15 +38,15 @@ function parseMembers(
   depthLeft: number,
 ): ParsedFieldSet {
   const nodes = new Map<string, FieldNode>();
-  for (const [text, below] of members) {
-    const read = text === "." ? SKIPPED : parseElement(text);
-    if (read.kind === "malformed") return { ok: false, what: read.what };
-    if (read.kind === "unknown") continue;
-    const children = parseFieldSet(below, depthLeft - 1);
+  for (const [key, childJson] of members) {
+    const parsed = key === "." ? SKIPPED : parseElement(key);
+    if (parsed.kind === "malformed") return { ok: false, what: parsed.what };
+    if (parsed.kind === "unknown") continue;
+    const children = parseFieldSet(childJson, depthLeft - 1);
     if (!children.ok) return children;
     // As on the server, a node without known children is a leaf.
-    const isMember = isEmptySet(children.value) || valueAt(below, ".") !== undefined;
-    addNode(nodes, read.text, { element: read.element, isMember, children: children.value });
+    const isMember = isEmptySet(children.value) || valueAt(childJson, ".") !== undefined;
+    addNode(nodes, parsed.key, { element: parsed.element, isMember, children: children.value });
   }
   return nodes.size === 0 ? EMPTY_RESULT : { ok: true, value: { nodes } };
 }
@@ -60,15 +60,15 @@ const SKIPPED: ParsedElement = { kind: "unknown" };
  * Adds a node, merging it with an equivalent element such as one with its merge keys in another
  * order.
  */
-function addNode(nodes: Map<string, FieldNode>, text: string, node: FieldNode): void {
-  const other = nodes.get(text);
-  nodes.set(text, other === undefined ? node : unionNodes(other, node));
+function addNode(nodes: Map<string, FieldNode>, key: string, node: FieldNode): void {
+  const other = nodes.get(key);
+  nodes.set(key, other === undefined ? node : unionNodes(other, node));
 }
 
 /** The `fieldsV1` value of a set, in the server's canonical order. */
 export function formatFieldSet(set: FieldSet): JsonObject {
   return Object.fromEntries(
-    sortedNodes(set).map((node) => [elementText(node.element), formatNode(node)]),
+    sortedNodes(set).map((node) => [elementKey(node.element), formatNode(node)]),
   );
 }
 

@@ -43,7 +43,7 @@ interface ManagerEntries {
  * Only the last result is cached. Parsed sets are far larger than their JSON, and one decision
  * reads the same object many times.
  */
-export const readManagerEntries = memoizeLast(readAll);
+export const readManagerEntries = memoizeLast(parseAllEntries);
 
 /** Parses only the entries of these managers. */
 export function readEntriesOf(
@@ -55,10 +55,14 @@ export function readEntriesOf(
     .flatMap((raw) => readEntry(raw) ?? []);
 }
 
-function readAll(live: JsonObject): ManagerEntries {
-  const raws = listAt(live, "metadata", "managedFields");
-  const entries = raws.flatMap((raw) => readEntry(raw) ?? []);
-  return { entries, undecodable: raws.length - entries.length, isStripped: raws.length === 0 };
+function parseAllEntries(live: JsonObject): ManagerEntries {
+  const rawEntries = listAt(live, "metadata", "managedFields");
+  const entries = rawEntries.flatMap((raw) => readEntry(raw) ?? []);
+  return {
+    entries,
+    undecodable: rawEntries.length - entries.length,
+    isStripped: rawEntries.length === 0,
+  };
 }
 
 function readEntry(raw: Json): ManagerEntry | undefined {
@@ -91,7 +95,7 @@ export function isOwnEntry(entry: ManagerEntry, manager: string): boolean {
  * The key by which the server distinguishes entries. For an Apply entry it excludes the API
  * version.
  */
-export function identityOf(entry: ManagerEntry): string {
+export function entryIdentity(entry: ManagerEntry): string {
   const version = entry.operation === "Update" ? entry.apiVersion : "";
   return JSON.stringify([entry.manager, entry.operation, entry.subresource, version]);
 }

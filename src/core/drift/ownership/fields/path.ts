@@ -1,4 +1,4 @@
-import { memoizeByText } from "../../../model/base/memoize.ts";
+import { memoizeByString } from "../../../model/base/memoize.ts";
 import { compareText } from "../../../model/base/text.ts";
 import { isJsonList, isJsonObject, type Json, parseJsonText } from "../../../model/object/json.ts";
 import { pointerOf, pointerSegments } from "../../../model/object/pointer.ts";
@@ -27,49 +27,52 @@ export function fieldPath(names: readonly string[]): FieldPath {
  */
 export type ParsedElement =
   /** `key` is the canonical form, from `elementKey`. */
-  | { readonly kind: "element"; readonly element: PathElement; readonly text: string }
+  | { readonly kind: "element"; readonly element: PathElement; readonly key: string }
   | { readonly kind: "unknown" }
   | { readonly kind: "malformed"; readonly what: string };
 
 /**
  * Parses the `k:`, `v:` and `i:` keys. Results are cached, because a cluster has few distinct keys.
  */
-const parseOtherOnce = memoizeByText(parseOther, { countMax: 10_000, lengthMax: 200 });
+const parseItemElementCached = memoizeByString(parseItemElement, {
+  countMax: 10_000,
+  lengthMax: 200,
+});
 
 /** Reads one FieldsV1 key: `f:name`, `k:{"name":"web"}`, `v:"text"`, `i:3`. */
-export function parseElement(text: string): ParsedElement {
-  if (text.startsWith("f:")) {
-    return { kind: "element", element: { kind: "field", name: text.slice(2) }, text };
+export function parseElement(key: string): ParsedElement {
+  if (key.startsWith("f:")) {
+    return { kind: "element", element: { kind: "field", name: key.slice(2) }, key };
   }
-  return parseOtherOnce(text);
+  return parseItemElementCached(key);
 }
 
-function parseOther(text: string): ParsedElement {
+function parseItemElement(text: string): ParsedElement {
   if (text.length < 2 || text[1] !== ":") {
     return malformed(text, "has no colon as its second character");
   }
-  const [prefix, rest] = [text.slice(0, 2), text.slice(2)];
-  if (prefix === "k:") return parseKeys(text, rest);
-  if (prefix === "v:") return parseSetValue(text, rest);
-  return prefix === "i:" ? parseIndex(text, rest) : { kind: "unknown" };
+  const [prefix, remainder] = [text.slice(0, 2), text.slice(2)];
+  if (prefix === "k:") return parseKeys(text, remainder);
+  if (prefix === "v:") return parseSetValue(text, remainder);
+  return prefix === "i:" ? parseIndex(text, remainder) : { kind: "unknown" };
 }
 
 /**
  * The canonical FieldsV1 key of an element. Equal elements give equal strings, so it also serves as
  * a map key.
  */
-export function elementText(element: PathElement): string {
+export function elementKey(element: PathElement): string {
   switch (element.kind) {
     case "field":
       return `f:${element.name}`;
     case "key": {
       const members = sortedKeys(element.keys).map(
-        ([name, value]) => `${JSON.stringify(name)}:${valueText(value)}`,
+        ([name, value]) => `${JSON.stringify(name)}:${formatSortedJson(value)}`,
       );
       return `k:{${members.join(",")}}`;
     }
     case "value":
-      return `v:${valueText(element.value)}`;
+      return `v:${formatSortedJson(element.value)}`;
     case "index":
       return `i:${element.index}`;
   }
@@ -91,28 +94,28 @@ export function sortedKeys(keys: ReadonlyMap<string, Json>): readonly (readonly 
 
 const ELEMENT_RANK = { field: 0, key: 1, value: 2, index: 3 } as const;
 
-function parseKeys(text: string, rest: string): ParsedElement {
-  const keys = parseJsonText(rest)?.value;
+function parseKeys(text: string, remainder: string): ParsedElement {
+  const keys = parseJsonText(remainder)?.value;
   if (!isJsonObject(keys)) return malformed(text, "does not contain a supported JSON object");
   return parsedElement({ kind: "key", keys: new Map(Object.entries(keys)) });
 }
 
-function parseSetValue(text: string, rest: string): ParsedElement {
-  const read = parseJsonText(rest);
-  if (read === undefined) return malformed(text, "does not contain a supported JSON value");
-  return parsedElement({ kind: "value", value: read.value });
+function parseSetValue(text: string, remainder: string): ParsedElement {
+  const parsed = parseJsonText(remainder);
+  if (parsed === undefined) return malformed(text, "does not contain a supported JSON value");
+  return parsedElement({ kind: "value", value: parsed.value });
 }
 
-function parseIndex(text: string, rest: string): ParsedElement {
-  const index = Number(rest);
-  if (!/^-?\d+$/.test(rest) || !Number.isSafeInteger(index)) {
+function parseIndex(text: string, remainder: string): ParsedElement {
+  const index = Number(remainder);
+  if (!/^-?\d+$/.test(remainder) || !Number.isSafeInteger(index)) {
     return malformed(text, "is not a valid index");
   }
   return parsedElement({ kind: "index", index });
 }
 
 function parsedElement(element: PathElement): ParsedElement {
-  return { kind: "element", element, text: elementText(element) };
+  return { kind: "element", element, key: elementKey(element) };
 }
 
 function malformed(text: string, why: string): ParsedElement {
@@ -120,11 +123,11 @@ function malformed(text: string, why: string): ParsedElement {
 }
 
 /** JSON text with keys sorted as the server sorts them. */
-function valueText(value: Json): string {
-  if (isJsonList(value)) return `[${value.map(valueText).join(",")}]`;
+function formatSortedJson(value: Json): string {
+  if (isJsonList(value)) return `[${value.map(formatSortedJson).join(",")}]`;
   if (!isJsonObject(value)) return JSON.stringify(value);
   const members = sortedKeys(new Map(Object.entries(value)));
-  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${valueText(member)}`).join(",")}}`;
+  return `{${members.map(([name, member]) => `${JSON.stringify(name)}:${formatSortedJson(member)}`).join(",")}}`;
 }
 
 /** The order of values: numbers, strings, booleans, lists, maps, null. */
@@ -182,7 +185,7 @@ function formatElement(element: PathElement): string {
       return element.name.startsWith("[") ? `[${JSON.stringify(element.name)}]` : element.name;
     case "key":
       return `[${sortedKeys(element.keys)
-        .map(([name, value]) => `${formatAtom(name)}=${formatAtom(value)}`)
+        .map(([name, value]) => `${formatKeyPart(name)}=${formatKeyPart(value)}`)
         .join(",")}]`;
     case "value":
       return `[=${JSON.stringify(element.value)}]`;
@@ -192,12 +195,12 @@ function formatElement(element: PathElement): string {
 }
 
 /** Writes a string without quotes if that is unambiguous, and anything else as JSON. */
-function formatAtom(value: Json): string {
-  const isPlain = typeof value === "string" && PLAIN.test(value) && !JSON_WORD.test(value);
+function formatKeyPart(value: Json): string {
+  const isPlain = typeof value === "string" && UNQUOTED_WORD.test(value) && !JSON_WORD.test(value);
   return isPlain ? value : JSON.stringify(value);
 }
 
-const PLAIN = /^[^\s[\]{}",=]+$/;
+const UNQUOTED_WORD = /^[^\s[\]{}",=]+$/;
 /** Text that would be read as a number, a boolean or null. */
 const JSON_WORD = /^(?:true|false|null|-?\d[\d.eE+-]*)$/;
 
@@ -217,8 +220,8 @@ function parseSegment(segment: string): PathElement | undefined {
   if (!segment.endsWith("]")) return undefined;
   const inner = segment.slice(1, -1);
   if (inner.startsWith("=")) {
-    const read = parseJsonText(inner.slice(1));
-    return read === undefined ? undefined : { kind: "value", value: read.value };
+    const parsed = parseJsonText(inner.slice(1));
+    return parsed === undefined ? undefined : { kind: "value", value: parsed.value };
   }
   const name = inner.startsWith('"') ? parseJsonText(inner)?.value : undefined;
   if (typeof name === "string") return { kind: "field", name };
@@ -227,21 +230,22 @@ function parseSegment(segment: string): PathElement | undefined {
 
 function parseItemKeys(text: string): PathElement | undefined {
   const keys = new Map<string, Json>();
-  let rest = text;
+  let remainder = text;
   do {
-    const found = ATOMS.exec(rest);
-    const [name, value] = [found?.[1], found?.[2]].map(parseAtom);
-    if (found === null || typeof name !== "string" || value === undefined) return undefined;
+    const match = KEY_VALUE_PAIR.exec(remainder);
+    const [name, value] = [match?.[1], match?.[2]].map(parseKeyPart);
+    if (match === null || typeof name !== "string" || value === undefined) return undefined;
     keys.set(name, value);
-    rest = rest.slice(found[0].length);
-  } while (rest !== "");
+    remainder = remainder.slice(match[0].length);
+  } while (remainder !== "");
   return { kind: "key", keys };
 }
 
 /** Matches `name=value` and the comma before the next pair. Each side is a word or a JSON scalar. */
-const ATOMS = /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
+const KEY_VALUE_PAIR =
+  /^("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)=("(?:[^"\\]|\\.)*"|[^\s[\]{}",=]+)(?:,(?=.)|$)/;
 
-function parseAtom(text: string | undefined): Json | undefined {
+function parseKeyPart(text: string | undefined): Json | undefined {
   if (text === undefined) return undefined;
   const isJson = text.startsWith('"') || JSON_WORD.test(text);
   return isJson ? parseJsonText(text)?.value : text;

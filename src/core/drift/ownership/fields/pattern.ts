@@ -3,35 +3,35 @@
  * within one segment. So `/spec/containers/*` matches every container, and
  * `/metadata/annotations/x.io~1*` every annotation with that prefix.
  */
-export function matchesPattern(pattern: string, pathText: string): boolean {
+export function matchesPattern(pattern: string, pointer: string): boolean {
   // Most patterns have no wildcard, or fail on their prefix.
   const star = pattern.indexOf("*");
-  if (star < 0) return isAtOrBelow(pattern, pathText);
-  if (!pathText.startsWith(pattern.slice(0, star))) return false;
-  const wanted = pattern.split("/");
-  const given = pathText.split("/");
+  if (star < 0) return isAtOrBelow(pattern, pointer);
+  if (!pointer.startsWith(pattern.slice(0, star))) return false;
+  const patternSegments = pattern.split("/");
+  const pathSegments = pointer.split("/");
   return (
-    wanted.length <= given.length &&
-    wanted.every((segment, index) => matchesSegment(segment, given[index] ?? ""))
+    patternSegments.length <= pathSegments.length &&
+    patternSegments.every((segment, index) => matchesSegment(segment, pathSegments[index] ?? ""))
   );
 }
 
-export function isAtOrBelow(ancestor: string, pathText: string): boolean {
-  if (!pathText.startsWith(ancestor)) return false;
-  return pathText.length === ancestor.length || pathText[ancestor.length] === "/";
+export function isAtOrBelow(ancestor: string, pointer: string): boolean {
+  if (!pointer.startsWith(ancestor)) return false;
+  return pointer.length === ancestor.length || pointer[ancestor.length] === "/";
 }
 
 /** Matches one segment against a glob that supports only `*`, without backtracking. */
-export function matchesSegment(pattern: string, text: string): boolean {
+export function matchesSegment(pattern: string, segmentValue: string): boolean {
   const [head = "", ...parts] = pattern.split("*");
-  if (parts.length === 0) return text === head;
+  if (parts.length === 0) return segmentValue === head;
   const tail = parts.pop() ?? "";
-  if (!text.startsWith(head) || !text.endsWith(tail)) return false;
-  let at = head.length;
+  if (!segmentValue.startsWith(head) || !segmentValue.endsWith(tail)) return false;
+  let offset = head.length;
   for (const part of parts) {
-    const found = text.indexOf(part, at);
+    const found = segmentValue.indexOf(part, offset);
     if (found < 0) return false;
-    at = found + part.length;
+    offset = found + part.length;
   }
-  return at + tail.length <= text.length;
+  return offset + tail.length <= segmentValue.length;
 }

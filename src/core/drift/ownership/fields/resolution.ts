@@ -76,16 +76,16 @@ function matchesKeys(
   options: { readonly allowAbsent: boolean },
 ): boolean {
   if (!isJsonObject(item)) return false;
-  let present = 0;
-  for (const [key, wanted] of keys) {
-    const written = valueAt(item, key);
-    if (written !== undefined) present += 1;
-    const value = written ?? defaultOfKey(key);
-    const isMatch = value === undefined ? options.allowAbsent : isJsonEqual(value, wanted);
+  let presentKeyCount = 0;
+  for (const [key, expected] of keys) {
+    const itemValue = valueAt(item, key);
+    if (itemValue !== undefined) presentKeyCount += 1;
+    const value = itemValue ?? defaultOfKey(key);
+    const isMatch = value === undefined ? options.allowAbsent : isJsonEqual(value, expected);
     if (!isMatch) return false;
   }
   // An item with none of the keys cannot be identified.
-  return present > 0;
+  return presentKeyCount > 0;
 }
 
 export function valueIn(body: Json, path: FieldPath): Json | undefined {

@@ -98,16 +98,16 @@ export function findAllowRule(
   target: RuleTarget,
   rules: OwnershipRules,
 ): AllowRule | undefined {
-  const own = rules.allow.find((rule) => covers(rule, entry, target));
+  const userRule = rules.allow.find((rule) => covers(rule, entry, target));
   // Only the user's rules apply to subresources. Autoscaled paths are already unmanaged at this
   // point.
-  if (own !== undefined || entry.subresource !== "") return own;
+  if (userRule !== undefined || entry.subresource !== "") return userRule;
   const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, target));
   if (builtIn !== undefined || isAlwaysReverted(target.path, rules)) return builtIn;
   return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
     (rule) =>
       covers(rule, entry, target) &&
-      (nameManagers(rule.manager) !== "*" || isProgram(entry, rules)),
+      (formatManagerPattern(rule.manager) !== "*" || isProgram(entry, rules)),
   );
 }
 
@@ -134,13 +134,17 @@ export function inferAllowance(
   path: FieldPath,
   { object, rules }: { readonly object: ManagedObject; readonly rules: OwnershipRules },
 ): string | undefined {
-  return mayInfer(entry, formatPath(path), rules)
+  return mayInferAllowance(entry, formatPath(path), rules)
     ? explainAddition(entry, path, object)
     : undefined;
 }
 
 /** Whether the entry can be allowed at this path without a rule. */
-export function mayInfer(entry: ManagerEntry, path: string, rules: OwnershipRules): boolean {
+export function mayInferAllowance(
+  entry: ManagerEntry,
+  path: string,
+  rules: OwnershipRules,
+): boolean {
   if (rules.isStrict === true || entry.subresource !== "") return false;
   return isProgram(entry, rules) && !isAlwaysReverted(path, rules);
 }
@@ -189,25 +193,25 @@ function ownsAnnotation({ fields }: ManagerEntry, key: string): boolean {
  */
 const BUILT_IN_RULES: readonly AllowRule[] = [
   // Finalizers, claim bindings, Job and ReplicaSet metadata, load balancer state and token Secrets.
-  controller("kube-controller-manager"),
+  controllerRule("kube-controller-manager"),
   // Aggregated `rules` of a ClusterRole with an `aggregationRule`, by server-side apply.
   // https://kubernetes.io/docs/reference/access-authn-authz/rbac/#aggregated-clusterroles
   {
-    ...controller("clusterrole-aggregation-controller"),
+    ...controllerRule("clusterrole-aggregation-controller"),
     kinds: ["ClusterRole.rbac.authorization.k8s.io"],
     paths: ["/rules"],
     addsOnly: false,
   },
   // The node chosen for a pod, and for a claim (`volume.kubernetes.io/selected-node`).
-  controller("kube-scheduler"),
+  controllerRule("kube-scheduler"),
   // Nodes and pods.
-  controller("kubelet"),
+  controllerRule("kubelet"),
   // Default classes, reconciled RBAC, flow schemas and other objects that the server maintains.
-  controller("kube-apiserver"),
+  controllerRule("kube-apiserver"),
   // Service load balancers, node addresses and their finalizers.
-  controller("cloud-controller-manager"),
+  controllerRule("cloud-controller-manager"),
   // Taints and annotations on nodes and pods.
-  controller("cluster-autoscaler"),
+  controllerRule("cluster-autoscaler"),
 ];
 
 /**
@@ -231,14 +235,14 @@ const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownersh
  */
 const STRICT_RULES = CATALOGUE_RULES.filter((rule) => rule.integration === ECK.name);
 
-function controller(name: string): AllowRule {
+function controllerRule(name: string): AllowRule {
   const manager = { kind: "exact", text: name } as const;
   return { manager, operation: undefined, kinds: [], paths: [], addsOnly: true };
 }
 
 /** Describes a rule for messages, such as `ownership.allow helm on /data/*`. */
-export function nameAllowRule(rule: AllowRule): string {
-  const name = nameManagers(rule.manager);
+export function describeAllowRule(rule: AllowRule): string {
+  const name = formatManagerPattern(rule.manager);
   if (BUILT_IN_RULES.includes(rule)) return `built-in rule for ${name}`;
   const reason = rule.reason === undefined ? "" : `: ${rule.reason}`;
   if (rule.integration !== undefined) return `built-in rule for ${rule.integration}${reason}`;
@@ -247,7 +251,7 @@ export function nameAllowRule(rule: AllowRule): string {
 }
 
 /** Formats a manager pattern as in the configuration: `helm`, `flux*` or `/^gke-/`. */
-export function nameManagers(pattern: ManagerPattern): string {
+export function formatManagerPattern(pattern: ManagerPattern): string {
   switch (pattern.kind) {
     case "exact":
       return pattern.text;

@@ -27,7 +27,7 @@ export function matchesManager(pattern: ManagerPattern, manager: string): boolea
 }
 
 /** Manager name prefixes of command-line tools, consoles, browsers and scripts. */
-const PEOPLE: readonly string[] = [
+const INTERACTIVE_TOOL_PREFIXES: readonly string[] = [
   "kubectl",
   "k9s",
   "rancher",
@@ -41,7 +41,7 @@ const PEOPLE: readonly string[] = [
 export function isPersonLike(manager: string, people: readonly ManagerPattern[]): boolean {
   return (
     manager === "oc" ||
-    PEOPLE.some((start) => manager.startsWith(start)) ||
+    INTERACTIVE_TOOL_PREFIXES.some((prefix) => manager.startsWith(prefix)) ||
     people.some((pattern) => matchesManager(pattern, manager))
   );
 }
@@ -83,7 +83,8 @@ export interface KnownManagers {
 }
 
 /** Whether the entry is neither a person's nor Lockstep's. */
-export function isProgram({ manager }: ManagerEntry, known: KnownManagers): boolean {
-  const isOurs = manager === known.manager || known.renamedFrom.includes(manager);
-  return !isOurs && !isPersonLike(manager, known.people ?? []);
+export function isProgram({ manager }: ManagerEntry, knownManagers: KnownManagers): boolean {
+  const isLockstep =
+    manager === knownManagers.manager || knownManagers.renamedFrom.includes(manager);
+  return !isLockstep && !isPersonLike(manager, knownManagers.people ?? []);
 }

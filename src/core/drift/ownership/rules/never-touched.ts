@@ -57,7 +57,7 @@ export const CA_BUNDLE_PATHS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The paths of the pod template in workloads and in a CronJob. */
-const TEMPLATES = ["/spec/template", "/spec/jobTemplate/spec/template"];
+const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"];
 
 /**
  * The paths that are preserved when Git does not set them.
@@ -239,7 +239,7 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
 ];
 
 function inTemplates(path: string): readonly string[] {
-  return TEMPLATES.map((template) => `${template}${path}`);
+  return POD_TEMPLATE_PATHS.map((template) => `${template}${path}`);
 }
 
 /**

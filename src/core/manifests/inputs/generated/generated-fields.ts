@@ -34,19 +34,19 @@ export function findGeneratedFields(
   second: JsonObject,
 ): readonly GeneratedField[] {
   function compare(path: readonly Step[]): readonly GeneratedField[] {
-    const [one = null, other = null] = [first, second].map((body) => valueAt(body, ...path));
-    if (isJsonEqual(one, other) || isReordered(one, other)) return [];
-    if (typeof one === "string" && typeof other === "string") {
+    const [firstValue = null, other = null] = [first, second].map((body) => valueAt(body, ...path));
+    if (isJsonEqual(firstValue, other) || isReordered(firstValue, other)) return [];
+    if (typeof firstValue === "string" && typeof other === "string") {
       const mayBeBase64 =
         (first["kind"] === "Secret" && path[0] === "data") || path.at(-1) === "caBundle";
-      const [bytes, otherBytes] = mayBeBase64 ? [one, other].map(decodeBytes) : [];
+      const [bytes, otherBytes] = mayBeBase64 ? [firstValue, other].map(decodeBytes) : [];
       return bytes === undefined || otherBytes === undefined
-        ? [{ path, pattern: findTextPattern(one, other) }]
+        ? [{ path, pattern: findTextPattern(firstValue, other) }]
         : [{ path, pattern: findTextPattern(bytes, otherBytes), isBase64: true }];
     }
-    if (isJsonList(one)) return one.flatMap((_, index) => compare([...path, index]));
-    return isJsonObject(one)
-      ? Object.keys(one).flatMap((key) => compare([...path, key]))
+    if (isJsonList(firstValue)) return firstValue.flatMap((_, index) => compare([...path, index]));
+    return isJsonObject(firstValue)
+      ? Object.keys(firstValue).flatMap((key) => compare([...path, key]))
       : [{ path }];
   }
   return compare([]);
@@ -56,8 +56,8 @@ export function findGeneratedFields(
  * Whether two values differ only in the order of their words, as with Helm's `keys` and `values`.
  * Treating such a field as generated would hide later changes to it.
  */
-function isReordered(one: Json, other: Json): boolean {
-  const [words, others] = [one, other].map((value) =>
+function isReordered(firstValue: Json, other: Json): boolean {
+  const [words, others] = [firstValue, other].map((value) =>
     canonicalText(value)
       .split(/(\\n|\W)/)
       .toSorted(),
@@ -71,7 +71,7 @@ export function withoutGeneratedValues(
   fields: readonly GeneratedField[],
 ): JsonObject {
   return fields.reduce(
-    (rest, { path, pattern = [] }) => setField(rest, path, fillPattern(pattern, [])),
+    (remainder, { path, pattern = [] }) => setField(remainder, path, fillPattern(pattern, [])),
     body,
   );
 }
@@ -111,7 +111,7 @@ export function keepLiveValues(
     const live = findLiveField(object, field);
     const values =
       live === undefined
-        ? generatedValues(pattern ?? []).map((value) => replaceKnown(value, replacements))
+        ? generatedValues(pattern ?? []).map((value) => applyReplacements(value, replacements))
         : liveValuesOf(field, live);
     if (pattern !== undefined && values !== undefined) {
       const text = fillPattern(pattern, values);
@@ -128,11 +128,11 @@ export function keepLiveValues(
  * The shortest generated value that is replaced in other fields. Shorter ones may occur there by
  * chance.
  */
-const SHARED_LENGTH_MIN = 5;
+const REPLACED_LENGTH_MIN = 5;
 
-function replaceKnown(value: string, replacements: ReadonlyMap<string, string>): string {
+function applyReplacements(value: string, replacements: ReadonlyMap<string, string>): string {
   return [...replacements]
-    .filter(([rendered]) => rendered.length >= SHARED_LENGTH_MIN)
+    .filter(([rendered]) => rendered.length >= REPLACED_LENGTH_MIN)
     .reduce((text, [rendered, live]) => text.replaceAll(rendered, () => live), value);
 }
 
@@ -187,15 +187,15 @@ function identityOf(items: readonly Json[], index: number): string | undefined {
 
 export function setField(
   body: JsonObject,
-  [key = "", ...rest]: readonly Step[],
+  [key = "", ...remainder]: readonly Step[],
   value: Json,
 ): JsonObject {
-  return { ...body, [key]: setValue(valueAt(body, key), rest, value) };
+  return { ...body, [key]: setValue(valueAt(body, key), remainder, value) };
 }
 
 function setValue(target: Json | undefined, path: readonly Step[], value: Json): Json {
-  const [step, ...rest] = path;
+  const [step, ...remainder] = path;
   if (step === undefined) return value;
   if (!isJsonList(target)) return setField(isJsonObject(target) ? target : {}, path, value);
-  return target.map((item, index) => (index === step ? setValue(item, rest, value) : item));
+  return target.map((item, index) => (index === step ? setValue(item, remainder, value) : item));
 }

@@ -25,23 +25,23 @@ const LINE = /(?:-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----|[^\n])*\n?/g;
  * Matches the fixed text before a generated value, which must end with a key and its separator. Any
  * other common prefix may be coincidence, or part of a timestamp.
  */
-const BEFORE = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
+const FIXED_PREFIX = /^[^\n]*[A-Za-z_]{2}\w?["']?(?: ?[:=>] ?| )/;
 
 /**
  * Matches the fixed text after a generated value: a separator and at least three characters. A
  * shorter common suffix may be coincidence.
  */
-const AFTER = /[@&;,"'< ].{3,}$/s;
+const FIXED_SUFFIX = /[@&;,"'< ].{3,}$/s;
 
 export function findTextPattern(first: string, second: string): TextPattern {
   const lines = splitLines(first);
-  const others = splitLines(second);
-  const pattern = lines.map((line, index) => compareLines(line, others[index] ?? ""));
+  const otherLines = splitLines(second);
+  const pattern = lines.map((line, index) => compareLines(line, otherLines[index] ?? ""));
   const hasFixedText = pattern.some(
     (line) => (typeof line === "string" ? line : line.before + line.after).trim() !== "",
   );
   // Random bytes have line breaks at different positions in each render.
-  return lines.length === others.length && hasFixedText
+  return lines.length === otherLines.length && hasFixedText
     ? pattern
     : [{ before: "", value: first, after: "" }];
 }
@@ -58,15 +58,16 @@ function compareLines(line: string, other: string): Line {
   const suffixMax = Math.min(line.length, other.length) - start;
   let end = 0;
   while (end < suffixMax && line.at(-end - 1) === other.at(-end - 1)) end += 1;
-  const [before = ""] = BEFORE.exec(line.slice(0, start).replace(/-----BEGIN .*/s, "")) ?? [];
-  const [after = ""] = AFTER.exec(line.slice(line.length - end).replace(/^.*-----/s, "")) ?? [];
+  const [before = ""] = FIXED_PREFIX.exec(line.slice(0, start).replace(/-----BEGIN .*/s, "")) ?? [];
+  const [after = ""] =
+    FIXED_SUFFIX.exec(line.slice(line.length - end).replace(/^.*-----/s, "")) ?? [];
   const [value = "", otherValue = ""] = [line, other].map((each) =>
     each.slice(before.length, each.length - after.length),
   );
   const otherWords = new Set(wordsOf(otherValue));
-  const shared = wordsOf(value).filter((word) => otherWords.has(word));
-  const hasKey = shared.some((word) => /[A-Za-z_]{3}["']?[:=]$/.test(word));
-  return { before, value, after, between: hasKey ? shared : [] };
+  const commonWords = wordsOf(value).filter((word) => otherWords.has(word));
+  const hasKey = commonWords.some((word) => /[A-Za-z_]{3}["']?[:=]$/.test(word));
+  return { before, value, after, between: hasKey ? commonWords : [] };
 }
 
 function wordsOf(text: string): readonly string[] {
@@ -79,32 +80,40 @@ export function generatedValues(pattern: TextPattern): readonly string[] {
 
 /** The values that a live string has in place of the generated ones; `undefined` when they cannot be located in it. */
 export function findLiveValues(pattern: TextPattern, live: string): readonly string[] | undefined {
-  const fixed = new Set(pattern);
+  const fixedParts = new Set(pattern);
   const candidates =
-    pattern.length === 1 ? [live] : splitLines(live).filter((line) => !fixed.has(line));
-  const gaps = pattern.filter((line) => typeof line !== "string");
-  const values = gaps.map((gap) => {
-    const peers = gaps.filter(({ before }) => before.startsWith(gap.before));
-    const matches = candidates.filter((line) => line.startsWith(gap.before));
-    const rest = matches[peers.indexOf(gap)]?.slice(gap.before.length);
-    return matches.length === peers.length && rest !== undefined ? cutValue(rest, gap) : undefined;
+    pattern.length === 1 ? [live] : splitLines(live).filter((line) => !fixedParts.has(line));
+  const generatedLines = pattern.filter((line) => typeof line !== "string");
+  const values = generatedLines.map((generatedLine) => {
+    const samePrefixLines = generatedLines.filter(({ before }) =>
+      before.startsWith(generatedLine.before),
+    );
+    const matches = candidates.filter((line) => line.startsWith(generatedLine.before));
+    const afterPrefix = matches[samePrefixLines.indexOf(generatedLine)]?.slice(
+      generatedLine.before.length,
+    );
+    return matches.length === samePrefixLines.length && afterPrefix !== undefined
+      ? extractValue(afterPrefix, generatedLine)
+      : undefined;
   });
   return values.every((value) => value !== undefined) ? values : undefined;
 }
 
-function cutValue(
-  rest: string,
+function extractValue(
+  afterPrefix: string,
   { value, after, between = [] }: Exclude<Line, string>,
 ): string | undefined {
   if (between.length > 0) {
-    const fixed = new Set(between);
-    const [words = [], rendered = []] = [rest, value + after].map((text) =>
-      wordsOf(text).map((word) => (fixed.has(word) ? word : "")),
+    const fixedParts = new Set(between);
+    const [words = [], rendered = []] = [afterPrefix, value + after].map((text) =>
+      wordsOf(text).map((word) => (fixedParts.has(word) ? word : "")),
     );
     if (words.join() !== rendered.join()) return undefined;
   }
-  if (rest[value.length] === after.charAt(0)) return rest.slice(0, value.length);
-  return rest.endsWith(after) ? rest.slice(0, rest.length - after.length) : undefined;
+  if (afterPrefix[value.length] === after.charAt(0)) return afterPrefix.slice(0, value.length);
+  return afterPrefix.endsWith(after)
+    ? afterPrefix.slice(0, afterPrefix.length - after.length)
+    : undefined;
 }
 
 /** The string with these values in place of the generated ones; a missing value is left empty. */

@@ -4,13 +4,13 @@ import { groupBy } from "../../../model/base/group-by.ts";
 import { pathText } from "../../../model/base/text.ts";
 import type { Json, Step } from "../../../model/object/json.ts";
 
-export const OPT_OUT = "kustomize.toolkit.fluxcd.io/substitute";
+export const OPT_OUT_KEY = "kustomize.toolkit.fluxcd.io/substitute";
 
-const KEEP = `to keep the text, annotate the object with ${OPT_OUT}: disabled`;
+const OPT_OUT_HINT = `to keep the text, annotate the object with ${OPT_OUT_KEY}: disabled`;
 
 /** The warning for each cause. They name fields but never values, which may be passwords. */
 const MESSAGES = {
-  dollar: (fields) => `variable substitution turns "$$" into "$" in ${fields}; ${KEEP}`,
+  dollar: (fields) => `variable substitution turns "$$" into "$" in ${fields}; ${OPT_OUT_HINT}`,
   script: (fields) =>
     `variable substitution replaces what may be a shell variable with its default in ${fields}; to keep it, write $\${…}`,
   "line-break": (fields) =>
@@ -34,8 +34,9 @@ export function describeAlterations(
     groupBy(alterations, ({ cause }) => cause),
     ([cause, group]) => {
       const fields = [...new Set(group.map(({ path }) => pathText(path)))];
-      const rest = fields.length > FIELDS_MAX ? ` and ${fields.length - FIELDS_MAX} more` : "";
-      const what = MESSAGES[cause](fields.slice(0, FIELDS_MAX).join(", ") + rest);
+      const overflowText =
+        fields.length > FIELDS_MAX ? ` and ${fields.length - FIELDS_MAX} more` : "";
+      const what = MESSAGES[cause](fields.slice(0, FIELDS_MAX).join(", ") + overflowText);
       return { path: group[0]?.path ?? [], what };
     },
   );
@@ -54,10 +55,11 @@ export function losesDollar(template: string, isSecret: boolean): boolean {
  * Whether parsing as YAML changed the text, as from `1.10` to `1.1`, or from `no` to `false`. File
  * modes are exempt, because they are meant as octal.
  */
-export function changesSpelling(text: string, typed: Json, path: readonly Step[]): boolean {
-  if (typeof typed !== "number" && typeof typed !== "boolean") return false;
+export function changesSpelling(text: string, parsedValue: Json, path: readonly Step[]): boolean {
+  if (typeof parsedValue !== "number" && typeof parsedValue !== "boolean") return false;
   return (
-    String(typed) !== text.toLowerCase() && !/^(?:mode|defaultMode)$/.test(String(path.at(-1)))
+    String(parsedValue) !== text.toLowerCase() &&
+    !/^(?:mode|defaultMode)$/.test(String(path.at(-1)))
   );
 }
 

@@ -22,12 +22,12 @@ export function expand(template: string, lookup: Lookup, depth = 0): Expansion {
   const parts: Expansion[] = [];
   const opening = /\$[${]/g;
   let consumed = 0;
-  for (let found = opening.exec(template); found !== null; found = opening.exec(template)) {
-    const isEscape = found[0] === "$$";
-    const end = isEscape ? found.index + 1 : findClosingBrace(template, opening.lastIndex);
+  for (let match = opening.exec(template); match !== null; match = opening.exec(template)) {
+    const isEscape = match[0] === "$$";
+    const end = isEscape ? match.index + 1 : findClosingBrace(template, opening.lastIndex);
     if (end === undefined) return invalid("a variable expression has no closing brace");
     parts.push(
-      literal(template.slice(consumed, found.index)),
+      literal(template.slice(consumed, match.index)),
       isEscape ? literal("$") : evaluate(template.slice(opening.lastIndex, end), lookup, depth),
     );
     consumed = end + 1;
@@ -40,11 +40,11 @@ export function expand(template: string, lookup: Lookup, depth = 0): Expansion {
 }
 
 function findClosingBrace(template: string, start: number): number | undefined {
-  let open = 1;
+  let openBraces = 1;
   for (let index = start; index < template.length; index += 1) {
-    if (template.startsWith("${", index)) open += 1;
-    if (template[index] === "}") open -= 1;
-    if (open === 0) return index;
+    if (template.startsWith("${", index)) openBraces += 1;
+    if (template[index] === "}") openBraces -= 1;
+    if (openBraces === 0) return index;
   }
   return undefined;
 }
@@ -79,10 +79,10 @@ function transform(value: string, operation: string): string | undefined {
   if (position !== undefined) {
     return value.slice(Number(position)).slice(0, Number(length ?? value.length));
   }
-  const [, all, search, replacement = ""] =
+  const [, globalFlag, search, replacement = ""] =
     /^\/(\/?)([^/#%\\][^/\\]*)\/([^\\]*)$/.exec(operation) ?? [];
   if (search === undefined) return undefined;
-  return all === ""
+  return globalFlag === ""
     ? value.replace(search, () => replacement)
     : value.split(search).join(replacement);
 }

@@ -17,7 +17,7 @@ import {
   describeAlterations,
   isScript,
   losesDollar,
-  OPT_OUT,
+  OPT_OUT_KEY,
 } from "./alterations.ts";
 import { type Expansion, expand } from "./expansion.ts";
 import { isStringField } from "./string-fields.ts";
@@ -45,29 +45,29 @@ interface Substitution {
 export function substitute(object: JsonObject, variables: Variables): Substitution {
   const errors: Substitution["errors"][number][] = [];
   const alterations: Alteration[] = [];
-  const found = { isChanged: false, usesSecret: false };
+  const flags = { isChanged: false, usesSecret: false };
   function lookup(name: string, template: string, path: readonly Step[]): string | undefined {
-    found.usesSecret ||= variables.secretNames.includes(name);
+    flags.usesSecret ||= variables.secretNames.includes(name);
     if (variables.multilineNames?.includes(name)) alterations.push({ cause: "line-break", path });
     if (Object.hasOwn(variables.values, name)) return variables.values[name];
     if (variables.isIncomplete === true) return name.toLowerCase().replaceAll("_", "");
     if (isScript(template, path)) alterations.push({ cause: "script", path });
     return undefined;
   }
-  function fill(template: string, path: readonly Step[]): string {
+  function expandString(template: string, path: readonly Step[]): string {
     if (!template.includes("$")) return template;
     const expansion = expand(template, (name) => lookup(name, template, path));
     for (const error of expansion.errors) errors.push({ ...error, path });
     if (losesDollar(template, object["kind"] === "Secret")) {
       alterations.push({ cause: "dollar", path });
     }
-    found.isChanged ||= expansion.text !== template;
+    flags.isChanged ||= expansion.text !== template;
     return expansion.text;
   }
   function visitObject(value: JsonObject, path: readonly Step[]): JsonObject {
     return Object.fromEntries(
       Object.entries(value).map(([key, member]) => [
-        fill(key, [...path, key]),
+        expandString(key, [...path, key]),
         visit(member, [...path, key]),
       ]),
     );
@@ -78,28 +78,33 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     }
     if (isJsonObject(value)) return visitObject(value, path);
     if (typeof value !== "string") return value;
-    const text = fill(value, path);
+    const text = expandString(value, path);
     // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
-    const typed = retype(text, isStringField(object, path));
-    if (changesSpelling(text, typed, path)) alterations.push({ cause: "retyped", path });
-    return typed;
+    const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
+    if (changesSpelling(text, parsedValue, path)) alterations.push({ cause: "retyped", path });
+    return parsedValue;
   }
-  const isDisabled = [labelOf(object, OPT_OUT), annotationOf(object, OPT_OUT)].includes("disabled");
+  const isDisabled = [labelOf(object, OPT_OUT_KEY), annotationOf(object, OPT_OUT_KEY)].includes(
+    "disabled",
+  );
   const value = isDisabled ? object : visitObject(object, []);
-  return { value, ...found, errors, warnings: describeAlterations(alterations) };
+  return { value, ...flags, errors, warnings: describeAlterations(alterations) };
 }
 
 /** The paths in a result of `substitute` that differ from what was written. */
 export function findSubstituted(
-  written: Json | undefined,
-  filled: Json,
+  original: Json | undefined,
+  substituted: Json,
 ): readonly (readonly Step[])[] {
-  if (written === filled) return [];
-  if (typeof written !== "object" || typeof filled !== "object" || filled === null) return [[]];
-  const members = isJsonList(filled) ? [...filled.entries()] : Object.entries(filled);
+  if (original === substituted) return [];
+  if (typeof original !== "object" || typeof substituted !== "object" || substituted === null)
+    return [[]];
+  const members = isJsonList(substituted)
+    ? [...substituted.entries()]
+    : Object.entries(substituted);
   return members.flatMap(([step, member]) =>
-    findSubstituted(valueAt(written, step), member).map((rest) => [step, ...rest]),
+    findSubstituted(valueAt(original, step), member).map((subPath) => [step, ...subPath]),
   );
 }
 
@@ -107,7 +112,7 @@ export function findSubstituted(
  * Parses a substituted value as YAML. Flux substitutes in YAML text, so the result may be a number,
  * a boolean, a list or a quoted string.
  */
-function retype(text: string, isString: boolean): Json {
+function parseSubstitutedValue(text: string, isString: boolean): Json {
   if (/^(["']).*\1$/.test(text)) return readYaml(text);
   if (isString) return text;
   if (/^(?:\[.*\]|\{.*\})$/.test(text)) return readYaml(text);
@@ -126,8 +131,10 @@ const FLUX_LABEL = "kustomize.toolkit.fluxcd.io/name";
 /** Variables that Flux filled in on a live object, and that applying the manifest would turn back into `${…}`. */
 export function findUnfilledVariables(manifest: JsonObject, live: JsonObject): readonly string[] {
   if (labelOf(live, FLUX_LABEL) === undefined) return [];
-  const literal = expressionsIn(live);
-  const unfilled = expressionsIn(manifest).filter((expression) => !literal.includes(expression));
+  const liveExpressions = expressionsIn(live);
+  const unfilled = expressionsIn(manifest).filter(
+    (expression) => !liveExpressions.includes(expression),
+  );
   return [...new Set(unfilled.map((expression) => expression.replace(/^\$+\{/, "")))];
 }
 

@@ -14,11 +14,14 @@ export function checkWriteBackoff({
   context,
 }: WriteSubject): ApplyCheck {
   const { rules } = context.snapshot;
-  const last = findBackoff(item, write, context);
-  if (last === undefined || (leadsToRecreate(last) && mayRecreate(item, write, rules))) {
+  const lastError = findBackoff(item, write, context);
+  if (lastError === undefined || (leadsToRecreate(lastError) && mayRecreate(item, write, rules))) {
     return PASS;
   }
-  return holdWith({ error: earlierError ?? explainImmutable(item, write, last, rules) }, "backoff");
+  return holdWith(
+    { error: earlierError ?? explainImmutable(item, write, lastError, rules) },
+    "backoff",
+  );
 }
 
 /**
@@ -42,6 +45,6 @@ export function findBackoff(
  * Whether the error is the reason to recreate the object: an immutable field. It causes no backoff,
  * unless the replacement was rejected too.
  */
-function leadsToRecreate({ code, isReplacementRejected: keepsOld }: WriteError): boolean {
-  return code === "immutable" && keepsOld !== true;
+function leadsToRecreate({ code, isReplacementRejected }: WriteError): boolean {
+  return code === "immutable" && isReplacementRejected !== true;
 }

@@ -11,8 +11,8 @@ import type { ApplyCheck, ObjectSubject } from "./subject.ts";
  */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   const orphans = context.shared(findActiveOrphans);
-  const own = findActiveTask(item.key, context);
-  const runs = own === undefined ? orphans : [own, ...orphans];
+  const ownRun = findActiveTask(item.key, context);
+  const runs = ownRun === undefined ? orphans : [ownRun, ...orphans];
   if (runs.length === 0) return PASS;
   const blockers = runs.map(
     ({ value: to }): Blocker => ({
@@ -27,7 +27,7 @@ export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   return holdWith(
     { blockers },
     "event",
-    [...orphans, ...(own ? [own] : [])].flatMap(({ queries }) => queries),
+    [...orphans, ...(ownRun ? [ownRun] : [])].flatMap(({ queries }) => queries),
   );
 }
 

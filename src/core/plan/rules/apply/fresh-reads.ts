@@ -17,7 +17,7 @@ import type { ApplyCheck, GateSubject } from "./subject.ts";
  * but only a fresh read opens one.
  */
 export function checkFreshReads({ item, write, edges, context }: GateSubject): ApplyCheck {
-  if (!movesVersion(item, write, context)) return PASS;
+  if (!mayChangeVersion(item, write, context)) return PASS;
   const { targets, dependents } = edges;
   const externalEdges = targets.flatMap(({ edge, external }) =>
     external === undefined ? [] : [edge],
@@ -32,7 +32,7 @@ export function checkFreshReads({ item, write, edges, context }: GateSubject): A
  * Whether the write may change the version. A revert that keeps the version cannot cause version
  * skew.
  */
-function movesVersion(item: ObjectState, write: GatedWrite, context: PlanContext): boolean {
+function mayChangeVersion(item: ObjectState, write: GatedWrite, context: PlanContext): boolean {
   if (write.kind === "change" || item.live === undefined) return true;
   const paths = context.snapshot.rules.versionPaths;
   return declaredVersion(write.body, paths) !== declaredVersion(item.live, paths);
@@ -46,14 +46,14 @@ function movesVersion(item: ObjectState, write: GatedWrite, context: PlanContext
 function refsOf(
   item: ObjectState,
   context: PlanContext,
-  ends: readonly ResolvedEdge[],
+  resolvedEdges: readonly ResolvedEdge[],
 ): readonly ObjectRef[] {
-  const others = ends
+  const others = resolvedEdges
     .filter(
       ({ edge, endpoint }) => endpoint.change !== "sent" || comparesPodVersions(edge, endpoint),
     )
     .map(({ endpoint }) => refOf(context, endpoint.id));
-  const isCompared = ends.some(({ edge }) => edge.gate.kind === "lockstep");
+  const isCompared = resolvedEdges.some(({ edge }) => edge.gate.kind === "lockstep");
   return isCompared ? [...others, item.ref] : others;
 }
 

@@ -3,6 +3,6 @@ import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /** Holds a hook whose previous run has a skip label, and so must not be replaced. */
 export function checkHookSkipped({ item }: ObjectSubject): ApplyCheck {
-  const { skip } = item.skipping;
+  const { skip } = item.skipStatus;
   return skip === undefined ? PASS : holdWith({ isSkipped: true }, skip.endsAtMs ?? "event");
 }

@@ -8,10 +8,10 @@ import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
 /** Holds an object whose manifest failed validation. */
 export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
-  const refused =
+  const problems =
     context.snapshot.desired.graph.refused.get(item.key) ?? findUnsubstitutedVariables(item);
-  if (refused === undefined) return PASS;
-  const message = refused.map(describeValidationError).join("; ");
+  if (problems === undefined) return PASS;
+  const message = problems.map(describeValidationError).join("; ");
   return holdWith(
     { error: { code: "refused-component", message, retry: "after-change" } },
     "event",

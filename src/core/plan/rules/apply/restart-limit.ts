@@ -3,7 +3,7 @@ import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import type { Phase } from "../../../report/documents/status-document.ts";
 import { isPausedByStrategy } from "../../../rollout/health/workloads.ts";
 import { readMarks } from "../../../rollout/restart/marks.ts";
-import { templateOf } from "../../../rollout/restart/rules.ts";
+import { podTemplatePathOf } from "../../../rollout/restart/rules.ts";
 import { configSourceId } from "../../../rollout/restart/source-view.ts";
 import { findConfigSources } from "../../../rollout/restart/sources.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
@@ -91,10 +91,10 @@ function phaseAfterRestart(key: ObjectKey, context: PlanContext): Phase | undefi
   if (item === undefined) return undefined;
   const { manager, renamedFrom, restarts } = context.snapshot.rules;
   const { live, manifest } = item;
-  const template = templateOf(manifest.id, restarts);
+  const templatePath = podTemplatePathOf(manifest.id, restarts);
   const rollout = context.snapshot.rollouts.get(key);
-  if (template === undefined || live === undefined || rollout === undefined) return undefined;
-  const { bySlot } = readMarks(live, { names: [manager, ...renamedFrom], template });
+  if (templatePath === undefined || live === undefined || rollout === undefined) return undefined;
+  const { bySlot } = readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
   const wasRestarted = [...bySlot.values()].some(({ content }) => content !== undefined);
   return wasRestarted && !isPausedByStrategy(live)
     ? phaseOfRollout(item, rollout, context).phase
@@ -102,10 +102,10 @@ function phaseAfterRestart(key: ObjectKey, context: PlanContext): Phase | undefi
 }
 
 function sharesSource(other: ObjectState, item: ObjectState, { snapshot }: PlanContext): boolean {
-  const template = templateOf(other.manifest.id, snapshot.rules.restarts) ?? [];
+  const template = podTemplatePathOf(other.manifest.id, snapshot.rules.restarts) ?? [];
   const { namespace } = other.manifest.id;
   const used = snapshot.memos
     .call(findConfigSources, other.manifest.body, template, snapshot.rules.restarts)
     .map((source): ObjectKey => objectKey(configSourceId(source, namespace)));
-  return used.some((key) => item.restart.changed.includes(key));
+  return used.some((key) => item.restart.changedSources.includes(key));
 }

@@ -17,7 +17,7 @@ function findUnreadSources(
   { restart }: ObjectState,
   { snapshot }: PlanContext,
 ): readonly Blocker[] {
-  return restart.live.flatMap((id): Blocker[] => {
+  return restart.observedSources.flatMap((id): Blocker[] => {
     const read = snapshot.sources?.read.get(objectKey(id));
     if (read?.isFresh !== true || read.observation.kind !== "unreadable") return [];
     const { reason } = read.observation;

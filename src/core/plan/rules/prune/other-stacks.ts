@@ -30,5 +30,5 @@ export function checkOtherStacks({ orphan: { key, ref }, context }: PruneSubject
     keys === undefined
       ? `it may be moving to stack ${name}, whose manifests are not loaded yet`
       : `it may be used by stack ${name}, which has not read the cluster yet`;
-  return holdWith({ reason, behind: [name] }, last.atMs + RECHECK_MS);
+  return holdWith({ reason, blockingStacks: [name] }, last.atMs + RECHECK_MS);
 }

@@ -4,6 +4,6 @@ import { holdFor, type PruneCheck, type PruneSubject } from "./subject.ts";
 
 /** Holds a prune until the hooks before the rollout have completed, unless it ends an outage that may keep them from completing. */
 export function checkPendingHooks({ orphan, inputs, context }: PruneSubject): PruneCheck {
-  if (inputs.hook === undefined || causesOutage(orphan.object, context)) return PASS;
-  return holdFor(inputs.hook, "event");
+  if (inputs.hookHold === undefined || causesOutage(orphan.object, context)) return PASS;
+  return holdFor(inputs.hookHold, "event");
 }

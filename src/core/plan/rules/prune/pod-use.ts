@@ -6,7 +6,7 @@ import {
   objectKey,
 } from "../../../model/object/object-id.ts";
 import { findPrerequisites } from "../../../rollout/graph/structure/prerequisites.ts";
-import { findKeptPods } from "../../../rollout/owned/workloads.ts";
+import { findRollbackPods } from "../../../rollout/owned/workloads.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { Orphan } from "../../prune/dependents.ts";
 import { indexUsers, listPods, POD_USE_RECHECK_MS, USED_BY_PODS } from "../../prune/pod-use.ts";
@@ -31,10 +31,13 @@ export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubje
     user ??= context.snapshot.memos.call(indexUsers, listed).get(objectKey(id));
   }
   if (user === undefined) return PASS;
-  const who = user.key.startsWith("Pod/") ? "which" : "whose next pod";
+  const relativeClause = user.key.startsWith("Pod/") ? "which" : "whose next pod";
   const endsByItself =
     user.isTerminating || [...context.select(selectKeptPods).values()].flat().includes(user.key);
-  return holdWith({ reason: `waits for ${user.key}, ${who} uses it`, user, endsByItself }, untilMs);
+  return holdWith(
+    { reason: `waits for ${user.key}, ${relativeClause} uses it`, user, endsByItself },
+    untilMs,
+  );
 }
 
 function selectKeptPods(
@@ -42,7 +45,7 @@ function selectKeptPods(
   { snapshot }: PlanContext,
 ): readonly ObjectKey[] | undefined {
   const rollout = snapshot.rollouts.get(key);
-  return rollout?.owned && findKeptPods(rollout).map((pod) => objectKey(idOf(pod)));
+  return rollout?.owned && findRollbackPods(rollout).map((pod) => objectKey(idOf(pod)));
 }
 
 /**
@@ -57,9 +60,9 @@ function findUsedIds(
   if (USED_BY_PODS.has(kindKey(id))) return [id];
   if (id.group !== "rbac.authorization.k8s.io") return [];
   return findPrerequisites({ id, body: object, where: "" }, new Map())
-    .map((need) => need.id)
+    .map((prerequisite) => prerequisite.id)
     .filter((target) => {
       const account = target.kind === "ServiceAccount" ? orphans.get(objectKey(target)) : undefined;
-      return account !== undefined && account.keep === undefined;
+      return account !== undefined && account.keepReason === undefined;
     });
 }

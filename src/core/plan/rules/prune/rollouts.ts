@@ -22,9 +22,9 @@ export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneC
 }
 
 function findRolloutHold(orphan: Orphan, inputs: PruneInputs): Queried<PruneHold | undefined> {
-  const successor = inputs.unready(orphan);
+  const successor = inputs.findSuccessor(orphan);
   const rollout =
-    successor.value === undefined ? inputs.unsettled(orphan) : withoutQueries(undefined);
+    successor.value === undefined ? inputs.findUsingRollout(orphan) : withoutQueries(undefined);
   const queries = [...successor.queries, ...rollout.queries];
   const plan = successor.value ?? rollout.value;
   if (plan === undefined) return { value: undefined, queries };

@@ -15,7 +15,13 @@ export type PruneHold = Pick<OrphanPlan, "reason"> &
   Partial<
     Pick<
       OrphanPlan,
-      "behind" | "confirm" | "deadlock" | "endsByItself" | "trailerRequest" | "user" | "waits"
+      | "blockingStacks"
+      | "confirm"
+      | "deadlock"
+      | "endsByItself"
+      | "trailerRequest"
+      | "user"
+      | "waits"
     >
   >;
 

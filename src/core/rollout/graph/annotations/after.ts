@@ -19,7 +19,7 @@ import { type AnnotationError, annotationProblem, readAnnotation } from "./annot
 
 interface AfterEdges extends AnnotatedEdges {
   /** The dependent and target of each `@none` item. Other edges between them are disabled. */
-  readonly off: readonly EdgeIds[];
+  readonly disabled: readonly EdgeIds[];
 }
 
 /**
@@ -28,41 +28,43 @@ interface AfterEdges extends AnnotatedEdges {
  */
 export function findAfterEdges(object: GraphObject, set: ObjectSet): AfterEdges {
   const { text, problems } = readAnnotation(object, CONTROL_KEYS.after);
-  if (text === undefined) return { edges: [], off: [], problems, warnings: [] };
+  if (text === undefined) return { edges: [], disabled: [], problems, warnings: [] };
   const { items, errors } = parseAfter({
     object: object.id,
     value: text,
     scopeOf: set.scopeOf,
-    suggestId: (written) => suggestId(written, set),
+    suggestId: (input) => suggestId(input, set),
   });
   const self = objectKey(object.id);
   const dependent = object.id;
-  const others = items.filter(({ target }) => objectKey(target) !== self);
-  const misnamed = others.flatMap(({ target }) => [
+  const otherItems = items.filter(({ target }) => objectKey(target) !== self);
+  const idErrors = otherItems.flatMap(({ target }) => [
     ...findMissingGroup(target, set),
     ...findWrongCase(target, set),
   ]);
   return {
-    edges: others.flatMap(({ target, gate }) =>
+    edges: otherItems.flatMap(({ target, gate }) =>
       gate.kind === "none" ? [] : [makeEdge({ dependent, target, gate, origin: ORIGIN })],
     ),
-    off: others
+    disabled: otherItems
       .filter(({ gate }) => gate.kind === "none")
       .map(({ target }) => ({ dependent, target })),
-    problems: [...errors, ...misnamed].map((error) =>
+    problems: [...errors, ...idErrors].map((error) =>
       annotationProblem(object, CONTROL_KEYS.after, error),
     ),
     warnings: [
-      ...(others.length < items.length ? [selfReferenceWarning(object, CONTROL_KEYS.after)] : []),
-      ...others.flatMap(({ target }) => findMistypedKind(object, target, set)),
+      ...(otherItems.length < items.length
+        ? [selfReferenceWarning(object, CONTROL_KEYS.after)]
+        : []),
+      ...otherItems.flatMap(({ target }) => findMistypedKind(object, target, set)),
     ],
   };
 }
 
 /** Suggests the closest id in Git, with or without its namespace. */
-function suggestId(written: string, { byKey, objects }: ObjectSet): string | undefined {
-  const short = objects.map(({ id }) => `${kindKey(id)}/${id.name}`);
-  return suggestKey(written, [...byKey.keys(), ...short]);
+function suggestId(input: string, { byKey, objects }: ObjectSet): string | undefined {
+  const idsWithoutNamespace = objects.map(({ id }) => `${kindKey(id)}/${id.name}`);
+  return suggestKey(input, [...byKey.keys(), ...idsWithoutNamespace]);
 }
 
 /**
@@ -80,8 +82,8 @@ function findMistypedKind(
   );
   const suggestion = suggestKey(kindKey(target), kinds);
   if (suggestion === undefined) return [];
-  const named = objectKey({ ...target, ...parseKind(suggestion) });
-  const what = `${objectKey(id)}: ${CONTROL_KEYS.after} refers to ${objectKey(target)}, which is not in Git; did you mean ${named}?`;
+  const idString = objectKey({ ...target, ...parseKind(suggestion) });
+  const what = `${objectKey(id)}: ${CONTROL_KEYS.after} refers to ${objectKey(target)}, which is not in Git; did you mean ${idString}?`;
   return [{ where, what }];
 }
 
@@ -92,14 +94,14 @@ const ORIGIN = `annotation:${CONTROL_KEYS.after}`;
  * does not.
  */
 function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
-  const written = kindKey(target);
-  if (/^[A-Z]/.test(written) || set.byKind.has(written)) return [];
+  const input = kindKey(target);
+  if (/^[A-Z]/.test(input) || set.byKind.has(input)) return [];
   const suggestion = [...set.byKind.keys()].find(
-    (kind) => kind.toLowerCase() === written.toLowerCase(),
+    (kind) => kind.toLowerCase() === input.toLowerCase(),
   );
   return suggestion === undefined
     ? []
-    : [{ what: `refers to the unknown kind ${written}`, expected: suggestion }];
+    : [{ what: `refers to the unknown kind ${input}`, expected: suggestion }];
 }
 
 /**
@@ -133,7 +135,7 @@ interface AfterAnnotation {
 
 const GATES: readonly string[] = ["exists", "ready", "rolled-out", "lockstep", "none"];
 
-const GRAMMAR =
+const EXPECTED_SYNTAX =
   "Kind[.group]/[namespace/]name, optionally followed by @exists, @ready, @rolled-out, @lockstep, @none or @<semver range>; items are separated by commas";
 
 /**
@@ -143,14 +145,14 @@ const GRAMMAR =
  * @returns The valid items in order, and an error for each invalid item and each target listed with
  * two gates.
  */
-export function parseAfter(written: AfterAnnotation): {
+export function parseAfter(input: AfterAnnotation): {
   readonly items: readonly AfterItem[];
   readonly errors: readonly AnnotationError[];
 } {
   const items = new Map<string, AfterItem>();
   const errors: AnnotationError[] = [];
-  for (const text of written.value.split(",").map((part) => part.trim())) {
-    const item = parseItem(text, written);
+  for (const text of input.value.split(",").map((part) => part.trim())) {
+    const item = parseItem(text, input);
     if ("expected" in item) {
       errors.push(item);
       continue;
@@ -165,25 +167,28 @@ export function parseAfter(written: AfterAnnotation): {
   return { items: [...items.values()], errors };
 }
 
-function parseItem(text: string, written: AfterAnnotation): AfterItem | AnnotationError {
-  if (text === "") return { what: "has an empty item", expected: GRAMMAR };
-  const at = text.lastIndexOf("@");
-  const named = at < 0 ? text : text.slice(0, at);
-  const id = parseObjectId(named);
+function parseItem(text: string, input: AfterAnnotation): AfterItem | AnnotationError {
+  if (text === "") return { what: "has an empty item", expected: EXPECTED_SYNTAX };
+  const separatorIndex = text.lastIndexOf("@");
+  const idString = separatorIndex < 0 ? text : text.slice(0, separatorIndex);
+  const id = parseObjectId(idString);
   if (id === undefined || !hasValidName(id)) {
-    const suggestion = suggestionText(written.suggestId?.(named.trim()));
+    const suggestion = suggestionText(input.suggestId?.(idString.trim()));
     return {
       what: `has the item "${text}", which does not start with an object ID${suggestion}`,
-      expected: GRAMMAR,
+      expected: EXPECTED_SYNTAX,
     };
   }
-  const gate = at < 0 ? ({ kind: "rolled-out" } as const) : parseSuffix(text.slice(at + 1));
+  const gate =
+    separatorIndex < 0
+      ? ({ kind: "rolled-out" } as const)
+      : parseSuffix(text.slice(separatorIndex + 1));
   if (gate === undefined) {
-    const suggestion = suggestionText(suggestKey(text.slice(at + 1).trim(), GATES));
+    const suggestion = suggestionText(suggestKey(text.slice(separatorIndex + 1).trim(), GATES));
     const what = `has the item "${text}", whose suffix is neither a gate nor a semver range${suggestion}`;
-    return { what, expected: GRAMMAR };
+    return { what, expected: EXPECTED_SYNTAX };
   }
-  const target = inNamespace(id, written);
+  const target = resolveNamespace(id, input);
   return "expected" in target ? target : { target, gate };
 }
 
@@ -207,7 +212,7 @@ function hasValidName({ group, namespace, name }: ObjectId): boolean {
 
 const DNS_NAME = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/;
 
-function inNamespace(
+function resolveNamespace(
   id: ObjectId,
   { object, scopeOf }: AfterAnnotation,
 ): ObjectId | AnnotationError {

@@ -25,17 +25,26 @@ const EDGES_MAX = 100_000;
 export function findChangeRuleEdges(set: ObjectSet): SetEdges {
   const groups = findAnnotations(set, GROUP_KEY);
   const rules = findAnnotations(set, RULE_KEY);
-  const membersOf = groupBy(groups.notes, ({ object, text }) => expandPlaceholders(text, object));
+  const membersOf = groupBy(groups.annotations, ({ object, text }) =>
+    expandPlaceholders(text, object),
+  );
   const edges: Edge[] = [];
   const warnings: Warning[] = [];
-  const problems = [...groups.problems, ...groups.notes.flatMap(checkGroup), ...rules.problems];
-  for (const annotation of rules.notes) {
+  const problems = [
+    ...groups.problems,
+    ...groups.annotations.flatMap(checkGroup),
+    ...rules.problems,
+  ];
+  for (const annotation of rules.annotations) {
     const rule = parseRule(annotation);
     if ("expected" in rule) problems.push(problemOf(annotation, rule));
     else if (rule.order !== "none") {
-      const members = (membersOf.get(rule.group) ?? []).filter((each) => isOther(each, annotation));
+      const members = (membersOf.get(rule.group) ?? []).filter((each) =>
+        isOtherObject(each, annotation),
+      );
       if (members.length === 0) warnings.push(emptyGroupWarning(annotation, rule.group));
-      if (edges.length + members.length > EDGES_MAX) problems.push(problemOf(annotation, TOO_MANY));
+      if (edges.length + members.length > EDGES_MAX)
+        problems.push(problemOf(annotation, TOO_MANY_EDGES));
       else {
         edges.push(...members.map((member) => edgeBetween(annotation, rule.order, member.object)));
       }
@@ -51,23 +60,23 @@ interface Annotation {
 }
 
 interface Annotations {
-  readonly notes: readonly Annotation[];
+  readonly annotations: readonly Annotation[];
   readonly problems: readonly ObjectProblem[];
 }
 
 /** Finds the annotations with this name, with or without a suffix, sorted by object and key. */
 function findAnnotations(set: ObjectSet, name: string): Annotations {
-  const read = set.objects.flatMap((object) =>
+  const annotations = set.objects.flatMap((object) =>
     Object.keys(objectAt(object.body, "metadata", "annotations") ?? {})
       .filter((key) => key === name || key.startsWith(`${name}.`))
       .toSorted()
       .map((key) => ({ object, key, ...readAnnotation(object, key) })),
   );
   return {
-    notes: read.flatMap(({ object, key, text }) =>
+    annotations: annotations.flatMap(({ object, key, text }) =>
       text === undefined ? [] : [{ object, key, text }],
     ),
-    problems: read.flatMap(({ object, problems }) =>
+    problems: annotations.flatMap(({ object, problems }) =>
       problems.map((problem) => ({ object, problem })),
     ),
   };
@@ -89,13 +98,13 @@ interface Rule {
 const RULE = /^(upsert|delete) (before|after) (upserting|deleting) (\S+)$/;
 
 function parseRule({ text, object }: Annotation): Rule | AnnotationError {
-  const [, action, order, of, written = ""] = RULE.exec(text) ?? [];
-  const group = expandPlaceholders(written, object);
+  const [, action, order, otherAction, rawGroup = ""] = RULE.exec(text) ?? [];
+  const group = expandPlaceholders(rawGroup, object);
   if (!GROUP_NAME.test(group)) {
     const expected = "<upsert|delete> <before|after> <upserting|deleting> <group>";
     return { what: `has the value "${text}"`, expected };
   }
-  if (action !== "upsert" || of !== "upserting") return { order: "none", group };
+  if (action !== "upsert" || otherAction !== "upserting") return { order: "none", group };
   return { order: order === "before" ? "before" : "after", group };
 }
 
@@ -116,11 +125,11 @@ function edgeBetween({ object, key }: Annotation, order: Rule["order"], member: 
   return makeEdge({ dependent, target, gate: { kind: "rolled-out" }, origin });
 }
 
-function isOther(member: Annotation, { object }: Annotation): boolean {
+function isOtherObject(member: Annotation, { object }: Annotation): boolean {
   return objectKey(member.object.id) !== objectKey(object.id);
 }
 
-const TOO_MANY: AnnotationError = {
+const TOO_MANY_EDGES: AnnotationError = {
   what: `creates more than ${EDGES_MAX} dependencies in this stack`,
   expected: "smaller groups, or lockstep.dev/after on the objects that must wait",
 };

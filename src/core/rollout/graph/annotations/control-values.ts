@@ -45,11 +45,11 @@ function checkEnum(
   allowed: readonly string[],
 ): AnnotationError | undefined {
   if (text !== undefined && allowed.includes(text)) return undefined;
-  const unquoted = allowed.includes("off") ? QUOTE_HINT : "";
+  const quoteHint = allowed.includes("off") ? QUOTE_HINT : "";
   const expected = allowed.length === 1 ? `${allowed[0]}, or none` : `one of ${allowed.join(", ")}`;
   return {
     what: `${describeValue(text)}${suggestValue(text, allowed)}`,
-    expected: `${expected}${unquoted}`,
+    expected: `${expected}${quoteHint}`,
   };
 }
 

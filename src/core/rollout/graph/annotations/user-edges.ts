@@ -2,7 +2,7 @@ import type { Warning } from "../../../manifests/manifest.ts";
 import { objectAt } from "../../../model/object/json.ts";
 import { podTemplateOf } from "../../../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
-import { type Edge, type EdgeIds, makeEdge, pairOf } from "../model/edge.ts";
+import { type Edge, type EdgeIds, makeEdge, edgeKey } from "../model/edge.ts";
 import {
   type AnnotatedEdges,
   type GraphObject,
@@ -20,16 +20,16 @@ export interface UserEdges {
   /** Edges of `lockstep.dev/after`. */
   readonly after: readonly Edge[];
   /** Pairs whose edges `@none` disables. */
-  readonly off: readonly EdgeIds[];
+  readonly disabled: readonly EdgeIds[];
   /** Edges from other tools' annotations: depends-on, sync waves and change rules. */
-  readonly field: readonly Edge[];
+  readonly thirdParty: readonly Edge[];
   readonly waves: Waves;
   readonly problems: readonly ObjectProblem[];
   readonly warnings: readonly Warning[];
 }
 
 export function findUserEdges(set: ObjectSet): UserEdges {
-  const found = set.objects.map((object) => {
+  const perObject = set.objects.map((object) => {
     const after = findAfterEdges(object, set);
     const dependsOn = findDependsOnEdges(object);
     const problems = [...after.problems, ...dependsOn.problems];
@@ -37,18 +37,30 @@ export function findUserEdges(set: ObjectSet): UserEdges {
       after,
       dependsOn,
       problems: problems.map((problem) => ({ object, problem })),
-      warnings: [...after.warnings, ...dependsOn.warnings, ...findMisplaced(object)],
+      warnings: [...after.warnings, ...dependsOn.warnings, ...warnOfTemplateAnnotations(object)],
     };
   });
   const rules = findChangeRuleEdges(set);
   const waves = findWaveEdges(set);
   return {
-    after: found.flatMap(({ after }) => after.edges),
-    off: found.flatMap(({ after }) => after.off),
-    field: [...found.flatMap(({ dependsOn }) => dependsOn.edges), ...rules.edges, ...waves.edges],
+    after: perObject.flatMap(({ after }) => after.edges),
+    disabled: perObject.flatMap(({ after }) => after.disabled),
+    thirdParty: [
+      ...perObject.flatMap(({ dependsOn }) => dependsOn.edges),
+      ...rules.edges,
+      ...waves.edges,
+    ],
     waves: waves.waves,
-    problems: [...found.flatMap(({ problems }) => problems), ...rules.problems, ...waves.problems],
-    warnings: [...found.flatMap(({ warnings }) => warnings), ...rules.warnings, ...waves.warnings],
+    problems: [
+      ...perObject.flatMap(({ problems }) => problems),
+      ...rules.problems,
+      ...waves.problems,
+    ],
+    warnings: [
+      ...perObject.flatMap(({ warnings }) => warnings),
+      ...rules.warnings,
+      ...waves.warnings,
+    ],
   };
 }
 
@@ -64,7 +76,7 @@ export function isOrderKey(key: string): boolean {
  * Warns about ordering annotations on a pod template. They have no effect, because those pods are
  * not in Git.
  */
-function findMisplaced({ id, body, where }: GraphObject): readonly Warning[] {
+function warnOfTemplateAnnotations({ id, body, where }: GraphObject): readonly Warning[] {
   const annotations = objectAt(podTemplateOf(body), "metadata", "annotations") ?? {};
   return Object.keys(annotations)
     .filter(isOrderKey)
@@ -81,21 +93,26 @@ function findMisplaced({ id, body, where }: GraphObject): readonly Warning[] {
  * opposite direction: they cannot express a version gate, so one in the same direction must stay.
  */
 export function keepBuiltInEdges(builtIn: readonly Edge[], userEdges: UserEdges): readonly Edge[] {
-  const { after, off, field } = userEdges;
-  const overridden = pairsOf([...after, ...after.map(reverse), ...off, ...field.map(reverse)]);
+  const { after, disabled, thirdParty } = userEdges;
+  const overridden = edgeKeysOf([
+    ...after,
+    ...after.map(reverse),
+    ...disabled,
+    ...thirdParty.map(reverse),
+  ]);
   return builtIn.filter(
-    (edge) => !overridden.has(pairOf(edge)) && !contradictsWaves(userEdges.waves, edge),
+    (edge) => !overridden.has(edgeKey(edge)) && !contradictsWaves(userEdges.waves, edge),
   );
 }
 
 /** Drops the edges from other tools' annotations that `lockstep.dev/after` replaces or disables. */
-export function keepThirdPartyEdges({ after, off, field }: UserEdges): readonly Edge[] {
-  const overridden = pairsOf([...after, ...off]);
-  return field.filter((edge) => !overridden.has(pairOf(edge)));
+export function keepThirdPartyEdges({ after, disabled, thirdParty }: UserEdges): readonly Edge[] {
+  const overridden = edgeKeysOf([...after, ...disabled]);
+  return thirdParty.filter((edge) => !overridden.has(edgeKey(edge)));
 }
 
-function pairsOf(edges: readonly EdgeIds[]): ReadonlySet<string> {
-  return new Set(edges.map(pairOf));
+function edgeKeysOf(edges: readonly EdgeIds[]): ReadonlySet<string> {
+  return new Set(edges.map(edgeKey));
 }
 
 function reverse({ dependent, target }: EdgeIds): EdgeIds {
@@ -107,13 +124,13 @@ function reverse({ dependent, target }: EdgeIds): EdgeIds {
  * wave edges connect only neighbouring waves.
  */
 function contradictsWaves(waves: Waves, { dependent, target }: Edge): boolean {
-  const own = waves.get(objectKey(dependent));
-  const other = waves.get(objectKey(target));
-  return own !== undefined && other !== undefined && other > own;
+  const dependentWave = waves.get(objectKey(dependent));
+  const targetWave = waves.get(objectKey(target));
+  return dependentWave !== undefined && targetWave !== undefined && targetWave > dependentWave;
 }
 
-const KEY = "config.kubernetes.io/depends-on";
-const GRAMMAR =
+const DEPENDS_ON_KEY = "config.kubernetes.io/depends-on";
+const DEPENDS_ON_SYNTAX =
   "<group>/<Kind>/<name> or <group>/namespaces/<namespace>/<Kind>/<name>, separated by commas, each once; the core group is empty";
 
 /**
@@ -123,7 +140,7 @@ const GRAMMAR =
  * @see https://github.com/kubernetes-sigs/cli-utils for the annotation
  */
 function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
-  const { text, problems } = readAnnotation(object, KEY);
+  const { text, problems } = readAnnotation(object, DEPENDS_ON_KEY);
   if (text === undefined) return { edges: [], problems, warnings: [] };
   const targets = new Map<ObjectKey, ObjectId>();
   const errors: AnnotationError[] = [];
@@ -132,10 +149,10 @@ function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
     if (target === undefined) {
       errors.push({
         what: `has the item "${item}", which is not a valid reference`,
-        expected: GRAMMAR,
+        expected: DEPENDS_ON_SYNTAX,
       });
     } else if (targets.has(objectKey(target))) {
-      errors.push({ what: `lists ${objectKey(target)} twice`, expected: GRAMMAR });
+      errors.push({ what: `lists ${objectKey(target)} twice`, expected: DEPENDS_ON_SYNTAX });
     } else targets.set(objectKey(target), target);
   }
   const namesItself = targets.delete(objectKey(object.id));
@@ -145,11 +162,11 @@ function findDependsOnEdges(object: GraphObject): AnnotatedEdges {
         dependent: object.id,
         target,
         gate: { kind: "rolled-out" },
-        origin: `annotation:${KEY}`,
+        origin: `annotation:${DEPENDS_ON_KEY}`,
       }),
     ),
-    problems: errors.map((error) => annotationProblem(object, KEY, error)),
-    warnings: namesItself ? [selfReferenceWarning(object, KEY)] : [],
+    problems: errors.map((error) => annotationProblem(object, DEPENDS_ON_KEY, error)),
+    warnings: namesItself ? [selfReferenceWarning(object, DEPENDS_ON_KEY)] : [],
   };
 }
 

@@ -17,7 +17,7 @@ import {
 } from "../model/object-set.ts";
 import { annotationProblem, readAnnotation } from "./annotation.ts";
 
-const KEY = "argocd.argoproj.io/sync-wave";
+const WAVE_KEY = "argocd.argoproj.io/sync-wave";
 
 /**
  * The most edges that waves may create. Each object waits for every object of the previous wave, so
@@ -39,30 +39,32 @@ interface FoundWaves extends SetEdges {
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */
-export function findWaveEdges(whole: ObjectSet): FoundWaves {
-  const all = whole.objects.map((object) => ({ object, ...readWave(object) }));
-  const problems = all.flatMap(({ object, problems: own }) =>
-    own.map((problem) => ({ object, problem })),
+export function findWaveEdges(fullSet: ObjectSet): FoundWaves {
+  const all = fullSet.objects.map((object) => ({ object, ...readWave(object) }));
+  const problems = all.flatMap(({ object, problems: objectProblems }) =>
+    objectProblems.map((problem) => ({ object, problem })),
   );
-  const read = all.filter(
-    ({ object }) => whole.exemptFromWaves?.has(objectKey(object.id)) !== true,
+  const nonExempt = all.filter(
+    ({ object }) => fullSet.exemptFromWaves?.has(objectKey(object.id)) !== true,
   );
-  const set = { ...whole, objects: read.map(({ object }) => object) };
-  const annotated = read.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
+  const set = { ...fullSet, objects: nonExempt.map(({ object }) => object) };
+  const annotated = nonExempt.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
   if (annotated.length === 0) return { edges: [], waves: new Map(), problems, warnings: [] };
-  const written = new Map(read.map(({ object, wave }) => [objectKey(object.id), wave ?? 0]));
-  const waves = withPrerequisitesFirst(set, written);
+  const declaredWaves = new Map(
+    nonExempt.map(({ object, wave }) => [objectKey(object.id), wave ?? 0]),
+  );
+  const waves = withPrerequisitesFirst(set, declaredWaves);
   const groups = [...groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
     .toSorted(([a], [b]) => a - b)
     .map(([, members]) => members);
-  const isBounded = countEdges(groups) <= EDGES_MAX;
+  const isWithinLimit = countEdges(groups) <= EDGES_MAX;
   return {
-    edges: isBounded ? edgesBetween(groups) : [],
+    edges: isWithinLimit ? edgesBetween(groups) : [],
     waves,
-    problems: isBounded ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
+    problems: isWithinLimit ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
     warnings:
-      groups.length > 1 || read.length < all.length
-        ? findOverruled(annotated, { written, waves })
+      groups.length > 1 || nonExempt.length < all.length
+        ? warnOfMovedPrerequisites(annotated, { declaredWaves, waves })
         : annotated.map(singleWaveWarning),
   };
 }
@@ -71,18 +73,18 @@ function readWave(object: GraphObject): {
   readonly wave: number | undefined;
   readonly problems: readonly Problem[];
 } {
-  const { text, problems } = readAnnotation(object, KEY);
+  const { text, problems } = readAnnotation(object, WAVE_KEY);
   if (text === undefined) return { wave: undefined, problems };
   if (/^[+-]?\d{1,9}$/.test(text)) return { wave: Number(text), problems };
   const error = { what: `has the value "${text}"`, expected: "an integer of at most 9 digits" };
-  return { wave: undefined, problems: [annotationProblem(object, KEY, error)] };
+  return { wave: undefined, problems: [annotationProblem(object, WAVE_KEY, error)] };
 }
 
-function withPrerequisitesFirst(set: ObjectSet, written: Waves): Waves {
-  const earliest = new Map(written);
+function withPrerequisitesFirst(set: ObjectSet, declaredWaves: Waves): Waves {
+  const earliest = new Map(declaredWaves);
   const crds = crdsByKind(set);
   for (const { id } of set.objects) {
-    const wave = written.get(objectKey(id)) ?? 0;
+    const wave = declaredWaves.get(objectKey(id)) ?? 0;
     const namespace = objectKey({
       group: "",
       kind: "Namespace",
@@ -114,7 +116,12 @@ function edgesBetween(groups: readonly (readonly GraphObject[])[]): readonly Edg
 }
 
 export function waveEdge(dependent: ObjectId, target: ObjectId): Edge {
-  return makeEdge({ dependent, target, gate: { kind: "rolled-out" }, origin: `annotation:${KEY}` });
+  return makeEdge({
+    dependent,
+    target,
+    gate: { kind: "rolled-out" },
+    origin: `annotation:${WAVE_KEY}`,
+  });
 }
 
 function tooManyEdges(object: GraphObject): ObjectProblem {
@@ -122,22 +129,25 @@ function tooManyEdges(object: GraphObject): ObjectProblem {
     what: `creates more than ${EDGES_MAX} dependencies in this stack`,
     expected: "smaller waves, or lockstep.dev/after on the objects that must wait",
   };
-  return { object, problem: annotationProblem(object, KEY, error) };
+  return { object, problem: annotationProblem(object, WAVE_KEY, error) };
 }
 
 /** Warns about a Namespace or CRD that declares a later wave than an object that needs it. */
-function findOverruled(
+function warnOfMovedPrerequisites(
   annotated: readonly GraphObject[],
-  { written, waves }: { readonly written: Waves; readonly waves: Waves },
+  { declaredWaves, waves }: { readonly declaredWaves: Waves; readonly waves: Waves },
 ): readonly Warning[] {
   return annotated.flatMap(({ id, where }) => {
     const wave = waves.get(objectKey(id));
-    if (wave === written.get(objectKey(id))) return [];
+    if (wave === declaredWaves.get(objectKey(id))) return [];
     const why = `an object that needs it is in wave ${wave}`;
-    return [{ where, what: `${objectKey(id)}: ${KEY} has no effect: ${why}` }];
+    return [{ where, what: `${objectKey(id)}: ${WAVE_KEY} has no effect: ${why}` }];
   });
 }
 
 function singleWaveWarning({ id, where }: GraphObject): Warning {
-  return { where, what: `${objectKey(id)}: ${KEY} has no effect: all objects are in one wave` };
+  return {
+    where,
+    what: `${objectKey(id)}: ${WAVE_KEY} has no effect: all objects are in one wave`,
+  };
 }

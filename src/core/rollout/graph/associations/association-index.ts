@@ -137,9 +137,9 @@ export function findDependentKinds(
   target: string,
   associations: readonly Association[],
 ): readonly string[] {
-  const catalogue = indexAssociations(associations);
+  const associationIndex = indexAssociations(associations);
   const kinds = [...indexBuiltIn().keys(), ...associations.map(({ kind }) => kind)]
-    .flatMap((kind) => catalogue.get(kind))
+    .flatMap((kind) => associationIndex.get(kind))
     .filter((each) => each.gate === "lockstep" && !each.informational && mayReferTo(each, target))
     .map(({ kind }) => kind);
   return [...new Set(kinds)].toSorted();

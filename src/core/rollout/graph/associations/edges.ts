@@ -30,14 +30,14 @@ import { type Reference, type ReferenceFieldError, readReference } from "./refer
  */
 export function findAssociationEdges(
   object: GraphObject,
-  catalogue: AssociationIndex,
+  associationIndex: AssociationIndex,
   set: ObjectSet,
 ): FoundEdges {
-  const entries = catalogue.get(kindKey(object.id));
+  const entries = associationIndex.get(kindKey(object.id));
   const found = entries.map((entry): FoundInField => {
-    const read = readEntry({ object, entry, entries, set });
-    if (entry.optional !== true) return read;
-    const edges = read.edges.filter(
+    const result = readEntry({ object, entry, entries, set });
+    if (entry.optional !== true) return result;
+    const edges = result.edges.filter(
       ({ target, external }) => external === "" && set.byKey.has(objectKey(target)),
     );
     return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), errors: [] };
@@ -84,16 +84,16 @@ function readEntry(context: Omit<Field, "value">): FoundInField {
       );
     return { edges, errors: [] };
   }
-  const { values, typeMismatches: misfits } = findFieldValues(object.body, entry.field);
-  const wrong = misfits.map(({ path, expected }) => ({
+  const { values, typeMismatches } = findFieldValues(object.body, entry.field);
+  const typeErrors = typeMismatches.map(({ path, expected }) => ({
     path,
     what: `is not ${expected}`,
     expected,
   }));
-  const read = values.map((value) => readField({ ...context, value }, selector));
+  const result = values.map((value) => readField({ ...context, value }, selector));
   return {
-    edges: read.flatMap(({ edges }) => edges),
-    errors: [...wrong, ...read.flatMap(({ errors }) => errors)],
+    edges: result.flatMap(({ edges }) => edges),
+    errors: [...typeErrors, ...result.flatMap(({ errors }) => errors)],
   };
 }
 
@@ -103,16 +103,16 @@ function readField(field: Field, selector: Exclude<SelectorName, "source">): Fou
     const value = { ...field.value, value: toPlainReference(field.value.value, selector) };
     return readField({ ...field, value, entry: { ...field.entry, selector: "any" } }, "any");
   }
-  const read = readReference(field.value, selector);
-  return read.ok
-    ? { edges: edgesOf(field, read.reference), errors: [] }
-    : { edges: [], errors: read.errors };
+  const result = readReference(field.value, selector);
+  return result.ok
+    ? { edges: edgesOf(field, result.reference), errors: [] }
+    : { edges: [], errors: result.errors };
 }
 
 function edgesOf(field: Field, reference: Reference): readonly Edge[] {
   if (reference.name !== "") {
     const target = targetOf(field, reference);
-    return hasOwnEntry(field, kindKey(target))
+    return hasOtherAssociation(field, kindKey(target))
       ? []
       : [edgeTo(field, target), ...certificateEdges(field, reference)];
   }
@@ -125,7 +125,7 @@ function edgesOf(field: Field, reference: Reference): readonly Edge[] {
  * Whether another association of the same field handles this kind. A field can have one for each
  * kind that it may name.
  */
-function hasOwnEntry({ entry, entries }: Field, kind: string): boolean {
+function hasOtherAssociation({ entry, entries }: Field, kind: string): boolean {
   return (
     kind !== entry.target &&
     entries.some(({ field, target }) => field === entry.field && target === kind)
@@ -136,14 +136,14 @@ function hasOwnEntry({ entry, entries }: Field, kind: string): boolean {
 function kindOf({ entry, entries, value: { value } }: Field): Pick<ObjectId, "kind" | "group"> {
   const defaultKind = parseKind(entry.target);
   if (entry.selector !== "any") return defaultKind;
-  const written = textAt(value, "kind") ?? "";
-  const kind = written === "" ? defaultKind.kind : written;
+  const manifestValue = textAt(value, "kind") ?? "";
+  const kind = manifestValue === "" ? defaultKind.kind : manifestValue;
   const apiVersion = textAt(value, "apiVersion") ?? "";
   if (apiVersion !== "") return { kind, group: groupOf(apiVersion) };
-  const listed = [entry, ...entries].find(
+  const matchingEntry = [entry, ...entries].find(
     (each) => each.field === entry.field && parseKind(each.target).kind === kind,
   );
-  const { group } = parseKind((listed ?? entry).target);
+  const { group } = parseKind((matchingEntry ?? entry).target);
   return { kind, group: textAt(value, "group") ?? textAt(value, "apiGroup") ?? group };
 }
 
@@ -180,7 +180,7 @@ function readLabels(field: Field): FoundInField {
   const isMap = Object.values(value.value).every((each) => typeof each === "string");
   const selector = isMap ? { matchLabels: value.value } : value.value;
   const isLocal = entry.selector === "labels" && object.id.namespace !== "";
-  const targets = selectByLabels(set.labelled(entry.target), selector).filter(({ id }) =>
+  const targets = selectByLabels(set.labelIndexOf(entry.target), selector).filter(({ id }) =>
     namespaces === undefined
       ? !isLocal || id.namespace === "" || id.namespace === object.id.namespace
       : isSelected(namespaceLabels(id.namespace, set), namespaces.value),
@@ -191,8 +191,8 @@ function readLabels(field: Field): FoundInField {
 /** The labels that Git gives a Namespace, and the one that the API server gives every Namespace. */
 function namespaceLabels(name: string, set: ObjectSet): JsonObject {
   const id = { group: "", kind: "Namespace", namespace: "", name };
-  const written = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
-  return { ...written, "kubernetes.io/metadata.name": name };
+  const manifestValue = objectAt(set.byKey.get(objectKey(id))?.body, "metadata", "labels");
+  return { ...manifestValue, "kubernetes.io/metadata.name": name };
 }
 
 function edgeTo({ object, entry }: Field, target: ObjectId): Edge {

@@ -58,20 +58,20 @@ const FIELD_COUNT: Readonly<Record<Selector, number>> = {
  * Parses and validates one reference. The rules are those of the Elastic operator's admission
  * webhook.
  */
-export function readReference(written: FieldValue, selector: Selector): ReadReference {
-  if (selector === "any" && typeof written.value === "string") {
-    return { ok: true, reference: fieldsOf({ name: written.value }) };
+export function readReference(fieldValue: FieldValue, selector: Selector): ReadReference {
+  if (selector === "any" && typeof fieldValue.value === "string") {
+    return { ok: true, reference: fieldsOf({ name: fieldValue.value }) };
   }
-  if (!isJsonObject(written.value)) {
+  if (!isJsonObject(fieldValue.value)) {
     const expected =
       selector === "any" ? "a name or an object with a name" : "an object with a name";
-    return { ok: false, errors: [{ path: written.path, what: "is not a reference", expected }] };
+    return { ok: false, errors: [{ path: fieldValue.path, what: "is not a reference", expected }] };
   }
-  const reference = fieldsOf(written.value);
+  const reference = fieldsOf(fieldValue.value);
   const errors = [
-    ...findWrongTypes(written),
-    ...findUnknownFields(written, reference, selector),
-    ...findContradictions(written, reference),
+    ...findWrongTypes(fieldValue),
+    ...findUnknownFields(fieldValue, reference, selector),
+    ...findContradictions(fieldValue, reference),
   ];
   return errors.length > 0 ? { ok: false, errors } : { ok: true, reference };
 }
@@ -109,7 +109,7 @@ function findUnknownFields(
 
 interface Contradiction {
   readonly field: keyof Fields;
-  readonly isBroken: (reference: Fields) => boolean;
+  readonly isViolated: (reference: Fields) => boolean;
   readonly what: string;
   readonly expected: string;
 }
@@ -117,37 +117,37 @@ interface Contradiction {
 const CONTRADICTIONS: readonly Contradiction[] = [
   {
     field: "secretName",
-    isBroken: ({ name, secretName }) => name !== "" && secretName !== "",
+    isViolated: ({ name, secretName }) => name !== "" && secretName !== "",
     what: "is set together with name",
     expected: "either name (a target in this cluster) or secretName (one outside it)",
   },
   {
     field: "namespace",
-    isBroken: ({ namespace, secretName }) => namespace !== "" && secretName !== "",
+    isViolated: ({ namespace, secretName }) => namespace !== "" && secretName !== "",
     what: "is set together with secretName",
     expected: "secretName alone: the Secret is in the namespace of the object itself",
   },
   {
     field: "serviceName",
-    isBroken: ({ serviceName, secretName }) => serviceName !== "" && secretName !== "",
+    isViolated: ({ serviceName, secretName }) => serviceName !== "" && secretName !== "",
     what: "is set together with secretName",
     expected: "secretName alone: the Secret holds the address",
   },
   {
     field: "serviceName",
-    isBroken: (fields) => fields.serviceName !== "" && hasNoTarget(fields),
+    isViolated: (fields) => fields.serviceName !== "" && hasNoTarget(fields),
     what: "is set without name",
     expected: "the name of the target, in whose namespace the Service is",
   },
   {
     field: "namespace",
-    isBroken: (fields) => fields.namespace !== "" && hasNoTarget(fields),
+    isViolated: (fields) => fields.namespace !== "" && hasNoTarget(fields),
     what: "is set without name",
     expected: "the name of the target, or no namespace",
   },
   {
     field: "clientCertificateSecretName",
-    isBroken: (fields) => fields.clientCertificateSecretName !== "" && fields.name === "",
+    isViolated: (fields) => fields.clientCertificateSecretName !== "" && fields.name === "",
     what: "is set without name",
     expected: "the name of the target that asks for the certificate",
   },
@@ -157,7 +157,7 @@ function findContradictions(
   { path }: FieldValue,
   reference: Fields,
 ): readonly ReferenceFieldError[] {
-  return CONTRADICTIONS.filter(({ isBroken }) => isBroken(reference)).map(
+  return CONTRADICTIONS.filter(({ isViolated }) => isViolated(reference)).map(
     ({ field, what, expected }) => ({ path: `${path}.${field}`, what, expected }),
   );
 }

@@ -97,7 +97,7 @@ export function makeEdge(
  * Formats a gate as users write it: `lockstep`, `rolled-out`, `ready`, `exists`, or the semver
  * range.
  */
-export function gateText(gate: Gate): string {
+export function formatGate(gate: Gate): string {
   return gate.kind === "range" ? gate.range : gate.kind;
 }
 
@@ -127,9 +127,9 @@ export function parseGate(text: string): Gate | undefined {
 export type EdgeIds = Pick<Edge, "dependent" | "target">;
 
 /** A dependent and its target as a map key. */
-type Pair = `${ObjectKey} after ${ObjectKey}`;
+type EdgeKey = `${ObjectKey} after ${ObjectKey}`;
 
-export function pairOf({ dependent, target }: EdgeIds): Pair {
+export function edgeKey({ dependent, target }: EdgeIds): EdgeKey {
   return `${objectKey(dependent)} after ${objectKey(target)}`;
 }
 
@@ -139,8 +139,8 @@ export function pairOf({ dependent, target }: EdgeIds): Pair {
  * their origins with `, ` and keep the stricter value of each option.
  */
 export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
-  const merged = new Map<Pair, Edge>();
-  for (const { edge, pair } of edges.map(keyed).toSorted(compareKeyed)) {
+  const merged = new Map<EdgeKey, Edge>();
+  for (const { edge, pair } of edges.map(withSortKeys).toSorted(compareKeyed)) {
     const earlier = merged.get(pair);
     merged.set(pair, earlier === undefined ? edge : stricterOf(earlier, edge));
   }
@@ -180,25 +180,25 @@ function strictness({ informational, gate }: Edge): number {
 }
 
 /** An edge with its sort keys precomputed. */
-interface Keyed {
+interface KeyedEdge {
   readonly edge: Edge;
-  readonly pair: Pair;
+  readonly pair: EdgeKey;
   readonly dependent: ObjectKey;
   readonly target: ObjectKey;
 }
 
-function keyed(edge: Edge): Keyed {
+function withSortKeys(edge: Edge): KeyedEdge {
   const dependent = objectKey(edge.dependent);
   const target = objectKey(edge.target);
   return { edge, pair: `${dependent} after ${target}`, dependent, target };
 }
 
-function compareKeyed(a: Keyed, b: Keyed): number {
+function compareKeyed(a: KeyedEdge, b: KeyedEdge): number {
   return (
     compareUtf16(a.dependent, b.dependent) ||
     compareUtf16(a.target, b.target) ||
     compareUtf16(a.edge.origin, b.edge.origin) ||
-    compareUtf16(gateText(a.edge.gate), gateText(b.edge.gate))
+    compareUtf16(formatGate(a.edge.gate), formatGate(b.edge.gate))
   );
 }
 

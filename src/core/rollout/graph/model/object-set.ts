@@ -59,7 +59,7 @@ export interface ObjectSet {
   /** The objects by `Kind.group`. Each list is sorted by key. */
   readonly byKind: ReadonlyMap<string, readonly GraphObject[]>;
   /** The label index of the objects of one `Kind.group`. */
-  readonly labelled: (kind: string) => LabelIndex<GraphObject>;
+  readonly labelIndexOf: (kind: string) => LabelIndex<GraphObject>;
   /** A kind's scope from the caller, or else inferred from the set's CRDs and objects. */
   readonly scopeOf: ScopeOf;
   /** Whether objects of the revision are missing, because their files cannot be read. */
@@ -83,12 +83,12 @@ export function indexObjects(
     .toSorted((a, b) => (a.key < b.key ? -1 : 1));
   const sorted = keyed.map(({ object }) => object);
   const byKind = groupBy(sorted, ({ id }) => kindKey(id));
-  const scopes = scopesIn(byKind, isPartial);
+  const scopes = inferScopes(byKind, isPartial);
   return {
     objects: sorted,
     byKey: new Map(keyed.map(({ key, object }) => [key, object])),
     byKind,
-    labelled: labelledKinds(byKind),
+    labelIndexOf: lazyLabelIndexes(byKind),
     scopeOf: (kind) => scopeOf(kind) ?? scopes.get(kindKey(kind)),
     isPartial,
     templates,
@@ -96,13 +96,13 @@ export function indexObjects(
 }
 
 /** Builds each kind's label index on first use, because most kinds are never selected. */
-function labelledKinds(
+function lazyLabelIndexes(
   byKind: ReadonlyMap<string, readonly GraphObject[]>,
 ): (kind: string) => LabelIndex<GraphObject> {
-  const built = new Map<string, LabelIndex<GraphObject>>();
+  const indexes = new Map<string, LabelIndex<GraphObject>>();
   return (kind) => {
-    const index = built.get(kind) ?? indexLabels(byKind.get(kind) ?? [], labelsOf);
-    built.set(kind, index);
+    const index = indexes.get(kind) ?? indexLabels(byKind.get(kind) ?? [], labelsOf);
+    indexes.set(kind, index);
     return index;
   };
 }
@@ -111,7 +111,7 @@ function labelsOf(object: GraphObject): JsonObject | undefined {
   return objectAt(object.body, "metadata", "labels");
 }
 
-function scopesIn(
+function inferScopes(
   byKind: ReadonlyMap<string, readonly GraphObject[]>,
   isPartial: boolean,
 ): ReadonlyMap<string, "namespaced" | "cluster"> {

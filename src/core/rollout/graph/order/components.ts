@@ -4,11 +4,11 @@ export type Successors<Node> = ReadonlyMap<Node, readonly Node[]>;
 interface Visit<Node> {
   readonly node: Node;
   readonly successors: Iterator<Node>;
-  readonly order: number;
+  readonly index: number;
   /** Tarjan's low-link: the lowest `index` reachable from here through nodes on the stack. */
-  low: number;
+  lowLink: number;
   /** The node is not yet assigned to a component. */
-  isOpen: boolean;
+  isOnStack: boolean;
 }
 
 /**
@@ -19,7 +19,7 @@ interface Visit<Node> {
  */
 export function findComponents<Node>(graph: Successors<Node>): readonly (readonly Node[])[] {
   const visits = new Map<Node, Visit<Node>>();
-  const open: Visit<Node>[] = [];
+  const stack: Visit<Node>[] = [];
   const components: (readonly Node[])[] = [];
   for (const root of graph.keys()) {
     const path = visits.has(root) ? [] : [enter(root)];
@@ -28,32 +28,32 @@ export function findComponents<Node>(graph: Successors<Node>): readonly (readonl
       if (next.done === true) {
         path.pop();
         leave(current, path.at(-1));
-      } else follow(current, next.value, path);
+      } else visitSuccessor(current, next.value, path);
     }
   }
   return components;
 
   function enter(node: Node): Visit<Node> {
-    const order = visits.size;
+    const index = visits.size;
     const successors = (graph.get(node) ?? [])[Symbol.iterator]();
-    const visit = { node, successors, order, low: order, isOpen: true };
+    const visit = { node, successors, index, lowLink: index, isOnStack: true };
     visits.set(node, visit);
-    open.push(visit);
+    stack.push(visit);
     return visit;
   }
 
-  function follow(from: Visit<Node>, node: Node, path: Visit<Node>[]): void {
+  function visitSuccessor(from: Visit<Node>, node: Node, path: Visit<Node>[]): void {
     if (!graph.has(node)) return;
-    const seen = visits.get(node);
-    if (seen === undefined) path.push(enter(node));
-    else if (seen.isOpen) from.low = Math.min(from.low, seen.order);
+    const visited = visits.get(node);
+    if (visited === undefined) path.push(enter(node));
+    else if (visited.isOnStack) from.lowLink = Math.min(from.lowLink, visited.index);
   }
 
   function leave(visit: Visit<Node>, parent: Visit<Node> | undefined): void {
-    if (parent !== undefined) parent.low = Math.min(parent.low, visit.low);
-    if (visit.low < visit.order) return;
-    const members = open.splice(open.lastIndexOf(visit));
-    for (const member of members) member.isOpen = false;
+    if (parent !== undefined) parent.lowLink = Math.min(parent.lowLink, visit.lowLink);
+    if (visit.lowLink < visit.index) return;
+    const members = stack.splice(stack.lastIndexOf(visit));
+    for (const member of members) member.isOnStack = false;
     components.push(members.map(({ node }) => node));
   }
 }

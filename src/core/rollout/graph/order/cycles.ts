@@ -13,18 +13,18 @@ const CYCLES_MAX = 10;
  */
 export function findCycles<L extends EdgeIds>(
   members: readonly ObjectKey[],
-  linksOf: (member: ObjectKey) => readonly L[],
+  edgesOf: (member: ObjectKey) => readonly L[],
 ): readonly (readonly L[])[] {
-  const within = new Set(members);
+  const memberKeys = new Set(members);
   const covered = new Set<ObjectKey>();
   const cycles: (readonly L[])[] = [];
   for (const member of members) {
     if (covered.has(member) || cycles.length === CYCLES_MAX) continue;
-    const links = shortestCycle(member, (key) =>
-      linksOf(key).filter(({ target }) => within.has(objectKey(target))),
+    const edges = shortestCycle(member, (key) =>
+      edgesOf(key).filter(({ target }) => memberKeys.has(objectKey(target))),
     );
-    for (const { dependent } of links) covered.add(objectKey(dependent));
-    cycles.push(rotateToSmallestKey(links));
+    for (const { dependent } of edges) covered.add(objectKey(dependent));
+    cycles.push(rotateToSmallestKey(edges));
   }
   return cycles;
 }
@@ -32,17 +32,17 @@ export function findCycles<L extends EdgeIds>(
 /** Finds a shortest path from `start` back to itself by breadth-first search. */
 function shortestCycle<L extends EdgeIds>(
   start: ObjectKey,
-  linksOf: (member: ObjectKey) => readonly L[],
+  edgesOf: (member: ObjectKey) => readonly L[],
 ): readonly L[] {
-  const arrivals = new Map<ObjectKey, L>();
+  const incomingEdges = new Map<ObjectKey, L>();
   const queue = [start];
   // The queue grows while it is walked; each member enters it once.
   for (const current of queue) {
-    for (const link of linksOf(current)) {
-      const target = objectKey(link.target);
-      if (arrivals.has(target)) continue;
-      arrivals.set(target, link);
-      if (target === start) return pathBack(start, arrivals);
+    for (const edge of edgesOf(current)) {
+      const target = objectKey(edge.target);
+      if (incomingEdges.has(target)) continue;
+      incomingEdges.set(target, edge);
+      if (target === start) return pathBack(start, incomingEdges);
       queue.push(target);
     }
   }
@@ -51,22 +51,22 @@ function shortestCycle<L extends EdgeIds>(
 
 function pathBack<L extends EdgeIds>(
   start: ObjectKey,
-  arrivals: ReadonlyMap<ObjectKey, L>,
+  incomingEdges: ReadonlyMap<ObjectKey, L>,
 ): readonly L[] {
-  const backwards: L[] = [];
-  let link = arrivals.get(start);
-  while (link !== undefined) {
-    backwards.push(link);
-    const from = objectKey(link.dependent);
-    link = from === start ? undefined : arrivals.get(from);
+  const reversedEdges: L[] = [];
+  let edge = incomingEdges.get(start);
+  while (edge !== undefined) {
+    reversedEdges.push(edge);
+    const from = objectKey(edge.dependent);
+    edge = from === start ? undefined : incomingEdges.get(from);
   }
-  return backwards.toReversed();
+  return reversedEdges.toReversed();
 }
 
-function rotateToSmallestKey<L extends EdgeIds>(links: readonly L[]): readonly L[] {
-  const keys = links.map(({ dependent }) => objectKey(dependent));
+function rotateToSmallestKey<L extends EdgeIds>(edges: readonly L[]): readonly L[] {
+  const keys = edges.map(({ dependent }) => objectKey(dependent));
   const first = keys.reduce((best, key, index) => (key < (keys[best] ?? key) ? index : best), 0);
-  return [...links.slice(first), ...links.slice(0, first)];
+  return [...edges.slice(first), ...edges.slice(0, first)];
 }
 
 /**
@@ -90,11 +90,11 @@ const SHOWN_MAX = 12;
 
 /** Formats a cycle as `A → B (…) → A (…)`. `describe` supplies the text in parentheses. */
 export function formatCycle<L extends EdgeIds>(
-  links: readonly L[],
-  describe: (link: L) => string,
+  edges: readonly L[],
+  describe: (edge: L) => string,
 ): string {
-  const hops = links.map((link) => ` → ${objectKey(link.target)} (${describe(link)})`);
-  const start = links.slice(0, 1).map(({ dependent }) => objectKey(dependent));
+  const hops = edges.map((edge) => ` → ${objectKey(edge.target)} (${describe(edge)})`);
+  const start = edges.slice(0, 1).map(({ dependent }) => objectKey(dependent));
   if (hops.length <= SHOWN_MAX) return [...start, ...hops].join("");
   const omitted = ` → … ${hops.length - SHOWN_MAX} more …`;
   return [...start, ...hops.slice(0, SHOWN_MAX - 1), omitted, ...hops.slice(-1)].join("");

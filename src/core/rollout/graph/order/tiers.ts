@@ -26,22 +26,28 @@ export function findOrder(
   readonly tiers: ReadonlyMap<ObjectKey, number>;
   readonly cyclicComponents: readonly CyclicComponent[];
 } {
-  const waits = groupByDependent(keys, edges);
+  const edgesByDependent = groupByDependent(keys, edges);
   const successors = new Map(
-    [...waits].map(([key, own]) => [key, own.map(({ target }) => objectKey(target))]),
+    [...edgesByDependent].map(([key, gatedEdges]) => [
+      key,
+      gatedEdges.map(({ target }) => objectKey(target)),
+    ]),
   );
   const tiers = new Map<ObjectKey, number>();
   const cyclicComponents: CyclicComponent[] = [];
   for (const component of findComponents(successors)) {
     const targets = component.flatMap((member) => successors.get(member) ?? []);
     // The component's own members have no tier yet, so only its outside targets count.
-    const tier = targets.reduce((top, target) => Math.max(top, (tiers.get(target) ?? -1) + 1), 0);
+    const tier = targets.reduce(
+      (highestTier, target) => Math.max(highestTier, (tiers.get(target) ?? -1) + 1),
+      0,
+    );
     for (const member of component) tiers.set(member, tier);
     if (component.length === 1) continue;
     const members = component.toSorted();
     cyclicComponents.push({
       members,
-      cycles: describeCycles(members, (member) => waits.get(member) ?? []),
+      cycles: describeCycles(members, (member) => edgesByDependent.get(member) ?? []),
     });
   }
   return {
@@ -57,9 +63,9 @@ function groupByDependent(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],
 ): ReadonlyMap<ObjectKey, readonly Edge[]> {
-  const waits = new Map<ObjectKey, Edge[]>(keys.map((key) => [key, []]));
+  const edgesByDependent = new Map<ObjectKey, Edge[]>(keys.map((key) => [key, []]));
   for (const edge of edges) {
-    if (!edge.informational) waits.get(objectKey(edge.dependent))?.push(edge);
+    if (!edge.informational) edgesByDependent.get(objectKey(edge.dependent))?.push(edge);
   }
-  return waits;
+  return edgesByDependent;
 }

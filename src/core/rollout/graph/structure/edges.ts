@@ -16,23 +16,23 @@ import { findPrerequisites, type Prerequisite } from "./prerequisites.ts";
  */
 export function findStructureEdges(set: ObjectSet): readonly Edge[] {
   const crds = crdsByKind(set);
-  const pods = podsByNamespace(set);
+  const workloadIndex = indexWorkloads(set);
   return set.objects.flatMap((object) => {
     const self = objectKey(object.id);
-    const needs = findPrerequisites(object, set.templates);
+    const prerequisites = findPrerequisites(object, set.templates);
     const crd = crds.get(kindKey(object.id));
-    const definition: readonly Prerequisite[] =
+    const crdPrerequisites: readonly Prerequisite[] =
       crd === undefined ? [] : [{ id: crd, gate: "ready" }];
     return [
       ...namespaceOf(object),
-      ...definition,
-      ...needs,
-      ...needs.flatMap((each) => findBackends(each, set, pods)),
-      ...findBudgetWorkloads(object, pods),
+      ...crdPrerequisites,
+      ...prerequisites,
+      ...prerequisites.flatMap((each) => findBackends(each, set, workloadIndex)),
+      ...findBudgetWorkloads(object, workloadIndex),
     ]
       .filter(
-        ({ id, countsOutsideGit = false }) =>
-          objectKey(id) !== self && (countsOutsideGit || set.byKey.has(objectKey(id))),
+        ({ id, isRequiredOutsideGit = false }) =>
+          objectKey(id) !== self && (isRequiredOutsideGit || set.byKey.has(objectKey(id))),
       )
       .map(({ id, gate }) => {
         const origin = `structure:${id.kind}`;
@@ -50,12 +50,15 @@ function namespaceOf({ id }: GraphObject): readonly Prerequisite[] {
 type WorkloadIndex = ReadonlyMap<string, LabelIndex<GraphObject>>;
 
 /** Indexes workloads and Pods by namespace, and then by their pods' labels. */
-function podsByNamespace(set: ObjectSet): WorkloadIndex {
+function indexWorkloads(set: ObjectSet): WorkloadIndex {
   if (!POD_SELECTING_KINDS.some((kind) => set.byKind.has(kind))) return new Map();
   const workloads = set.objects.filter((object) => podLabelsOf(object) !== undefined);
   const byNamespace = groupBy(workloads, ({ id }) => id.namespace);
   return new Map(
-    [...byNamespace].map(([namespace, own]) => [namespace, indexLabels(own, podLabelsOf)]),
+    [...byNamespace].map(([namespace, namespaceWorkloads]) => [
+      namespace,
+      indexLabels(namespaceWorkloads, podLabelsOf),
+    ]),
   );
 }
 
@@ -65,11 +68,11 @@ function podLabelsOf({ id, body }: GraphObject): JsonObject | undefined {
     : objectAt(podTemplateOf(body), "metadata", "labels");
 }
 
-const BUDGET = "PodDisruptionBudget.policy";
+const PDB_KIND = "PodDisruptionBudget.policy";
 
 /** Kinds whose edges are found by the labels of pods. */
 const POD_SELECTING_KINDS = [
-  BUDGET,
+  PDB_KIND,
   "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
   "MutatingWebhookConfiguration.admissionregistration.k8s.io",
   "APIService.apiregistration.k8s.io",
@@ -99,11 +102,11 @@ const SERVING_GROUPS: ReadonlySet<string> = new Set(["", "apps"]);
 function findBackends(
   { id, gate }: Prerequisite,
   set: ObjectSet,
-  pods: WorkloadIndex,
+  workloadIndex: WorkloadIndex,
 ): readonly Prerequisite[] {
   const service = gate === "ready" ? set.byKey.get(objectKey(id)) : undefined;
   const matchLabels = objectAt(service?.body, "spec", "selector") ?? {};
-  const workloads = pods.get(id.namespace);
+  const workloads = workloadIndex.get(id.namespace);
   if (workloads === undefined || Object.keys(matchLabels).length === 0) return [];
   return selectByLabels(workloads, { matchLabels })
     .filter((workload) => SERVING_GROUPS.has(workload.id.group))
@@ -116,11 +119,11 @@ function findBackends(
  */
 function findBudgetWorkloads(
   { id, body }: GraphObject,
-  pods: WorkloadIndex,
+  workloadIndex: WorkloadIndex,
 ): readonly Prerequisite[] {
   const selector = valueAt(body, "spec", "selector");
-  const workloads = pods.get(id.namespace);
-  if (kindKey(id) !== BUDGET || selector === undefined || selector === null) return [];
+  const workloads = workloadIndex.get(id.namespace);
+  if (kindKey(id) !== PDB_KIND || selector === undefined || selector === null) return [];
   if (workloads === undefined) return [];
   return selectByLabels(workloads, selector).map((workload) => ({
     id: workload.id,
@@ -134,7 +137,7 @@ const SETUP_KINDS: readonly string[] = [
   "ClusterRoleBinding.rbac.authorization.k8s.io",
 ];
 
-const ORIGIN = "structure:pod-setup";
+const POD_SETUP_ORIGIN = "structure:pod-setup";
 
 /**
  * Orders workloads after objects that affect their pods without being referenced: the LimitRanges
@@ -143,7 +146,7 @@ const ORIGIN = "structure:pod-setup";
 export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
   const setup = SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap((object) => {
     const { id } = object;
-    const scopes = id.kind === "LimitRange" ? [id.namespace] : accountsOf(object, set);
+    const scopes = id.kind === "LimitRange" ? [id.namespace] : serviceAccountsOf(object, set);
     return scopes.map((scope) => ({ scope, target: id }));
   });
   if (setup.length === 0) return [];
@@ -151,11 +154,11 @@ export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
   return set.objects
     .filter(({ id }) => workloadFamilyOfKind(kindKey(id)) !== undefined)
     .flatMap((object) =>
-      [object.id.namespace, ...accountsOf(object, set)]
+      [object.id.namespace, ...serviceAccountsOf(object, set)]
         .flatMap((scope) => byScope.get(scope) ?? [])
         .map(({ target }) =>
           makeEdge(
-            { dependent: object.id, target, gate: { kind: "exists" }, origin: ORIGIN },
+            { dependent: object.id, target, gate: { kind: "exists" }, origin: POD_SETUP_ORIGIN },
             { isOptional: true },
           ),
         ),
@@ -167,10 +170,10 @@ export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
  * without its target.
  */
 export function isPodSetup({ origin }: Edge): boolean {
-  return origin === ORIGIN;
+  return origin === POD_SETUP_ORIGIN;
 }
 
-function accountsOf(object: GraphObject, { templates }: ObjectSet): readonly string[] {
+function serviceAccountsOf(object: GraphObject, { templates }: ObjectSet): readonly string[] {
   return findPrerequisites(object, templates)
     .filter(({ id }) => id.kind === "ServiceAccount")
     .map(({ id }) => objectKey(id));

@@ -15,7 +15,7 @@ export interface Prerequisite {
   readonly id: ObjectId;
   readonly gate: Extract<Gate["kind"], "exists" | "ready">;
   /** The dependent waits for it even if it is not in Git. */
-  readonly countsOutsideGit?: boolean;
+  readonly isRequiredOutsideGit?: boolean;
 }
 
 /** The objects that an object names in the fields of Kubernetes' own kinds, and in the pod templates of any kind. */
@@ -23,34 +23,35 @@ export function findPrerequisites(
   object: GraphObject,
   templates: PodTemplates,
 ): readonly Prerequisite[] {
-  const ofKind = BY_KIND.get(kindKey(object.id));
+  const findForKind = FINDERS_BY_KIND.get(kindKey(object.id));
   return [
     ...findPodSpecs(object, templates)
       .flatMap(findPodReferences)
-      .flatMap((each) => ofPod(object, each)),
-    ...(ofKind === undefined ? [] : ofKind(object)),
+      .flatMap((each) => resolvePodReference(object, each)),
+    ...(findForKind === undefined ? [] : findForKind(object)),
   ];
 }
 
 const RBAC = "rbac.authorization.k8s.io";
 
-const BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Prerequisite[]> = new Map([
-  [`RoleBinding.${RBAC}`, ofBinding],
-  [`ClusterRoleBinding.${RBAC}`, ofBinding],
-  ["HorizontalPodAutoscaler.autoscaling", ofAutoscaler],
-  ["Ingress.networking.k8s.io", ofIngress],
-  ["PersistentVolumeClaim", ofClaim],
-  ["Secret", ofToken],
-  ["Endpoints", ofEndpoints],
-  ["StatefulSet.apps", ofStatefulSet],
-  ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
-  ["MutatingWebhookConfiguration.admissionregistration.k8s.io", ofWebhooks],
-  ["ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io", ofPolicyBinding],
-  ["MutatingAdmissionPolicyBinding.admissionregistration.k8s.io", ofPolicyBinding],
-  ["APIService.apiregistration.k8s.io", ofApiService],
-]);
+const FINDERS_BY_KIND: ReadonlyMap<string, (object: GraphObject) => readonly Prerequisite[]> =
+  new Map([
+    [`RoleBinding.${RBAC}`, roleBindingPrerequisites],
+    [`ClusterRoleBinding.${RBAC}`, roleBindingPrerequisites],
+    ["HorizontalPodAutoscaler.autoscaling", autoscalerPrerequisites],
+    ["Ingress.networking.k8s.io", ingressPrerequisites],
+    ["PersistentVolumeClaim", claimPrerequisites],
+    ["Secret", tokenSecretPrerequisites],
+    ["Endpoints", endpointsPrerequisites],
+    ["StatefulSet.apps", statefulSetPrerequisites],
+    ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", webhookPrerequisites],
+    ["MutatingWebhookConfiguration.admissionregistration.k8s.io", webhookPrerequisites],
+    ["ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io", policyBindingPrerequisites],
+    ["MutatingAdmissionPolicyBinding.admissionregistration.k8s.io", policyBindingPrerequisites],
+    ["APIService.apiregistration.k8s.io", apiServicePrerequisites],
+  ]);
 
-function ofBinding({ id, body }: GraphObject): readonly Prerequisite[] {
+function roleBindingPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   const role = textAt(body, "roleRef", "kind") ?? "";
   const roleNamespace = role === "Role" ? id.namespace : "";
   const accounts = listAt(body, "subjects").filter(
@@ -71,14 +72,14 @@ function ofBinding({ id, body }: GraphObject): readonly Prerequisite[] {
   ].flat();
 }
 
-function ofAutoscaler({ id, body }: GraphObject): readonly Prerequisite[] {
+function autoscalerPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   const target = objectAt(body, "spec", "scaleTargetRef");
   const group = groupOf(textAt(target, "apiVersion") ?? "");
   const kind = textAt(target, "kind") ?? "";
   return prerequisite({ group, kind, namespace: id.namespace }, textAt(target, "name"));
 }
 
-function ofIngress({ id, body }: GraphObject): readonly Prerequisite[] {
+function ingressPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   const backends = [
     objectAt(body, "spec", "defaultBackend"),
     ...listAt(body, "spec", "rules")
@@ -100,27 +101,27 @@ function ofIngress({ id, body }: GraphObject): readonly Prerequisite[] {
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/#token-controller
  */
-function ofToken({ id, body }: GraphObject): readonly Prerequisite[] {
+function tokenSecretPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   if (textAt(body, "type") !== "kubernetes.io/service-account-token") return [];
   const name = textAt(body, "metadata", "annotations", "kubernetes.io/service-account.name");
   return prerequisite({ ...id, kind: "ServiceAccount" }, name).map((each) => ({
     ...each,
-    countsOutsideGit: true,
+    isRequiredOutsideGit: true,
   }));
 }
 
 /** The Service with the same name. The endpoints controller deletes Endpoints that have none. */
-function ofEndpoints({ id }: GraphObject): readonly Prerequisite[] {
+function endpointsPrerequisites({ id }: GraphObject): readonly Prerequisite[] {
   return prerequisite({ ...id, kind: "Service" }, id.name);
 }
 
-function ofClaim(object: GraphObject): readonly Prerequisite[] {
-  return ofPod(object, storageClass(textAt(object.body, "spec", "storageClassName")));
+function claimPrerequisites(object: GraphObject): readonly Prerequisite[] {
+  return resolvePodReference(object, storageClass(textAt(object.body, "spec", "storageClassName")));
 }
 
-function ofStatefulSet(object: GraphObject): readonly Prerequisite[] {
+function statefulSetPrerequisites(object: GraphObject): readonly Prerequisite[] {
   return listAt(object.body, "spec", "volumeClaimTemplates").flatMap((claim) =>
-    ofPod(object, storageClass(textAt(claim, "spec", "storageClassName"))),
+    resolvePodReference(object, storageClass(textAt(claim, "spec", "storageClassName"))),
   );
 }
 
@@ -128,7 +129,7 @@ function ofStatefulSet(object: GraphObject): readonly Prerequisite[] {
  * The Services of fail-closed webhooks. `Fail` is the default `failurePolicy` in
  * `admissionregistration.k8s.io/v1`.
  */
-function ofWebhooks({ body }: GraphObject): readonly Prerequisite[] {
+function webhookPrerequisites({ body }: GraphObject): readonly Prerequisite[] {
   return listAt(body, "webhooks")
     .filter((webhook) => (textAt(webhook, "failurePolicy") ?? "Fail") === "Fail")
     .flatMap((webhook) => readyService(objectAt(webhook, "clientConfig", "service")));
@@ -138,7 +139,7 @@ function ofWebhooks({ body }: GraphObject): readonly Prerequisite[] {
  * The policy of a binding with parameters. Until it exists, the API server accepts the binding only
  * from a user who may read every kind.
  */
-function ofPolicyBinding({ id, body }: GraphObject): readonly Prerequisite[] {
+function policyBindingPrerequisites({ id, body }: GraphObject): readonly Prerequisite[] {
   if (objectAt(body, "spec", "paramRef") === undefined) return [];
   return prerequisite(
     { ...id, kind: id.kind.replace(/Binding$/, "") },
@@ -146,7 +147,7 @@ function ofPolicyBinding({ id, body }: GraphObject): readonly Prerequisite[] {
   );
 }
 
-function ofApiService({ body }: GraphObject): readonly Prerequisite[] {
+function apiServicePrerequisites({ body }: GraphObject): readonly Prerequisite[] {
   return readyService(objectAt(body, "spec", "service"));
 }
 
@@ -156,7 +157,10 @@ function readyService(reference: Json | undefined): readonly Prerequisite[] {
   return prerequisite(service, textAt(reference, "name")).map(({ id }) => ({ id, gate: "ready" }));
 }
 
-function ofPod({ id }: GraphObject, reference: PodReference): readonly Prerequisite[] {
+function resolvePodReference(
+  { id }: GraphObject,
+  reference: PodReference,
+): readonly Prerequisite[] {
   const { group, kind, name, isNamespaced } = reference;
   return prerequisite({ group, kind, namespace: isNamespaced ? id.namespace : "" }, name);
 }

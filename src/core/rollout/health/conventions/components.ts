@@ -7,22 +7,22 @@ import {
   numberAt,
   type Step,
 } from "../../../model/object/json.ts";
-import { readPartCounts } from "./counts.ts";
+import { readCountsOfComponent } from "./counts.ts";
 import {
-  currentKeys,
+  currentStateKeys,
   flagOf,
   isMistypedState,
   MAIN_KEYS,
   statusPath,
-  unreadable,
+  unexpectedTypeSignal,
 } from "./fields.ts";
-import { isBadWord, type Meaning, meaningOf, type Signal } from "./vocabulary.ts";
+import { isUnhealthyWord, type Meaning, meaningOf, type Signal } from "./vocabulary.ts";
 
 /**
  * Status fields about past or auxiliary work, such as backups, whose failure does not make the
  * object unhealthy.
  */
-const HISTORY =
+const HISTORY_FIELD =
   /conditions|constraints|history|attempts|backup|events|jobs|revisions|runs|snapshot|transitions|upgrades/i;
 const FLAGS = ["ready", "healthy", "synced", "applied", "enforced"];
 const EMPTY_VALUES: ReadonlySet<Json> = new Set([null, false, 0, ""]);
@@ -34,35 +34,41 @@ interface Component {
 }
 
 /** The components, grouped by the status field that contains them. */
-type Groups = readonly (readonly Component[])[];
+type ComponentGroups = readonly (readonly Component[])[];
 
-export function readComponentCounts(groups: Groups, object: JsonObject): readonly Signal[] {
+export function readComponentCounts(
+  groups: ComponentGroups,
+  object: JsonObject,
+): readonly Signal[] {
   return groups
     .flat()
-    .flatMap(({ body, steps }) => (isJsonObject(body) ? readPartCounts(body, steps, object) : []));
+    .flatMap(({ body, steps }) =>
+      isJsonObject(body) ? readCountsOfComponent(body, steps, object) : [],
+    );
 }
 
 /**
  * The health signals of the components. `waiting` means that one is clearly unhealthy, and
  * `unknown` is any other state that is not clearly ready.
  */
-export function readComponents(groups: Groups, object: JsonObject): readonly Signal[] {
+export function readComponents(groups: ComponentGroups, object: JsonObject): readonly Signal[] {
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   return groups.flatMap((group) => {
     const signals = group.map((component) => readComponent(component, generation));
     // Go omits `ready: false`, so an item without a state next to one with a state may not be
     // ready.
-    const isUneven =
-      signals.some((own) => own.length > 0) && signals.some((own) => own.length === 0);
+    const someLackState =
+      signals.some((componentSignals) => componentSignals.length > 0) &&
+      signals.some((componentSignals) => componentSignals.length === 0);
     const unknownSignal: Signal = { meaning: "unknown", message: "a component reports no state" };
-    return isUneven ? [...signals.flat(), unknownSignal] : signals.flat();
+    return someLackState ? [...signals.flat(), unknownSignal] : signals.flat();
   });
 }
 
 /** The components under each field of the status. */
-export function findGroups(status: JsonObject): Groups {
-  return currentKeys(status)
-    .filter((key) => !HISTORY.test(key))
+export function findComponentGroups(status: JsonObject): ComponentGroups {
+  return currentStateKeys(status)
+    .filter((key) => !HISTORY_FIELD.test(key))
     .map((key) => {
       const value = status[key] ?? null;
       if (isJsonList(value)) return value.map((body, index) => ({ body, steps: [key, index] }));
@@ -82,7 +88,8 @@ function isMapOfComponents(value: JsonObject): boolean {
 function readComponent({ body, steps }: Component, generation: number): readonly Signal[] {
   if (!isJsonObject(body) || body["enabled"] === false) return [];
   return Object.entries(body).flatMap(([key, value]) => {
-    if (MAIN_KEYS.includes(key) && isMistypedState(value)) return [unreadable(...steps, key)];
+    if (MAIN_KEYS.includes(key) && isMistypedState(value))
+      return [unexpectedTypeSignal(...steps, key)];
     const meaning = meaningOfField(key, value, generation);
     if (meaning === undefined) return [];
     // Other values are left out, since some operators keep credentials in the status.
@@ -98,7 +105,7 @@ function meaningOfField(key: string, value: Json, generation: number): Meaning |
   if (FLAGS.includes(key)) return meaningOfFlag(key, flagOf(value));
   // The generation may be that of another object, so it cannot hold the gate by itself.
   if (key === "observedGeneration") return value === generation ? undefined : "unknown";
-  if (!isBadWord(key)) return undefined;
+  if (!isUnhealthyWord(key)) return undefined;
   // Errors, or names sorted by state as in `members: {ready: [a], unready: [b]}`.
   if (isJsonList(value)) return value.length > 0 ? "waiting" : undefined;
   return EMPTY_VALUES.has(value) ? undefined : "unknown";
@@ -110,6 +117,6 @@ function meaningOfFlag(key: string, flag: boolean | undefined): Meaning {
 }
 
 function meaningOfState(text: string): Meaning {
-  if (isBadWord(text)) return "waiting";
+  if (isUnhealthyWord(text)) return "waiting";
   return meaningOf(text) === "ready" ? "ready" : "unknown";
 }

@@ -20,28 +20,28 @@ import {
  * Condition types that must be true even if `Ready` is, because `Ready` may describe the previous
  * spec.
  */
-const REQUIRED =
+const MUST_BE_TRUE =
   /^(?:Ready|Available|Healthy|Synced|Reconciled|UpToDate|Valid|Accepted|Programmed|ResolvedRefs)$/i;
 /** Condition types that must not be false, even if `Ready` is true. */
-const REQUIRED_PART =
+const MUST_NOT_BE_FALSE =
   /(?:Applied|Healthy|Reconciled|Synced|Updated|UpToDate|^Configured|^Stable|^ReconcileSucce\w+)$/;
 /** Condition types that must be true, but do not prove readiness. */
 const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
 /** Condition types that may be false, as they are for an idle or finished object. */
-const OPTIONAL = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
+const MAY_BE_FALSE = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
 /** Condition types that announce an available update, which does not affect health. */
 const UPDATE_NOTICE = /(?:Update|Upgrade|Version)s?Available$/;
 /** Reasons that mark a disabled feature. */
-const SWITCHED_OFF = /Disabled|Skipped|Not(?:Applicable|Enabled|Needed|Requested|Required|Used)/;
+const DISABLED_REASON = /Disabled|Skipped|Not(?:Applicable|Enabled|Needed|Requested|Required|Used)/;
 /** Condition types that operators leave true as a record of the first start. */
 const FIRST_START = /^(?:Creating|Initializing|(?:Provisioning|Installation)Started)$/;
-const ENDINGS = ["Complete", "Completed", "Succeeded", "Successful"];
+const COMPLETION_TYPES = ["Complete", "Completed", "Succeeded", "Successful"];
 
 /**
  * Reasons that mean a permanent failure. Most other error reasons also occur while an object waits
  * for another one.
  */
-const FINAL_REASON = /^Failed$|^Errored$|Invalid|Terminal|Fatal|Permanent|DeadlineExceeded/;
+const PERMANENT_REASON = /^Failed$|^Errored$|Invalid|Terminal|Fatal|Permanent|DeadlineExceeded/;
 
 interface Condition {
   /** The type without a prefix such as `example.com/`. */
@@ -55,7 +55,7 @@ interface Condition {
 interface Context {
   readonly kind: string;
   readonly isReady: boolean;
-  readonly hasEnded: boolean;
+  readonly isCompleted: boolean;
 }
 
 /**
@@ -63,12 +63,12 @@ interface Context {
  * `status.parents[]` count too.
  */
 export function readConditions(status: JsonObject, kind: string): readonly Signal[] {
-  const own = readList(status, kind);
-  if (hasReadyCondition(status)) return own;
+  const topLevelSignals = readConditionList(status, kind);
+  if (hasReadyCondition(status)) return topLevelSignals;
   const nested = Object.values(status)
     .flatMap((value) => (isJsonList(value) ? value : [value]))
-    .flatMap((part) => readList(part, kind));
-  return [...own, ...nested];
+    .flatMap((part) => readConditionList(part, kind));
+  return [...topLevelSignals, ...nested];
 }
 
 /** Whether the condition `Ready` is true. */
@@ -100,27 +100,29 @@ function isTrue(condition: Json | undefined): boolean {
   return textAt(condition, "status")?.toLowerCase() === "true";
 }
 
-function readList(parent: Json, kind: string): readonly Signal[] {
+function readConditionList(parent: Json, kind: string): readonly Signal[] {
   const conditions = latestConditions(parent);
-  const hasEnded = ENDINGS.some((type) => isTrue(conditions.get(type)));
-  const context = { kind, isReady: hasReadyCondition(parent), hasEnded };
-  return [...conditions].flatMap(([type, written]) => {
+  const isCompleted = COMPLETION_TYPES.some((type) => isTrue(conditions.get(type)));
+  const context = { kind, isReady: hasReadyCondition(parent), isCompleted };
+  return [...conditions].flatMap(([type, rawCondition]) => {
     const condition = {
       type: type.slice(type.lastIndexOf("/") + 1),
-      status: textAt(written, "status")?.toLowerCase() ?? "",
-      reason: textAt(written, "reason") ?? "",
-      severity: textAt(written, "severity") ?? "",
+      status: textAt(rawCondition, "status")?.toLowerCase() ?? "",
+      reason: textAt(rawCondition, "reason") ?? "",
+      severity: textAt(rawCondition, "severity") ?? "",
     };
     if (UPDATE_NOTICE.test(type)) return [];
-    const meaning = isTrue(written)
+    const meaning = isTrue(rawCondition)
       ? meaningIfTrue(condition, context)
       : meaningUnlessTrue(condition, context);
-    return meaning === "unknown" ? [] : [{ meaning, message: describeCondition(type, written) }];
+    return meaning === "unknown"
+      ? []
+      : [{ meaning, message: describeCondition(type, rawCondition) }];
   });
 }
 
 function meaningIfTrue(condition: Condition, context: Context): Meaning {
-  if (isLeftOver(condition, context)) return "unknown";
+  if (isStale(condition, context)) return "unknown";
   const { kind, isReady } = context;
   const reason = meaningOf(condition.reason, kind);
   switch (meaningOf(condition.type, kind)) {
@@ -140,8 +142,8 @@ function meaningIfTrue(condition: Condition, context: Context): Meaning {
  * Whether a true condition describes work that has already finished. Some operators never reset
  * such conditions.
  */
-function isLeftOver({ type, reason }: Condition, { kind, isReady, hasEnded }: Context): boolean {
-  if (type === "Running") return hasEnded && reason !== "Running";
+function isStale({ type, reason }: Condition, { kind, isReady, isCompleted }: Context): boolean {
+  if (type === "Running") return isCompleted && reason !== "Running";
   if (isReady && FIRST_START.test(type)) return true;
   if (!isWorkInProgress(type)) return false;
   // As with Progressing on a Deployment, the reason may show that the work is done.
@@ -149,25 +151,25 @@ function isLeftOver({ type, reason }: Condition, { kind, isReady, hasEnded }: Co
     type === "Progressing"
       ? meaningOf(reason, kind) === "ready"
       : /(?:Completed?|Finished|Succeeded)$/.test(reason) && meaningOf(reason) === "ready";
-  return isDone || (hasEnded && isTaskKind(kind));
+  return isDone || (isCompleted && isTaskKind(kind));
 }
 
 function meaningUnlessTrue(condition: Condition, { isReady }: Context): Meaning {
   const { type, status, reason } = condition;
-  const isNeeded = mustBeTrue(condition, isReady);
-  if (isNeeded || type === "Progressing") {
-    if (status === "false" && isFinal(condition)) return "failed";
-    return isNeeded || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
+  const isRequired = mustBeTrue(condition, isReady);
+  if (isRequired || type === "Progressing") {
+    if (status === "false" && isPermanentFailure(condition)) return "failed";
+    return isRequired || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
   }
   // For an unknown condition type, an error reason shows that false is the unhealthy value.
   return !isReady && !isNegative(type) && meaningOf(reason) === "failed" ? "waiting" : "unknown";
 }
 
 function mustBeTrue({ type, status, reason }: Condition, isReady: boolean): boolean {
-  if (REQUIRED.test(type)) return true;
-  if (isNegative(type) || (SWITCHED_OFF.test(reason) && wordsOf(type).length > 1)) return false;
-  if (status === "false" && REQUIRED_PART.test(type)) return true;
-  if (isReady || OPTIONAL.test(type)) return false;
+  if (MUST_BE_TRUE.test(type)) return true;
+  if (isNegative(type) || (DISABLED_REASON.test(reason) && wordsOf(type).length > 1)) return false;
+  if (status === "false" && MUST_NOT_BE_FALSE.test(type)) return true;
+  if (isReady || MAY_BE_FALSE.test(type)) return false;
   return EARLY_STEP.test(type) || meaningOf(type) === "ready";
 }
 
@@ -179,7 +181,7 @@ function isNegative(type: string): boolean {
  * Whether a false condition is permanent. `Succeeded` reports the result of a run, which is not
  * retried.
  */
-function isFinal({ type, reason, severity }: Condition): boolean {
+function isPermanentFailure({ type, reason, severity }: Condition): boolean {
   if (type === "Succeeded" && /Failed|Timeout|Cancel/.test(reason)) return true;
-  return FINAL_REASON.test(reason) || (type === "Ready" && severity === "Error");
+  return PERMANENT_REASON.test(reason) || (type === "Ready" && severity === "Error");
 }

@@ -11,9 +11,9 @@ import {
 import { idOf } from "../../../model/object/live-object.ts";
 import { kindKey } from "../../../model/object/object-id.ts";
 import type { RolloutStatus } from "../../rollout-status.ts";
-import { conditionsOf, hasStatus, NO_STATUS } from "../../status-fields.ts";
+import { summarizeConditions, hasStatus, NO_STATUS } from "../../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
-import { findGroups, readComponentCounts, readComponents } from "./components.ts";
+import { findComponentGroups, readComponentCounts, readComponents } from "./components.ts";
 import { hasReadyCondition, mayBeFirstRun, readConditions } from "./conditions.ts";
 import { readCounts } from "./counts.ts";
 import {
@@ -23,7 +23,7 @@ import {
   readPartFlags,
   readStates,
   statusPath,
-  unreadable,
+  unexpectedTypeSignal,
 } from "./fields.ts";
 import { isRecordKind, isTaskKind, type Signal } from "./vocabulary.ts";
 
@@ -48,15 +48,16 @@ export function assessByConventions(rollout: RolloutStatus): Verdict {
       object,
     );
   }
-  if (signals.length > 0 || !expectsStatus(rollout) || isAcknowledgement(rollout)) return OK;
-  return hasStatus(object) ? inconclusive(outline(object), object) : NO_STATUS;
+  if (signals.length > 0 || !expectsStatus(rollout) || isReconciledWithoutSignals(rollout))
+    return OK;
+  return hasStatus(object) ? inconclusive(describeStatusFields(object), object) : NO_STATUS;
 }
 
 export function readSignals(rollout: RolloutStatus): readonly Signal[] {
   const { object } = rollout;
   const { kind } = idOf(object);
   const status = objectAt(object, "status") ?? {};
-  const groups = findGroups(status);
+  const groups = findComponentGroups(status);
   const counts = [...readCounts(rollout), ...readComponentCounts(groups, object)];
   const components = hasReadyCondition(status) ? [] : readComponents(groups, object);
   const signals = [
@@ -93,15 +94,18 @@ function expectsStatus({ facts: { hasStatusSubresource, statusSchema } }: Rollou
  * Lists the status's conditions and field names. Values are omitted, because some operators keep
  * credentials there.
  */
-function outline(object: JsonObject): string {
+function describeStatusFields(object: JsonObject): string {
   const keys = Object.keys(objectAt(object, "status") ?? {}).filter((key) => key !== "conditions");
-  const parts = [...conditionsOf(object), ...keys].slice(0, QUOTED_FIELDS_MAX);
+  const parts = [...summarizeConditions(object), ...keys].slice(0, QUOTED_FIELDS_MAX);
   return `its status has no sign of readiness (${parts.join(", ")})`;
 }
 
-function inconclusive(seen: string, object: JsonObject): Verdict {
+function inconclusive(observed: string, object: JsonObject): Verdict {
   const rule = `{ kind: ${kindKey(idOf(object))}, ready: '${suggestExpression(object).replaceAll("'", "''")}' }`;
-  return waiting("NotReady", `${seen}; if that means ready, add to the stack's health: ${rule}`);
+  return waiting(
+    "NotReady",
+    `${observed}; if that means ready, add to the stack's health: ${rule}`,
+  );
 }
 
 function suggestExpression(object: JsonObject): string {
@@ -139,10 +143,15 @@ function readGenerations({ object, facts }: RolloutStatus): readonly Signal[] {
   });
   return paths.flatMap((steps): Signal[] => {
     const value = valueAt(status, ...steps) ?? generation;
-    if (typeof value === "object") return [unreadable(...steps)];
-    const seen = Number(value);
-    return seen < generation
-      ? [{ meaning: "waiting", message: `${statusPath(...steps)} is ${seen}, not ${generation}` }]
+    if (typeof value === "object") return [unexpectedTypeSignal(...steps)];
+    const observed = Number(value);
+    return observed < generation
+      ? [
+          {
+            meaning: "waiting",
+            message: `${statusPath(...steps)} is ${observed}, not ${generation}`,
+          },
+        ]
       : [];
   });
 }
@@ -163,13 +172,14 @@ function versionAt(object: JsonObject, key: string): string {
 
 /** Fields for an id that an external system assigns when it accepts the object. */
 const IDENTIFIER = /(?:^id|^arn|Id|ID|Arn|ARN)$/;
-const DETAIL = /(?:^name|^url|Name|URL|Url|[Hh]ash|[Cc]hecksum|^last(?:Sync|Update|Applied)\w*)$/;
+const DESCRIPTIVE_FIELD =
+  /(?:^name|^url|Name|URL|Url|[Hh]ash|[Cc]hecksum|^last(?:Sync|Update|Applied)\w*)$/;
 
 /**
  * Whether a status without signals, such as one with only an id, shows that the operator has
  * finished.
  */
-function isAcknowledgement({ object, facts: { statusSchema } }: RolloutStatus): boolean {
+function isReconciledWithoutSignals({ object, facts: { statusSchema } }: RolloutStatus): boolean {
   const status = objectAt(object, "status") ?? {};
   if (reportsOnlyVersion(status)) return true;
   const keys = Object.keys(status);
@@ -181,10 +191,8 @@ function isAcknowledgement({ object, facts: { statusSchema } }: RolloutStatus): 
   const isStatusFinal =
     statusSchema === undefined || statusSchema.isOpen
       ? isRecordKind(idOf(object).kind)
-      : statusSchema.fields.every(isAcknowledgementField);
-  return (
-    isStatusFinal && isFilledIn && keys.every(isAcknowledgementField) && keys.some(provesReconcile)
-  );
+      : statusSchema.fields.every(isIdentityField);
+  return isStatusFinal && isFilledIn && keys.every(isIdentityField) && keys.some(provesReconcile);
 }
 
 /**
@@ -192,8 +200,8 @@ function isAcknowledgement({ object, facts: { statusSchema } }: RolloutStatus): 
  * it.
  */
 function reportsOnlyVersion(status: JsonObject): boolean {
-  const { version, observedGeneration: _, ...rest } = status;
-  return typeof version === "string" && version !== "" && Object.keys(rest).length === 0;
+  const { version, observedGeneration: _, ...otherFields } = status;
+  return typeof version === "string" && version !== "" && Object.keys(otherFields).length === 0;
 }
 
 /**
@@ -204,6 +212,9 @@ function provesReconcile(key: string): boolean {
   return key === "observedGeneration" || IDENTIFIER.test(key);
 }
 
-function isAcknowledgementField(key: string): boolean {
-  return provesReconcile(key) || (DETAIL.test(key) && !/Error|Fail|Status|State|Result/.test(key));
+function isIdentityField(key: string): boolean {
+  return (
+    provesReconcile(key) ||
+    (DESCRIPTIVE_FIELD.test(key) && !/Error|Fail|Status|State|Result/.test(key))
+  );
 }

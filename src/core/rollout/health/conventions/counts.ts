@@ -8,7 +8,7 @@ import {
 } from "../../../model/object/json.ts";
 import type { RolloutStatus } from "../../rollout-status.ts";
 import { hasReadyCondition } from "./conditions.ts";
-import { statusPath, unreadable } from "./fields.ts";
+import { statusPath, unexpectedTypeSignal } from "./fields.ts";
 import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
 
 type Role = "bad" | "updated" | "ready" | "total";
@@ -26,8 +26,8 @@ const ROLES: readonly (readonly [Role, ReadonlySet<string>])[] = [
 const IGNORED_WORDS = wordSet("count num number of scheduled");
 
 /** Other words for a replica. A count of anything else, such as available addresses, may be spare capacity. */
-const REPLICAS = wordSet("instance member node pod replica");
-const WORKERS = wordSet("agent broker component machine runner server shard worker");
+const REPLICA_WORDS = wordSet("instance member node pod replica");
+const WORKER_WORDS = wordSet("agent broker component machine runner server shard worker");
 
 /** A field such as `readyMachineCount`, whose role is `ready` and whose unit is `machine`. */
 interface Count {
@@ -53,7 +53,7 @@ export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] 
  * The signals from a component's counts, as in `status.instances[]`. A component named `cluster` is
  * compared with the spec's replica count.
  */
-export function readPartCounts(
+export function readCountsOfComponent(
   part: JsonObject,
   steps: readonly Step[],
   object: JsonObject,
@@ -87,12 +87,12 @@ function compareCounts(
     const actual = amountOf(count);
     if (actual === undefined) return [];
     if (unit === "replica" && typeof (parent["replicas"] ?? 0) !== "number") {
-      return [unreadable(...steps, "replicas")];
+      return [unexpectedTypeSignal(...steps, "replicas")];
     }
-    const wanted = wantedCount(unit, counts, declared);
-    if (wanted === undefined) return [];
-    const message = `${path} is ${actual} of ${wanted}`;
-    if (actual < wanted) return [{ meaning: "waiting", message }];
+    const expected = expectedCount(unit, counts, declared);
+    if (expected === undefined) return [];
+    const message = `${path} is ${actual} of ${expected}`;
+    if (actual < expected) return [{ meaning: "waiting", message }];
     return role === "ready" ? [{ meaning: "ready", message }] : [];
   });
 }
@@ -115,9 +115,9 @@ function countsIn(parent: JsonObject): readonly Count[] {
     if (words.some((word) => /^(?:last|max|min|prev|previous)$/.test(word))) return [];
     const role = ROLES.find(([, set]) => words.some((word) => set.has(word)))?.[0] ?? "total";
     // A total such as `expectedUpdatedReplicas` is not the total of all replicas.
-    const ownRoles = ROLES.filter(([each]) => role !== "total" || each === "total");
+    const strippedRoles = ROLES.filter(([each]) => role !== "total" || each === "total");
     const unit = words
-      .filter((word) => !IGNORED_WORDS.has(word) && !ownRoles.some(([, set]) => set.has(word)))
+      .filter((word) => !IGNORED_WORDS.has(word) && !strippedRoles.some(([, set]) => set.has(word)))
       .join(" ")
       .replace(/s$/, "");
     return [{ key, role, unit, value }];
@@ -126,7 +126,7 @@ function countsIn(parent: JsonObject): readonly Count[] {
 
 function isWorker(unit: string): boolean {
   const last = unit.slice(unit.lastIndexOf(" ") + 1);
-  return REPLICAS.has(last) || WORKERS.has(last);
+  return REPLICA_WORDS.has(last) || WORKER_WORDS.has(last);
 }
 
 /** A count's value, or `undefined` if it does not count workers. An unreadable count is zero. */
@@ -142,22 +142,22 @@ function amountOf({ key, unit, value }: Count): number | undefined {
  * The number that a count must reach: the highest of the matching totals and the spec's count. The
  * totals include surplus pods of the previous revision. It is zero only if the spec asks for zero.
  */
-function wantedCount(
+function expectedCount(
   unit: string,
   counts: readonly Count[],
   declared: number | undefined,
 ): number | undefined {
   const totals = counts.filter(({ role, value }) => role === "total" && typeof value === "number");
-  const own = totals.filter((each) => each.unit === unit);
-  const equivalent = totals.filter((each) => isReplica(unit) && isReplica(each.unit));
+  const sameUnitTotals = totals.filter((each) => each.unit === unit);
+  const replicaTotals = totals.filter((each) => isReplica(unit) && isReplica(each.unit));
   const requested = isReplica(unit) ? declared : undefined;
-  const wanted = (own.length > 0 ? own : equivalent).reduce(
-    (most, { value }) => Math.max(most, Number(value)),
+  const expected = (sameUnitTotals.length > 0 ? sameUnitTotals : replicaTotals).reduce(
+    (highest, { value }) => Math.max(highest, Number(value)),
     requested ?? 0,
   );
-  return wanted > 0 ? wanted : requested;
+  return expected > 0 ? expected : requested;
 }
 
 function isReplica(unit: string): boolean {
-  return unit === "" || REPLICAS.has(unit);
+  return unit === "" || REPLICA_WORDS.has(unit);
 }

@@ -11,7 +11,7 @@ import {
 } from "../../../model/object/json.ts";
 import { hasReadyCondition, hasSummaryCondition } from "./conditions.ts";
 import {
-  isBadWord,
+  isUnhealthyWord,
   isBusyFlag,
   isIntermediateStep,
   isTaskKind,
@@ -31,12 +31,12 @@ const OTHER_KEY = /(?:Phase|State|Status|Health|_state|_status|^condition|^outco
  */
 const NOT_CURRENT = /^(?:last(?!Operation|Reconcil|Sync|Error)|prev|desired|target)/;
 
-const ERRORS = ["error", "errorMessage", "failureReason", "failureMessage"];
+const ERROR_KEYS = ["error", "errorMessage", "failureReason", "failureMessage"];
 /**
  * Further error fields, such as `validationErrors` or `lastSyncError`. They may remain from an
  * earlier attempt.
  */
-const OTHER_ERRORS = /(?:^errors|^problems|Errors?|ErrorMessage)$/;
+const OTHER_ERROR_KEY = /(?:^errors|^problems|Errors?|ErrorMessage)$/;
 const NO_ERROR = /^(?:|0|false|none)$/i;
 const ERROR_MESSAGE = /^(?:error|failed|unable to|cannot|could not)\b/i;
 
@@ -48,7 +48,7 @@ interface StateField {
   readonly isMain: boolean;
 }
 
-export function currentKeys(parent: JsonObject): readonly string[] {
+export function currentStateKeys(parent: JsonObject): readonly string[] {
   return Object.keys(parent).filter((key) => !NOT_CURRENT.test(key));
 }
 
@@ -57,7 +57,7 @@ export function statusPath(...steps: readonly Step[]): string {
 }
 
 function statePaths(status: JsonObject): readonly (readonly string[])[] {
-  return currentKeys(status)
+  return currentStateKeys(status)
     .filter((key) => MAIN_KEYS.includes(key) || OTHER_KEY.test(key))
     .flatMap((key) => [[key], ...MAIN_KEYS.map((inner) => [key, inner])]);
 }
@@ -70,8 +70,8 @@ export function isMistypedState(value: Json | undefined): boolean {
   if (isJsonList(value)) return !value.every(isJsonObject);
   return (
     isJsonObject(value) &&
-    currentKeys(value).some(
-      (key) => !MAIN_KEYS.includes(key) && isBadWord(textAt(value, key) ?? ""),
+    currentStateKeys(value).some(
+      (key) => !MAIN_KEYS.includes(key) && isUnhealthyWord(textAt(value, key) ?? ""),
     )
   );
 }
@@ -97,17 +97,19 @@ export function readStates(status: JsonObject, kind: string): readonly Signal[] 
     const meaning = meaningOfState(text, kind);
     // A state such as `specStatus: Valid` does not prove readiness.
     if (meaning === "ready" && !isTaskKind(kind) && isIntermediateStep(path, kind)) return [];
-    const isOutranked = isMain ? hasReadyCondition(status) : hasSummary;
-    return meaning === "unknown" && isOutranked
+    const isOverridden = isMain ? hasReadyCondition(status) : hasSummary;
+    return meaning === "unknown" && isOverridden
       ? []
       : [{ meaning, message: `${path} is ${quoted(text)}` }];
   });
-  const others = currentKeys(status).filter((key) => isBadWord(textAt(status, key) ?? ""));
+  const unhealthyKeys = currentStateKeys(status).filter((key) =>
+    isUnhealthyWord(textAt(status, key) ?? ""),
+  );
   const mistyped = paths.filter((steps) => isMistypedState(valueAt(status, ...steps)));
   return [
     ...states,
-    ...others.map((key) => waitingSignal(status, key)),
-    ...mistyped.map((steps) => unreadable(...steps)),
+    ...unhealthyKeys.map((key) => waitingSignal(status, key)),
+    ...mistyped.map((steps) => unexpectedTypeSignal(...steps)),
   ];
 }
 
@@ -115,8 +117,8 @@ function meaningOfState(text: string, kind: string): Meaning {
   const meaning = meaningOf(text, kind);
   if (meaning !== "ready") return meaning;
   // A state may end in a count, as in `Running (2/3)`.
-  const [, actual, wanted] = /\((\d+)\/(\d+)\)$/.exec(text) ?? [];
-  if (actual !== wanted) return "waiting";
+  const [, actual, expected] = /\((\d+)\/(\d+)\)$/.exec(text) ?? [];
+  if (actual !== expected) return "waiting";
   return isIntermediateStep(text, kind) ? "unknown" : "ready";
 }
 
@@ -126,11 +128,11 @@ function meaningOfState(text: string, kind: string): Meaning {
  */
 export function readErrors(status: JsonObject): readonly Signal[] {
   const isReady = hasReadyCondition(status);
-  return currentKeys(status).flatMap((key): Signal[] => {
-    const text = textIn(status, key);
-    if (ERRORS.includes(key)) return text === "" ? [] : [waitingSignal(status, key)];
+  return currentStateKeys(status).flatMap((key): Signal[] => {
+    const text = messageAt(status, key);
+    if (ERROR_KEYS.includes(key)) return text === "" ? [] : [waitingSignal(status, key)];
     if (isReady) return [];
-    const isError = OTHER_ERRORS.test(key);
+    const isError = OTHER_ERROR_KEY.test(key);
     if (isError && listAt(status, key).length > 0) {
       return [{ meaning: "waiting", message: `${statusPath(key)} is not empty` }];
     }
@@ -139,15 +141,15 @@ export function readErrors(status: JsonObject): readonly Signal[] {
   });
 }
 
-function textIn(status: JsonObject, key: string): string {
+function messageAt(status: JsonObject, key: string): string {
   return textAt(status, key) ?? textAt(status, key, "message") ?? "";
 }
 
 function waitingSignal(status: JsonObject, key: string): Signal {
-  return { meaning: "waiting", message: `${statusPath(key)} is ${quoted(textIn(status, key))}` };
+  return { meaning: "waiting", message: `${statusPath(key)} is ${quoted(messageAt(status, key))}` };
 }
 
-export function unreadable(...steps: readonly Step[]): Signal {
+export function unexpectedTypeSignal(...steps: readonly Step[]): Signal {
   return { meaning: "waiting", message: `${statusPath(...steps)} has an unexpected type` };
 }
 
@@ -161,7 +163,7 @@ const NEUTRAL_FLAG = /(?:^configured|enabled|finished|idle|open|updated|upgraded
 /** Flags about the whole object, such as `ready` or `isValid`, and those that report unfinished work. */
 export function readFlags(status: JsonObject, kind: string): readonly Signal[] {
   const isReady = hasReadyCondition(status);
-  return currentKeys(status).flatMap((key) => {
+  return currentStateKeys(status).flatMap((key) => {
     const flag = flagOf(status[key]);
     if (flag === undefined) return [];
     const meaning = flag ? meaningIfTrue(key, kind) : meaningIfFalse(key, kind, isReady);
@@ -171,7 +173,7 @@ export function readFlags(status: JsonObject, kind: string): readonly Signal[] {
 
 /** Flags about a part, such as `serverReady`. A false one may belong to a feature that is not in use. */
 export function readPartFlags(status: JsonObject, kind: string): readonly Signal[] {
-  return currentKeys(status).flatMap((key): Signal[] => {
+  return currentStateKeys(status).flatMap((key): Signal[] => {
     const flag = flagOf(status[key]);
     if (flag === undefined || NEUTRAL_FLAG.test(key) || meaningOf(key, kind) !== "ready") return [];
     if (flag && isIntermediateStep(key, kind)) return [];
@@ -189,16 +191,16 @@ export function flagOf(value: Json | undefined): boolean | undefined {
 function meaningIfTrue(key: string, kind: string): Meaning {
   if (isBusyFlag(key)) return "waiting";
   if (OPTIONAL.test(key)) return meaningOf(key, kind);
-  return key === "readyToUse" || isGoodFlag(key, kind) ? "ready" : "unknown";
+  return key === "readyToUse" || isHealthyFlag(key, kind) ? "ready" : "unknown";
 }
 
 function meaningIfFalse(key: string, kind: string, isReady: boolean): Meaning {
   const isStep =
-    /^(?:configured|initialized)$/.test(key) || (isGoodFlag(key, kind) && !OPTIONAL.test(key));
+    /^(?:configured|initialized)$/.test(key) || (isHealthyFlag(key, kind) && !OPTIONAL.test(key));
   return REQUIRED.test(key) || (isStep && !isReady) ? "waiting" : "unknown";
 }
 
-function isGoodFlag(key: string, kind: string): boolean {
+function isHealthyFlag(key: string, kind: string): boolean {
   const isOneWord = wordsOf(key).filter((word) => word !== "is").length === 1;
   return isOneWord && !NEUTRAL_FLAG.test(key) && meaningOf(key, kind) === "ready";
 }

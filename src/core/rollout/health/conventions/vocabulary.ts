@@ -7,16 +7,16 @@ export interface Signal {
 
 export type Meaning = "ready" | "waiting" | "failed" | "unknown";
 
-const FAILED = wordSet(`
+const FAILED_WORDS = wordSet(`
   aborted broken crashed denied error errored errors failed failure fatal faulted invalid irrecoverable misconfigured
   rejected stalled terminal unrecoverable`);
 
 /** Words that mean unhealthy in any field. */
-const IMPAIRED = wordSet(`
+const UNHEALTHY_WORDS = wordSet(`
   backoff crashloopbackoff degraded failing inprogress notready pending unavailable unhealthy unreachable unready`);
 
 /** Words that mean unhealthy for the object, but may be normal for one of its components. */
-const WAITING = wordSet(`
+const WAITING_WORDS = wordSet(`
   awaiting blocked canceled cancelled conflict conflicted critical deleted disconnected down drifted err evicted exceeded
   exhausted expired fail forbidden halted hibernated inactive incomplete insufficient lost mismatch missing needs
   non not offline orphaned out outdated partial partially paused progress queued red revoked rollback shutdown
@@ -27,41 +27,43 @@ const WAITING = wordSet(`
  * Words in -ing that describe a steady state. Any other leading one, as in `Upgrading` or
  * `ReplacingNodes`, means work in progress.
  */
-const STEADY = wordSet(`
+const STEADY_WORDS = wordSet(`
   accepting alerting binding listening logging monitoring networking routing running serving tracing warning watching`);
 
 /** Words that mean work in progress. */
-const BUSY = wordSet(`
+const BUSY_WORDS = wordSet(`
   bootstrapping configuring creating deleting deploying initializing installing migrating processing progressing
   provisioning rebalancing reconciling recovering resizing restarting restoring scaling starting stopping terminating
   updating upgrading`);
 
 /** Words that mean work in progress if they stand alone or are followed by `Started`. */
-const OPERATIONS = wordSet("maintenance migration restart restore scale update upgrade");
+const OPERATION_WORDS = wordSet("maintenance migration restart restore scale update upgrade");
 
 /** Words that mean ready for every kind. */
-const FINISHED = wordSet(`
+const FINISHED_WORDS = wordSet(`
   accomplished applied available complete completed done finished ok passed ready readyforuse readytouse
   succeed succeeded success successful`);
 
 /** Words that mean ready for a server, but unfinished for a task (see `isTaskKind`). */
-const UNDER_WAY = wordSet("accepted active admitted running");
+const RUNNING_WORDS = wordSet("accepted active admitted running");
 
 /** Words that mean ready, except for a task. */
-const SETTLED = wordSet(`
+const READY_WORDS = wordSet(`
   alive attached balanced bound configured connected deployed enabled enforced established formed functional good green
   healthy injected installed insync issued joined listening live loaded met normal online operational programmed propagated
   provided provisioned published reachable reconciled registered resolved satisfied serving stable synced synchronized
   updated upgraded uptodate valid verified`);
 
 /** Words that mean ready only when they stand alone, and not in `ScaledUp` or `CircuitOpen`. */
-const SETTLED_ALONE = wordSet("exists idle inuse open present up");
+const READY_ALONE_WORDS = wordSet("exists idle inuse open present up");
 
 /**
  * Words that mean ready for a record (see `isRecordKind`), but are intermediate steps for other
  * kinds.
  */
-const RECORDED = wordSet("added allocated approved assigned created generated granted validated");
+const CREATED_WORDS = wordSet(
+  "added allocated approved assigned created generated granted validated",
+);
 
 /** Filler words that are skipped, so that `Cluster in healthy state` ends in `healthy`. */
 const IGNORED_WORDS = wordSet("normally state status");
@@ -71,7 +73,7 @@ const NEGATED_ERROR =
   /(?:not?|without)[ _-]?(?:degraded|errors?|failed|failures?|paused|stalled)/gi;
 
 /** Words for things that an operator prepares before it starts a workload. */
-const PREREQUISITES = wordSet(`
+const PREREQUISITE_WORDS = wordSet(`
   certificate certificates credentials dependencies finalizer license pre preflight preliminary prerequisites rbac
   references refs requirements secret secrets spec validation`);
 
@@ -80,33 +82,33 @@ const PREREQUISITES = wordSet(`
  * `NotReady` or `ReconcileFailed`.
  */
 export function meaningOf(text: string, kind = ""): Meaning {
-  const words = wordsOf(text.slice(0, TEXT_MAX).replace(NEGATED_ERROR, "")).filter(
+  const words = wordsOf(text.slice(0, VALUE_LENGTH_MAX).replace(NEGATED_ERROR, "")).filter(
     (word) => !IGNORED_WORDS.has(word),
   );
   if (words[0] === "no") return "unknown";
-  if (words.some((word) => FAILED.has(word))) return "failed";
+  if (words.some((word) => FAILED_WORDS.has(word))) return "failed";
   if (words.some(isWaitingWord)) return "waiting";
-  if (isTaskKind(kind) && words.some((word) => UNDER_WAY.has(word))) return "waiting";
-  if (isGood(words, kind)) return "ready";
+  if (isTaskKind(kind) && words.some((word) => RUNNING_WORDS.has(word))) return "waiting";
+  if (meansReady(words, kind)) return "ready";
   return isBusy(words) ? "waiting" : "unknown";
 }
 
 function isWaitingWord(word: string): boolean {
-  const isNegated = word.startsWith("un") && isGood([word.slice(2)], "");
-  return isNegated || WAITING.has(word) || IMPAIRED.has(word);
+  const isNegated = word.startsWith("un") && meansReady([word.slice(2)], "");
+  return isNegated || WAITING_WORDS.has(word) || UNHEALTHY_WORDS.has(word);
 }
 
-function isGood(words: readonly string[], kind: string): boolean {
-  if (endsIn(words, FINISHED)) return true;
-  if (words.at(-1) === "successfully") return isGood(words.slice(0, -1), kind);
+function meansReady(words: readonly string[], kind: string): boolean {
+  if (endsIn(words, FINISHED_WORDS)) return true;
+  if (words.at(-1) === "successfully") return meansReady(words.slice(0, -1), kind);
   if (isTaskKind(kind)) return false;
-  if (isRecordKind(kind) && endsIn(words, RECORDED)) return true;
-  const isAble = words[0] === "able";
+  if (isRecordKind(kind) && endsIn(words, CREATED_WORDS)) return true;
+  const startsWithAble = words[0] === "able";
   return (
-    endsIn(words, UNDER_WAY) ||
-    endsIn(words, SETTLED) ||
-    SETTLED_ALONE.has(words.join("")) ||
-    isAble
+    endsIn(words, RUNNING_WORDS) ||
+    endsIn(words, READY_WORDS) ||
+    READY_ALONE_WORDS.has(words.join("")) ||
+    startsWithAble
   );
 }
 
@@ -121,9 +123,9 @@ function endsIn(words: readonly string[], set: ReadonlySet<string>): boolean {
 function isBusy(words: readonly string[]): boolean {
   const [first = ""] = words;
   const last = words.at(-1) ?? "";
-  if (OPERATIONS.has(first) && (words.length === 1 || last === "started")) return true;
+  if (OPERATION_WORDS.has(first) && (words.length === 1 || last === "started")) return true;
   if (last === "needed" || last === "required") return true;
-  return (first.endsWith("ing") && !STEADY.has(first)) || BUSY.has(last);
+  return (first.endsWith("ing") && !STEADY_WORDS.has(first)) || BUSY_WORDS.has(last);
 }
 
 /**
@@ -134,7 +136,7 @@ export function isIntermediateStep(text: string, kind: string): boolean {
   const name = kind.toLowerCase();
   const others = wordsOf(text).filter((word) => !name.includes(word.replace(/s$/, "")));
   if (isTaskKind(kind)) return others.filter((word) => !TASK_WORDS.has(word)).length > 1;
-  return !isRecordKind(kind) && others.some((word) => PREREQUISITES.has(word));
+  return !isRecordKind(kind) && others.some((word) => PREREQUISITE_WORDS.has(word));
 }
 
 /** Words that do not count as naming a step of a task. */
@@ -146,30 +148,36 @@ export function isWorkInProgress(text: string): boolean {
 }
 
 /** Whether the text is a single word that means unhealthy in any field. */
-export function isBadWord(text: string): boolean {
-  const word = text.length > TEXT_MAX ? "" : text.toLowerCase().replaceAll(/[ _-]/g, "");
-  return FAILED.has(word) || BUSY.has(word) || IMPAIRED.has(word);
+export function isUnhealthyWord(text: string): boolean {
+  const word = text.length > VALUE_LENGTH_MAX ? "" : text.toLowerCase().replaceAll(/[ _-]/g, "");
+  return FAILED_WORDS.has(word) || BUSY_WORDS.has(word) || UNHEALTHY_WORDS.has(word);
 }
 
 /** Last words of flags that report unfinished work. */
-const UNSETTLED = wordSet("degraded failed paused pending progress stalled suspended");
+const UNFINISHED_WORDS = wordSet("degraded failed paused pending progress stalled suspended");
 
 /** Whether a flag of this name, such as `isUpgrading` or `restartPending`, reports unfinished work. */
 export function isBusyFlag(name: string): boolean {
   const words = wordsOf(name).filter((word) => word !== "is" && word !== "has");
   const [first = ""] = words;
-  if (isGood(words, "")) return false;
-  if (words.length === 1 && isBadWord(first)) return true;
-  const isDue = /^needs|(?:Needed|Required)$/.test(name) && words.some((w) => OPERATIONS.has(w));
-  return isDue || BUSY.has(first) || first === "rolling" || UNSETTLED.has(words.at(-1) ?? "");
+  if (meansReady(words, "")) return false;
+  if (words.length === 1 && isUnhealthyWord(first)) return true;
+  const needsOperation =
+    /^needs|(?:Needed|Required)$/.test(name) && words.some((w) => OPERATION_WORDS.has(w));
+  return (
+    needsOperation ||
+    BUSY_WORDS.has(first) ||
+    first === "rolling" ||
+    UNFINISHED_WORDS.has(words.at(-1) ?? "")
+  );
 }
 
 /** Longer values are truncated before they are split into words. */
-const TEXT_MAX = 200;
+const VALUE_LENGTH_MAX = 200;
 
 /** The words of `NotReady`, `not-ready` or `NOT_READY`, in lower case. */
 export function wordsOf(text: string): readonly string[] {
-  const words = text.slice(0, TEXT_MAX).match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g) ?? [];
+  const words = text.slice(0, VALUE_LENGTH_MAX).match(/[A-Z]+(?![a-z])|[A-Z]?[a-z]+/g) ?? [];
   return words.map((word) => word.toLowerCase());
 }
 
@@ -177,17 +185,17 @@ export function wordSet(text: string): ReadonlySet<string> {
   return new Set(text.trim().split(/\s+/));
 }
 
-const TASK =
+const TASK_KIND =
   /(?<!Cron|Scheduled)(?:Backup|Benchmark|Build|Execution|Experiment|Job|JobSet|Migration|Operation|OpsRequest|Promotion|Restore|Run|Snapshot|Task|Test|Workflow)$/;
 
-const RECORD =
+const RECORD_KIND =
   /(?:Account|ACL|Acl|Alert|Binding|Bucket|Credentials?|Dashboard|Entry|Folder|Grant|Group|Index|Key|Mapping|Permission|Policy|Queue|Record|Role|Route|Rule|Schema|Secret|Subscription|Team|Template|Token|Topic|User|Zone)$/;
 /** Kinds for groups of machines. They match `RECORD_KIND`, but do start workloads. */
-const MACHINES = /(?:Instance|Node|Pod|Replication|Scaling|Server|Worker)Group$/;
+const MACHINE_GROUP_KIND = /(?:Instance|Node|Pod|Replication|Scaling|Server|Worker)Group$/;
 
 /** Whether the kind runs to completion, so that `Running` or `Accepted` means unfinished. */
 export function isTaskKind(kind: string): boolean {
-  return TASK.test(kind);
+  return TASK_KIND.test(kind);
 }
 
 /**
@@ -195,5 +203,5 @@ export function isTaskKind(kind: string): boolean {
  * `Created` is final.
  */
 export function isRecordKind(kind: string): boolean {
-  return RECORD.test(kind) && !MACHINES.test(kind);
+  return RECORD_KIND.test(kind) && !MACHINE_GROUP_KIND.test(kind);
 }

@@ -37,7 +37,7 @@ describe("loadCredentials", () => {
     await writeFile(join(folder, "token"), "from-file\n");
     const credentials = await loadFrom(
       folder,
-      `${CLUSTER}users:\n  - { name: u, user: ${braced(user)} }\n`,
+      `${CLUSTER}users:\n  - { name: u, user: ${withBraces(user)} }\n`,
     );
     expect(credentials).toEqual({
       context: "x",
@@ -78,39 +78,39 @@ describe("loadCredentials", () => {
       what: "an unknown context",
       context: "y",
       text: CLUSTER,
-      says: 'context "y" does not exist or has no cluster (available contexts: x)',
+      message: 'context "y" does not exist or has no cluster (available contexts: x)',
     },
     {
       what: "a missing current context",
       context: undefined,
       text: "clusters: []\n",
-      says: "no current context is set (it has no contexts); set cluster.context",
+      message: "no current context is set (it has no contexts); set cluster.context",
     },
     {
       what: "an empty file",
       context: undefined,
       text: "\n",
-      says: "the file is empty; correct the file",
+      message: "the file is empty; correct the file",
     },
     {
       what: "invalid YAML",
       context: undefined,
       text: "a: [",
-      says: "invalid YAML at line 1",
+      message: "invalid YAML at line 1",
     },
     {
       what: "an invalid server URL",
       context: undefined,
       text: CLUSTER.replace(/server: "[^"]*"/, 'server: "nowhere"'),
-      says: 'invalid API server URL ("nowhere")',
+      message: 'invalid API server URL ("nowhere")',
     },
-  ])("reports $what", async ({ context, text, says }) => {
+  ])("reports $what", async ({ context, text, message }) => {
     const folder = await temporaryFolder();
     const path = join(folder, "kubeconfig");
     await writeFile(path, text);
     const load = loadCredentials({ kind: "kubeconfig", files: [path], context });
     await expect(load).rejects.toThrow(ClusterError);
-    await expect(load).rejects.toThrow(`kubeconfig ${path}: ${says}`);
+    await expect(load).rejects.toThrow(`kubeconfig ${path}: ${message}`);
   });
 
   test("reports a missing file", async () => {
@@ -150,8 +150,8 @@ describe("loadCredentials", () => {
     const cache = new CredentialCache(async () =>
       loadCredentials({ kind: "kubeconfig", files: [path], context: undefined }),
     );
-    const many = await Promise.all(Array.from({ length: 20 }, async () => cache.get()));
-    expect(new Set(many.map((each) => each.headers["authorization"]))).toEqual(
+    const results = await Promise.all(Array.from({ length: 20 }, async () => cache.get()));
+    expect(new Set(results.map((each) => each.headers["authorization"]))).toEqual(
       new Set(["Bearer t"]),
     );
     expect(await readFile(log, "utf8")).toBe("call\n");
@@ -272,6 +272,6 @@ async function temporaryFolder(): Promise<string> {
   return folder;
 }
 
-function braced(user: string): string {
+function withBraces(user: string): string {
   return user.startsWith("{") ? user : `{ ${user} }`;
 }

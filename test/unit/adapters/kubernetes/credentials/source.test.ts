@@ -13,7 +13,7 @@ const LOCATIONS: KubeconfigLocations = {
 };
 
 /** Formats the chosen credentials as `in-cluster` or `<files> [@ <context>]`. */
-function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigLocations>): string {
+function brief(cluster: Partial<ClusterConfig>, locations: Partial<KubeconfigLocations>): string {
   const chosen = chooseCredentials(
     {
       name: "demo",
@@ -23,7 +23,7 @@ function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigLocati
       embedded: { listen: { host: "127.0.0.1", port: 0 }, podStartMs: 0 },
       ...cluster,
     },
-    { ...LOCATIONS, ...places },
+    { ...LOCATIONS, ...locations },
   );
   if (chosen.kind === "in-cluster") return chosen.kind;
   return [chosen.files.join(" "), chosen.context ?? ""].join(" @ ").replace(/ @ $/, "");
@@ -32,35 +32,35 @@ function brief(cluster: Partial<ClusterConfig>, places: Partial<KubeconfigLocati
 test.each<{
   title: string;
   cluster: Partial<ClusterConfig>;
-  places?: Partial<KubeconfigLocations>;
-  chosen: string;
+  locations?: Partial<KubeconfigLocations>;
+  expected: string;
 }>([
-  { title: "no setting", cluster: {}, chosen: "/home/ada/.kube/config" },
+  { title: "no setting", cluster: {}, expected: "/home/ada/.kube/config" },
   {
     title: "$KUBECONFIG",
     cluster: {},
-    places: { environment: "/a:/b:" },
-    chosen: "/a /b",
+    locations: { environment: "/a:/b:" },
+    expected: "/a /b",
   },
   {
     title: "an empty $KUBECONFIG",
     cluster: {},
-    places: { environment: "" },
-    chosen: "/home/ada/.kube/config",
+    locations: { environment: "" },
+    expected: "/home/ada/.kube/config",
   },
   {
     title: "cluster.kubeconfig overrides $KUBECONFIG",
     cluster: { kubeconfig: "./kubeconfig", context: "staging" },
-    places: { environment: "/a" },
-    chosen: "/etc/lockstep/kubeconfig @ staging",
+    locations: { environment: "/a" },
+    expected: "/etc/lockstep/kubeconfig @ staging",
   },
-  { title: "connect: in-cluster", cluster: { connect: "in-cluster" }, chosen: "in-cluster" },
+  { title: "connect: in-cluster", cluster: { connect: "in-cluster" }, expected: "in-cluster" },
   {
     title: "connect: embedded ignores $KUBECONFIG",
     cluster: { connect: "embedded" },
-    places: { embedded: "/home/ada/.lockstep/kubeconfig", environment: "/a" },
-    chosen: "/home/ada/.lockstep/kubeconfig",
+    locations: { embedded: "/home/ada/.lockstep/kubeconfig", environment: "/a" },
+    expected: "/home/ada/.lockstep/kubeconfig",
   },
-])("$title → $expected", ({ cluster, places = {}, chosen }) => {
-  expect(brief(cluster, places)).toBe(chosen);
+])("$title → $expected", ({ cluster, locations = {}, expected }) => {
+  expect(brief(cluster, locations)).toBe(expected);
 });

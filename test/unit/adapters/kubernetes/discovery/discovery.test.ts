@@ -26,8 +26,12 @@ test.each([403, 429, 500, 503])(
   async (status) => {
     const api = await startScriptedApi((request, response) => {
       const body = OLD_SERVER[request.url ?? ""];
-      const refusal = { status, body: { message: "not now" }, headers: { "retry-after": "0" } };
-      if (body === undefined) sendJson(response, refusal);
+      const errorResponse = {
+        status,
+        body: { message: "not now" },
+        headers: { "retry-after": "0" },
+      };
+      if (body === undefined) sendJson(response, errorResponse);
       else sendJson(response, { body });
     });
     const discovery = new Discovery(api.client);
@@ -37,10 +41,10 @@ test.each([403, 429, 500, 503])(
     expect(
       await discovery.find({ group: "apps", kind: "Deployment", version: "v1beta1" }),
     ).toBeUndefined();
-    const lost = discovery.find({ group: "down.example", kind: "Boat" });
-    await expect(lost).rejects.toThrow("discovery of down.example/v1: not now");
-    const { kinds, silent } = await discovery.all();
-    expect([kinds.map(({ kind }) => kind), silent]).toEqual([
+    const lookup = discovery.find({ group: "down.example", kind: "Boat" });
+    await expect(lookup).rejects.toThrow("discovery of down.example/v1: not now");
+    const { kinds, unavailableGroups } = await discovery.all();
+    expect([kinds.map(({ kind }) => kind), unavailableGroups]).toEqual([
       ["Pod", "Deployment"],
       ["down.example"],
     ]);
@@ -54,8 +58,8 @@ test("a group that is removed between two requests has no kinds", async () => {
   });
   const discovery = new Discovery(api.client);
   expect(await discovery.find({ group: "down.example", kind: "Boat" })).toBeUndefined();
-  const { kinds, silent } = await discovery.all();
-  expect([kinds.map(({ kind }) => kind), silent]).toEqual([["Pod", "Deployment"], []]);
+  const { kinds, unavailableGroups } = await discovery.all();
+  expect([kinds.map(({ kind }) => kind), unavailableGroups]).toEqual([["Pod", "Deployment"], []]);
 });
 
 function group(name: string, version: object): object {
@@ -74,9 +78,12 @@ test("a stale group without resources is reported as unavailable", async () => {
     sendJson(response, { body: { kind: "APIGroupDiscoveryList", items: isCore ? [] : items } });
   });
   const discovery = new Discovery(api.client);
-  const { kinds, silent } = await discovery.all();
-  expect(kinds.map(({ group: of }) => of)).toEqual(["fresh.example", "known.example"]);
-  expect(silent).toEqual(["silent.example"]);
+  const { kinds, unavailableGroups } = await discovery.all();
+  expect(kinds.map(({ group: groupName }) => groupName)).toEqual([
+    "fresh.example",
+    "known.example",
+  ]);
+  expect(unavailableGroups).toEqual(["silent.example"]);
   expect(await discovery.find({ group: "silent.example", kind: "Boat" })).toBeUndefined();
 });
 
@@ -93,7 +100,7 @@ test("a kind without the verbs list and patch cannot be managed", async () => {
     sendJson(response, { body: { kind: "APIGroupDiscoveryList", items: isCore ? items : [] } });
   });
   const { kinds } = await new Discovery(api.client).all();
-  expect(kinds.map(({ kind, mayHoldMembers }) => `${kind} ${mayHoldMembers}`)).toEqual([
+  expect(kinds.map(({ kind, isManageable }) => `${kind} ${isManageable}`)).toEqual([
     "tokens false",
     "metrics false",
     "maps true",

@@ -7,14 +7,14 @@ const WRITE = { method: "PATCH", path: "/api/v1/namespaces/a", body: {} } as con
 
 describe("ApiClient", () => {
   test("drops a rejected token, and retries once with a fresh one", async () => {
-    const seen: (string | undefined)[] = [];
+    const tokens: (string | undefined)[] = [];
     const api = await startScriptedApi((request, response) => {
-      seen.push(request.headers.authorization);
+      tokens.push(request.headers.authorization);
       const isFresh = request.headers.authorization === "Bearer token-2";
       sendJson(response, { status: isFresh ? 200 : 401, body: {} });
     });
     expect((await api.client.send(GET)).status).toBe(200);
-    expect(seen).toEqual(["Bearer token-1", "Bearer token-2"]);
+    expect(tokens).toEqual(["Bearer token-1", "Bearer token-2"]);
   });
 
   test("returns the 401 if the fresh token is rejected too", async () => {

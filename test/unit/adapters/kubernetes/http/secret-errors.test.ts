@@ -7,15 +7,19 @@ import {
 } from "../../../../support/network/api-error-fixtures.ts";
 
 test.each([
-  { error: "secret-not-base64", means: "invalid", at: "" },
-  { error: "secret-wrong-type", means: "invalid", at: " at .data.password" },
-  { error: "secret-invalid-key", means: "invalid", at: " at data[pass word]" },
-  { error: "secret-tls-missing-key", means: "invalid", at: " at data[tls.crt], data[tls.key]" },
-  { error: "immutable-secret-type", means: "immutable", at: " at type" },
-])("keeps only the path and code for a Secret: $fixture", ({ error: recorded, means, at }) => {
-  const error = translate(readApiError(recorded), { isSecret: true });
+  { fixture: "secret-not-base64", expectedCode: "invalid", location: "" },
+  { fixture: "secret-wrong-type", expectedCode: "invalid", location: " at .data.password" },
+  { fixture: "secret-invalid-key", expectedCode: "invalid", location: " at data[pass word]" },
+  {
+    fixture: "secret-tls-missing-key",
+    expectedCode: "invalid",
+    location: " at data[tls.crt], data[tls.key]",
+  },
+  { fixture: "immutable-secret-type", expectedCode: "immutable", location: " at type" },
+])("keeps only the path and code for a Secret: $fixture", ({ fixture, expectedCode, location }) => {
+  const error = translate(readApiError(fixture), { isSecret: true });
   expect(error.message).toBe(
-    `X/ns/a: rejected by the server${at} (${means}; message redacted because it may contain Secret values)`,
+    `X/ns/a: rejected by the server${location} (${expectedCode}; message redacted because it may contain Secret values)`,
   );
 });
 

@@ -7,8 +7,8 @@ import {
   startScriptedApi,
 } from "../../../../support/network/scripted-api.ts";
 
-const SOME: JsonResponse = { body: { items: [{}] } };
-const NONE: JsonResponse = { body: { items: [] } };
+const NON_EMPTY_LIST: JsonResponse = { body: { items: [{}] } };
+const EMPTY_LIST: JsonResponse = { body: { items: [] } };
 
 function makeKinds(length: number) {
   return Array.from({ length }, (_, index) => ({
@@ -18,30 +18,35 @@ function makeKinds(length: number) {
     plural: `k${String(index)}`,
     isNamespaced: true,
     hasStatusSubresource: false,
-    mayHoldMembers: true,
+    isManageable: true,
   }));
 }
 
 /** Searches a server on which listing the kinds `K0`, `K1`, … returns these responses. */
-async function kindsOf(answers: readonly JsonResponse[]): Promise<KindSearchResult> {
+async function kindsOf(responses: readonly JsonResponse[]): Promise<KindSearchResult> {
   const api = await startScriptedApi((request, response) => {
     const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
-    sendJson(response, answers[index] ?? { status: 404, body: {} });
+    sendJson(response, responses[index] ?? { status: 404, body: {} });
   });
-  const kinds = makeKinds(answers.length);
+  const kinds = makeKinds(responses.length);
   return new KindSearch().find("a=b", {
     client: api.client,
-    known: { kinds, silent: ["sea.example"] },
+    discovered: { kinds, unavailableGroups: ["sea.example"] },
     concurrency: 4,
   });
 }
 
 test("404 and 405 mean that a kind has no objects, and 403 that it is forbidden", async () => {
-  const answers = [SOME, NONE, ...[403, 404, 405].map((status) => ({ status, body: {} })), SOME];
-  expect(await kindsOf(answers)).toEqual({
+  const responses = [
+    NON_EMPTY_LIST,
+    EMPTY_LIST,
+    ...[403, 404, 405].map((status) => ({ status, body: {} })),
+    NON_EMPTY_LIST,
+  ];
+  expect(await kindsOf(responses)).toEqual({
     kinds: ["K0", "K5"],
-    unknown: ["K2"],
-    unanswered: ["*.sea.example"],
+    forbiddenKinds: ["K2"],
+    unavailableKinds: ["*.sea.example"],
   });
 });
 
@@ -49,20 +54,20 @@ test.each([429, 500, 503])(
   "a kind whose list returns %i is reported as failed, and hides no other",
   async (status) => {
     const headers = { "retry-after": "0" };
-    const silent = { status, body: { message: "not now" }, headers };
-    expect(await kindsOf([SOME, silent, NONE])).toEqual({
+    const errorResponse = { status, body: { message: "not now" }, headers };
+    expect(await kindsOf([NON_EMPTY_LIST, errorResponse, EMPTY_LIST])).toEqual({
       kinds: ["K0"],
-      unknown: [],
-      unanswered: ["*.sea.example", "K1"],
+      forbiddenKinds: [],
+      unavailableKinds: ["*.sea.example", "K1"],
     });
   },
 );
 
 test.each([400, 401])("status %i fails the whole search", async (status) => {
   const headers = { "retry-after": "0" };
-  await expect(kindsOf([SOME, { status, body: { message: "not now" }, headers }])).rejects.toThrow(
-    /list of K1/,
-  );
+  await expect(
+    kindsOf([NON_EMPTY_LIST, { status, body: { message: "not now" }, headers }]),
+  ).rejects.toThrow(/list of K1/);
 });
 
 test("many stacks that search at once list an empty kind twice, and each gets its own result", async () => {
@@ -71,18 +76,22 @@ test("many stacks that search at once list an empty kind twice, and each gets it
     const url = decodeURIComponent(request.url ?? "");
     paths.push(url);
     if (url.includes("k2?")) sendJson(response, { status: 403, body: {} });
-    else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? SOME : NONE);
+    else sendJson(response, /k1\?labelSelector=a(=7)?&/.test(url) ? NON_EMPTY_LIST : EMPTY_LIST);
   });
-  const among = { client: api.client, known: { kinds: makeKinds(3), silent: [] }, concurrency: 4 };
+  const options = {
+    client: api.client,
+    discovered: { kinds: makeKinds(3), unavailableGroups: [] },
+    concurrency: 4,
+  };
   const search = new KindSearch();
-  const found = await Promise.all(
-    Array.from({ length: 10 }, async (_, stack) => search.find(`a=${stack}`, among)),
+  const results = await Promise.all(
+    Array.from({ length: 10 }, async (_, stack) => search.find(`a=${stack}`, options)),
   );
-  expect(found).toEqual(
+  expect(results).toEqual(
     Array.from({ length: 10 }, (_, stack) => ({
       kinds: stack === 7 ? ["K1"] : [],
-      unknown: ["K2"],
-      unanswered: [],
+      forbiddenKinds: ["K2"],
+      unavailableKinds: [],
     })),
   );
   expect(paths.filter((path) => path.includes("k0?"))).toHaveLength(2);

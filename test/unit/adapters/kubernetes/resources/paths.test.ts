@@ -13,30 +13,30 @@ const roles = {
 test.each([
   {
     kind: configMaps,
-    at: { namespace: "shop", name: "a" },
+    target: { namespace: "shop", name: "a" },
     path: "/api/v1/namespaces/shop/configmaps/a",
   },
-  { kind: configMaps, at: { namespace: "" }, path: "/api/v1/configmaps" },
+  { kind: configMaps, target: { namespace: "" }, path: "/api/v1/configmaps" },
   {
     kind: deployments,
-    at: { namespace: "shop" },
+    target: { namespace: "shop" },
     path: "/apis/apps/v1/namespaces/shop/deployments",
   },
   {
     kind: deployments,
-    at: { namespace: "shop", name: "web", subresource: "status" },
+    target: { namespace: "shop", name: "web", subresource: "status" },
     path: "/apis/apps/v1/namespaces/shop/deployments/web/status",
   },
   {
     kind: roles,
-    at: { namespace: "ignored", name: "system:node" },
+    target: { namespace: "ignored", name: "system:node" },
     path: "/apis/rbac.authorization.k8s.io/v1/clusterroles/system%3Anode",
   },
   {
     kind: configMaps,
-    at: { namespace: "..", name: "../../secrets/key?x" },
+    target: { namespace: "..", name: "../../secrets/key?x" },
     path: "/api/v1/namespaces/%2E%2E/configmaps/..%2F..%2Fsecrets%2Fkey%3Fx",
   },
-])("builds the path $path", ({ kind, at, path }) => {
-  expect(resourcePath(kind, at)).toBe(path);
+])("builds the path $path", ({ kind, target, path }) => {
+  expect(resourcePath(kind, target)).toBe(path);
 });

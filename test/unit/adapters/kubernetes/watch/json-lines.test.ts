@@ -39,10 +39,10 @@ test("a line that is not JSON is a connection error, not an internal error", () 
 });
 
 function chunksOf(bytes: Buffer, cuts: readonly number[]): readonly Buffer[] {
-  const places = [
+  const offsets = [
     0,
     ...cuts.map((cut) => cut % (bytes.length + 1)).toSorted((a, b) => a - b),
     bytes.length,
   ];
-  return places.map((place, index) => bytes.subarray(place, places[index + 1] ?? bytes.length));
+  return offsets.map((offset, index) => bytes.subarray(offset, offsets[index + 1] ?? bytes.length));
 }

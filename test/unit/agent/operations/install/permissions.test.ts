@@ -24,7 +24,7 @@ const RESOURCES = new Map(
  * The agent's permissions, each as `verb namespace/resource/name`. An empty part means all, and a
  * trailing `?` marks an optional permission.
  */
-function granted({ settings = {}, inGit = [], targets = [], leaving = [], ...more }) {
+function grantedPermissions({ settings = {}, inGit = [], targets = [], leaving = [], ...extra }) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "." }, ...settings }];
   const text = JSON.stringify({
     cluster: { name: "a", connect: "in-cluster" },
@@ -42,10 +42,10 @@ function granted({ settings = {}, inGit = [], targets = [], leaving = [], ...mor
   const content = {
     stack: config.stacks[0],
     desired,
-    leaving: leaving.map((each) => ({ ...parseObjectId(each), ownMode: more.ownMode })),
-    recordedKinds: more.recordedKinds,
+    orphans: leaving.map((each) => ({ ...parseObjectId(each), ownMode: extra.ownMode })),
+    recordedKinds: extra.recordedKinds,
   };
-  const edges = (more.tenantEdges ?? []).map(([dependent, target]) => ({
+  const edges = (extra.tenantEdges ?? []).map(([dependent, target]) => ({
     dependent: parseObjectId(dependent),
     target: parseObjectId(target),
   }));
@@ -85,7 +85,7 @@ test.each([
     "patch shop/secrets/",
   ],
   [{ inGit: ["Namespace/shop"] }, "patch /namespaces/shop", "patch /namespaces/"],
-  [{ leaving: ["Secret/old/db"] }, "delete old/secrets/db", "delete old/secrets/"],
+  [{ orphans: ["Secret/old/db"] }, "delete old/secrets/db", "delete old/secrets/"],
   [{ targets: ["Deployment.apps/data/db"] }, "list data/pods/", "get data/deployments/"],
   [
     { settings: { substitute: { from: [{ kind: "Secret", name: "vars" }] } } },
@@ -104,7 +104,7 @@ test.each([
     "get shop/pods/",
   ],
   [
-    { leaving: ["Secret/old/db"], ownMode: "enforce", settings: { mode: "observe" } },
+    { orphans: ["Secret/old/db"], ownMode: "enforce", settings: { mode: "observe" } },
     "delete old/secrets/db",
     "delete old/secrets/",
   ],
@@ -115,7 +115,7 @@ test.each([
     "list ui/kibanas/?",
     "list /kibanas/",
   ],
-  [{ leaving: LOGS }, "list /customresourcedefinitions/", "get /customresourcedefinitions/"],
+  [{ orphans: LOGS }, "list /customresourcedefinitions/", "get /customresourcedefinitions/"],
   [{ recordedKinds: [KIBANA] }, "list /customresourcedefinitions/", "list shop/kibanas/"],
   [
     {
@@ -129,7 +129,7 @@ test.each([
     "get bank/deployments/other",
   ],
 ])("the stack %j is granted `%s`, but not `%s`", (stack, allowed, denied) => {
-  expect(granted(stack)).toContain(allowed);
-  expect(granted(stack)).not.toContain(denied);
-  expect(granted(stack)).not.toContain(`${denied}?`);
+  expect(grantedPermissions(stack)).toContain(allowed);
+  expect(grantedPermissions(stack)).not.toContain(denied);
+  expect(grantedPermissions(stack)).not.toContain(`${denied}?`);
 });

@@ -7,25 +7,25 @@ import {
 } from "../../../../../src/core/report/documents/status-document.ts";
 import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  EVERY_MS,
+  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
-  revert,
+  publishReverted,
 } from "../../../../support/agent/proposal-fixture.ts";
 import { NOW_MS, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 /** A stack with a reverted change that a user declined by closing its pull request. */
 async function openDeclined(): Promise<FakeStack> {
   const fake = await openProposalStack();
-  await revert(fake, "2");
-  await answer(fake, "closed");
+  await publishReverted(fake, "2");
+  await setPullRequestState(fake, "closed");
   return fake;
 }
 
 /** Closes or reopens the pull request as a user, and lets the agent notice. */
-async function answer(fake: FakeStack, state: "open" | "closed"): Promise<void> {
-  fake.forge.change(1, { state });
-  await fake.clock.pass(EVERY_MS);
+async function setPullRequestState(fake: FakeStack, state: "open" | "closed"): Promise<void> {
+  fake.forge.editPullRequest(1, { state });
+  await fake.clock.pass(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   await pass(fake);
 }
@@ -54,11 +54,11 @@ describe("a declined proposal", () => {
 
   test("ends when the pull request is reopened, or the value changes", async () => {
     const fake = await openDeclined();
-    await answer(fake, "open");
+    await setPullRequestState(fake, "open");
     expect(fake.stack.status.declined).toBeUndefined();
-    await answer(fake, "closed");
+    await setPullRequestState(fake, "closed");
     expect(fake.stack.status.declined).toHaveLength(1);
-    await revert(fake, "3");
+    await publishReverted(fake, "3");
     await pass(fake);
     expect(fake.stack.status.declined).toBeUndefined();
   });

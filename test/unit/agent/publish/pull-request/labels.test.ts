@@ -1,17 +1,17 @@
 import { expect, test } from "vitest";
-import { NO_NOTES } from "../../../../../src/core/drift/proposals/proposal.ts";
+import { EMPTY_PULL_REQUEST_RECORD } from "../../../../../src/core/drift/proposals/proposal.ts";
 import { serializeProposals } from "../../../../../src/core/drift/proposals/storage.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  EVERY_MS,
+  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
   restartAgent,
-  revert,
-  snapshot,
+  publishReverted,
+  publishObserved,
 } from "../../../../support/agent/proposal-fixture.ts";
-import { proposed } from "../../../../support/documents/proposal-builder.ts";
+import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
 const RETRY_MS = 30_000;
 
@@ -21,7 +21,7 @@ async function openUnlabelled(): Promise<FakeStack> {
   fake.forge.onRequest = (name) => {
     if (name === "label") throw new ForgeError("forbidden", "may not label pull request 1");
   };
-  await revert(fake, "2");
+  await publishReverted(fake, "2");
   return fake;
 }
 
@@ -29,9 +29,9 @@ test("a failure to label is reported with the pull request's number, and retried
   const fake = await openUnlabelled();
   await pass(fake);
   expect(fake.stack.errors.get("forge")?.message).toMatch(/may not label pull request 1$/);
-  expect(fake.stack.pullRequests.proposal.pullRequest?.number).toBe(1);
+  expect(fake.stack.pullRequests.pullRequestState.pullRequest?.number).toBe(1);
   fake.forge.onRequest = () => undefined;
-  await fake.clock.pass(EVERY_MS);
+  await fake.clock.pass(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   expect(fake.forge.labels).toEqual(["drift"]);
   expect(fake.stack.errors.has("forge")).toBe(false);
@@ -40,33 +40,36 @@ test("a failure to label is reported with the pull request's number, and retried
 test("a lasting failure to label does not change the rate of updates", async () => {
   const fake = await openUnlabelled();
   for (let live = 3; live < 20; live += 1) {
-    await snapshot(fake, proposed("x", { live: String(live) }));
+    await publishObserved(fake, proposedDrift("x", { live: String(live) }));
     await fake.clock.pass(RETRY_MS);
     await fake.stack.pullRequests.settle();
   }
-  const pushes = fake.forge.changes.filter((each) => each.startsWith("push"));
-  expect(pushes).toHaveLength(1 + Math.floor((17 * RETRY_MS) / EVERY_MS));
+  const pushes = fake.forge.writes.filter((each) => each.startsWith("push"));
+  expect(pushes).toHaveLength(1 + Math.floor((17 * RETRY_MS) / REPORT_INTERVAL_MS));
 });
 
 test("after a crash before labelling, the labels are added once", async () => {
   const fake = await openUnlabelled();
-  const again = await restartAgent(fake);
-  expect(again.forge.labels).toEqual(["drift"]);
-  await again.clock.pass(2_000);
-  await pass(again);
-  await restartAgent(again);
-  expect(again.forge.labels).toEqual(["drift"]);
+  const restarted = await restartAgent(fake);
+  expect(restarted.forge.labels).toEqual(["drift"]);
+  await restarted.clock.pass(2_000);
+  await pass(restarted);
+  await restartAgent(restarted);
+  expect(restarted.forge.labels).toEqual(["drift"]);
 });
 
 test("labels are not added again after the state is lost, because a user may have removed them", async () => {
   const fake = await openProposalStack();
-  await revert(fake, "2");
+  await publishReverted(fake, "2");
   fake.forge.labels.splice(0);
   fake.stack.pullRequests.restore(
-    serializeProposals({ ...fake.stack.pullRequests.proposal, notes: NO_NOTES }),
+    serializeProposals({
+      ...fake.stack.pullRequests.pullRequestState,
+      notes: EMPTY_PULL_REQUEST_RECORD,
+    }),
   );
-  await fake.clock.pass(2 * EVERY_MS);
-  await revert(fake, "3");
-  expect(fake.forge.changes.at(-1)).toMatch(/^update 1/);
+  await fake.clock.pass(2 * REPORT_INTERVAL_MS);
+  await publishReverted(fake, "3");
+  expect(fake.forge.writes.at(-1)).toMatch(/^update 1/);
   expect(fake.forge.labels).toEqual([]);
 });

@@ -2,21 +2,21 @@ import { describe, expect, test } from "vitest";
 import { explainPullRequest } from "../../../../../src/core/report/messages/adoption.ts";
 import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  EVERY_MS,
+  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
-  snapshot,
+  publishObserved,
 } from "../../../../support/agent/proposal-fixture.ts";
-import { proposed } from "../../../../support/documents/proposal-builder.ts";
+import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
 const OPENED = ["push a.yaml", "create 1: Adopt 1 change made in demo into stack shop"];
 
 /** A stack whose pull request a user has retargeted to the branch `release`. */
 async function openRetargeted(): Promise<FakeStack> {
   const fake = await openProposalStack();
-  await snapshot(fake, proposed("x"));
-  fake.forge.change(1, { base: "release" });
-  await fake.clock.pass(EVERY_MS);
+  await publishObserved(fake, proposedDrift("x"));
+  fake.forge.editPullRequest(1, { base: "release" });
+  await fake.clock.pass(REPORT_INTERVAL_MS);
   await fake.stack.pullRequests.settle();
   return fake;
 }
@@ -24,13 +24,13 @@ async function openRetargeted(): Promise<FakeStack> {
 describe("a pull request that a user retargeted to another branch", () => {
   test("is left unchanged, no second one is opened, and the status reports it", async () => {
     const fake = await openRetargeted();
-    await snapshot(fake, proposed("x", { live: "3" }));
-    await fake.clock.pass(EVERY_MS);
-    await snapshot(fake);
-    await fake.clock.pass(EVERY_MS);
+    await publishObserved(fake, proposedDrift("x", { live: "3" }));
+    await fake.clock.pass(REPORT_INTERVAL_MS);
+    await publishObserved(fake);
+    await fake.clock.pass(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
-    expect(fake.forge.changes).toEqual(OPENED);
-    await snapshot(fake, proposed("x"));
+    expect(fake.forge.writes).toEqual(OPENED);
+    await publishObserved(fake, proposedDrift("x"));
     await pass(fake);
     const { pullRequest } = fake.stack.status;
     expect(pullRequest).toMatchObject({ number: 1, base: "release" });
@@ -41,12 +41,12 @@ describe("a pull request that a user retargeted to another branch", () => {
 
   test("is rebuilt once it targets the original branch again", async () => {
     const fake = await openRetargeted();
-    await snapshot(fake, proposed("x", { live: "3" }));
-    fake.forge.change(1, { base: "main" });
-    await fake.clock.pass(EVERY_MS);
+    await publishObserved(fake, proposedDrift("x", { live: "3" }));
+    fake.forge.editPullRequest(1, { base: "main" });
+    await fake.clock.pass(REPORT_INTERVAL_MS);
     await fake.stack.pullRequests.settle();
-    expect(fake.forge.offer?.files.get("a.yaml")).toBe(configMapText("a", "3"));
-    expect(fake.stack.pullRequests.proposal.pullRequest).toEqual({
+    expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
+    expect(fake.stack.pullRequests.pullRequestState.pullRequest).toEqual({
       number: 1,
       url: fake.forge.pulls[0]?.url,
       offered: 1,
@@ -57,15 +57,17 @@ describe("a pull request that a user retargeted to another branch", () => {
     "once %s, the same drift is not proposed again, but another value is",
     async (state) => {
       const fake = await openRetargeted();
-      fake.forge.change(1, { state });
-      await fake.clock.pass(EVERY_MS);
-      await snapshot(fake, proposed("x"));
-      await fake.clock.pass(EVERY_MS);
+      fake.forge.editPullRequest(1, { state });
+      await fake.clock.pass(REPORT_INTERVAL_MS);
+      await publishObserved(fake, proposedDrift("x"));
+      await fake.clock.pass(REPORT_INTERVAL_MS);
       await fake.stack.pullRequests.settle();
-      expect(fake.forge.changes).toEqual(OPENED);
-      expect(fake.stack.pullRequests.proposal.book).toMatchObject([{ isDeclined: true }]);
-      await snapshot(fake, proposed("x", { live: "3" }));
-      await fake.clock.pass(EVERY_MS);
+      expect(fake.forge.writes).toEqual(OPENED);
+      expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
+        { isDeclined: true },
+      ]);
+      await publishObserved(fake, proposedDrift("x", { live: "3" }));
+      await fake.clock.pass(REPORT_INTERVAL_MS);
       await fake.stack.pullRequests.settle();
       expect(fake.forge.pulls).toMatchObject([{ state }, { state: "open", base: "main" }]);
     },

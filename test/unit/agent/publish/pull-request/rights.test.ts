@@ -1,13 +1,17 @@
 import { expect, test } from "vitest";
-import { openProposalStack, pass, snapshot } from "../../../../support/agent/proposal-fixture.ts";
-import { proposed } from "../../../../support/documents/proposal-builder.ts";
+import {
+  openProposalStack,
+  pass,
+  publishObserved,
+} from "../../../../support/agent/proposal-fixture.ts";
+import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
 const ROLE = `apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: reader, labels: { team: red } }
 rules: []
 `;
-const DRIFT = proposed("x", {
+const DRIFT = proposedDrift("x", {
   id: { group: "rbac.authorization.k8s.io", kind: "Role", namespace: "shop", name: "reader" },
   path: "/metadata/labels/team",
   desired: "red",
@@ -23,7 +27,7 @@ test.each([
     const fake = await openProposalStack(...keys);
     fake.source.commit({ "role.yaml": ROLE });
     await pass(fake);
-    await snapshot(fake, DRIFT);
-    expect([...(fake.forge.offer?.files.keys() ?? [])]).toEqual(files);
+    await publishObserved(fake, DRIFT);
+    expect([...(fake.forge.branchTip?.files.keys() ?? [])]).toEqual(files);
   },
 );

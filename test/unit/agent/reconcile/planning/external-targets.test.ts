@@ -13,9 +13,9 @@ describe("polling of external targets", () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
     await fake.clock.pass(10 * POLL_MS + 1_000);
-    expect(fake.external.asked).toHaveLength(11);
+    expect(fake.external.queriedSecrets).toHaveLength(11);
     expect(kibanas(fake)).toEqual([]);
-    fake.external.says("9.1.0");
+    fake.external.setVersion("9.1.0");
     await fake.clock.pass(POLL_MS);
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
@@ -27,7 +27,7 @@ describe("polling of external targets", () => {
     const before = running.passes();
     await fake.clock.pass(5 * POLL_MS);
     expect(running.passes()).toBe(before);
-    fake.external.says("8.19.2");
+    fake.external.setVersion("8.19.2");
     await fake.clock.pass(POLL_MS);
     expect(running.passes()).toBeGreaterThan(before);
   });
@@ -35,11 +35,11 @@ describe("polling of external targets", () => {
   test("a target that holds nothing is no longer polled", async () => {
     const fake = openHeld(["cloud"]);
     runFakeStack(fake);
-    fake.external.says("9.1.0");
+    fake.external.setVersion("9.1.0");
     await fake.clock.pass(10_000);
     const reads = fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud")).length;
     await fake.clock.pass(100 * POLL_MS);
-    expect(fake.external.asked).toHaveLength(1);
+    expect(fake.external.queriedSecrets).toHaveLength(1);
     expect(fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud"))).toHaveLength(
       reads,
     );
@@ -49,48 +49,48 @@ describe("polling of external targets", () => {
     const fake = openHeld(["cloud"], []);
     runFakeStack(fake);
     await fake.clock.pass(10_000);
-    const before = fake.external.asked.length;
+    const before = fake.external.queriedSecrets.length;
     await fake.clock.pass(10 * POLL_MS);
-    expect(fake.external.asked).toHaveLength(before);
+    expect(fake.external.queriedSecrets).toHaveLength(before);
   });
 
   test("a polled result opens the gate without a second request", async () => {
     const fake = openHeld(["cloud"]);
-    fake.external.answer = answersIn(["8.19.2", "9.1.0", "8.19.2"]);
+    fake.external.respond = versionSequence(["8.19.2", "9.1.0", "8.19.2"]);
     runFakeStack(fake);
     await fake.clock.pass(1_000);
-    expect(fake.external.asked).toHaveLength(1);
+    expect(fake.external.queriedSecrets).toHaveLength(1);
     await fake.clock.pass(POLL_MS);
-    expect([fake.external.asked.length, kibanas(fake)]).toEqual([2, ["kb-cloud"]]);
+    expect([fake.external.queriedSecrets.length, kibanas(fake)]).toEqual([2, ["kb-cloud"]]);
   });
 
   test("polls at most 100 targets, 16 at a time, and reports the others as too many", async () => {
     const names = Array.from({ length: 103 }, (_, index) => `cloud-${index}`);
     const fake = openHeld(names);
-    let busy = 0;
-    let busiest = 0;
-    fake.external.answer = async () => {
-      busy += 1;
-      busiest = Math.max(busiest, busy);
+    let runningPolls = 0;
+    let maxRunningPolls = 0;
+    fake.external.respond = async () => {
+      runningPolls += 1;
+      maxRunningPolls = Math.max(maxRunningPolls, runningPolls);
       await new Promise(setImmediate);
-      busy -= 1;
+      runningPolls -= 1;
       return version("8.19.2");
     };
     const { objects } = await previewStack(fake.stack);
-    expect([new Set(fake.external.asked).size, busiest]).toEqual([100, 16]);
+    expect([new Set(fake.external.queriedSecrets).size, maxRunningPolls]).toEqual([100, 16]);
     const tooMany = objects.filter(({ blockers }) => blockers[0]?.have.includes("more than 100"));
     expect(tooMany).toHaveLength(3);
   });
 
   test("a target is not polled while its Secret is unreadable, and is polled at the next interval afterwards", async () => {
     const fake = openHeld(["cloud"]);
-    fake.external.says("9.1.0");
+    fake.external.setVersion("9.1.0");
     fake.cluster.onRequest = (line) => {
       if (line === "read Secret/shop/cloud") throw new ClusterError("forbidden", "no");
     };
     runFakeStack(fake);
     await fake.clock.pass(10_000);
-    expect([fake.external.asked, kibanas(fake)]).toEqual([[], []]);
+    expect([fake.external.queriedSecrets, kibanas(fake)]).toEqual([[], []]);
     fake.cluster.onRequest = () => undefined;
     await fake.clock.pass(POLL_MS);
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
@@ -98,13 +98,13 @@ describe("polling of external targets", () => {
 
   test("the last result stays valid while a poll is running", async () => {
     const fake = openHeld(["cloud"]);
-    fake.external.says("8.19.2");
+    fake.external.setVersion("8.19.2");
     const running = runFakeStack(fake);
     await fake.clock.pass(1_000);
-    const waiting: ((answer: ExternalResult) => void)[] = [];
-    fake.external.answer = async () =>
+    const resolvers: ((resolvePoll: ExternalResult) => void)[] = [];
+    fake.external.respond = async () =>
       new Promise((resolve) => {
-        waiting.push(resolve);
+        resolvers.push(resolve);
       });
     await fake.clock.pass(POLL_MS);
     const before = running.passes();
@@ -112,7 +112,7 @@ describe("polling of external targets", () => {
     await fake.clock.pass(1_000);
     expect(running.passes()).toBeGreaterThan(before);
     expect(running.statuses.at(-1)?.objects[0]?.blockers[0]?.have).toBe("8.19.2");
-    for (const answer of waiting) answer(version("9.1.0"));
+    for (const resolvePoll of resolvers) resolvePoll(version("9.1.0"));
     await fake.clock.pass(1_000);
     expect(kibanas(fake)).toEqual(["kb-cloud"]);
   });
@@ -121,16 +121,16 @@ describe("polling of external targets", () => {
     const fake = openHeld(["cloud"]);
     const running = runFakeStack(fake);
     await fake.clock.pass(1_000);
-    fake.external.answer = async ({ signal }) =>
+    fake.external.respond = async ({ signal }) =>
       new Promise((resolve) => {
         signal?.addEventListener("abort", () => {
           resolve({ kind: "unreachable", error: "timed-out" });
         });
       });
     await fake.clock.pass(POLL_MS);
-    const asked = fake.external.asked.length;
+    const queryCount = fake.external.queriedSecrets.length;
     await running.stop();
-    expect([asked, fake.external.asked.length]).toEqual([2, 2]);
+    expect([queryCount, fake.external.queriedSecrets.length]).toEqual([2, 2]);
   });
 });
 
@@ -168,7 +168,7 @@ function version(text: string): ExternalResult {
 }
 
 /** Returns the versions in turn, and then repeats the last one. */
-function answersIn(versions: readonly string[]): () => ExternalResult {
+function versionSequence(versions: readonly string[]): () => ExternalResult {
   let next = 0;
   return () => {
     const text = versions[Math.min(next, versions.length - 1)] ?? "";

@@ -1,21 +1,21 @@
 import { describe, expect, test } from "vitest";
 import { type FakeStack, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  A,
+  CONFIG_MAP_A,
   A_AND_C,
   AFTER_A,
-  AGGREGATED,
+  BOAT_API_SERVICE,
   BOAT,
   C_ONLY,
-  deletes,
-  holds,
-  install,
-  kinds,
-  move,
-  passes,
+  listDeleteRequests,
+  describeOrphans,
+  installStack,
+  listInventoryKinds,
+  commitAndRunPasses,
+  runPasses,
   SECRET,
-  serveBoats,
-  silenceBoats,
+  restoreBoatApi,
+  makeBoatApiUnresponsive,
   WITH_BOAT,
   WITH_SECRET,
 } from "../../../../support/manifests/dropped-kinds.ts";
@@ -23,10 +23,10 @@ import {
 const STATE = "ConfigMap/agents/lockstep-shop";
 
 /** Restarts the agent without its state ConfigMap, and with Secrets that cannot be listed. */
-function lose(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
+function restartWithoutState(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
   before.cluster.remove(STATE);
-  before.cluster.listForbidden.add("Secret");
-  before.cluster.listRefusal = code;
+  before.cluster.unlistableKinds.add("Secret");
+  before.cluster.listErrorCode = code;
   before.cluster.catchUp();
   return openFakeStack({ like: before });
 }
@@ -35,115 +35,124 @@ function lose(before: FakeStack, code: "forbidden" | "unreachable"): FakeStack {
  * A stack that lost its state ConfigMap while an API group was down. The group is back, but listing
  * its kind is forbidden.
  */
-async function returnGroup(): Promise<FakeStack> {
-  const before = await install(WITH_BOAT);
-  silenceBoats(before);
+async function openWithRecoveredGroup(): Promise<FakeStack> {
+  const before = await installStack(WITH_BOAT);
+  makeBoatApiUnresponsive(before);
   before.cluster.remove(STATE);
   const fake = openFakeStack({ like: before });
-  await move(fake, C_ONLY);
-  serveBoats(fake);
-  fake.cluster.listForbidden.add("Boat.sea.example");
+  await commitAndRunPasses(fake, C_ONLY);
+  restoreBoatApi(fake);
+  fake.cluster.unlistableKinds.add("Boat.sea.example");
   return fake;
 }
 
 describe("after the state ConfigMap is lost", () => {
   test("a forbidden kind is not pruned, causes one warning, and holds no other prune", async () => {
-    const fake = lose(await install(WITH_SECRET), "forbidden");
-    await move(fake, C_ONLY);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap", "Secret"]);
+    const fake = restartWithoutState(await installStack(WITH_SECRET), "forbidden");
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap", "Secret"]);
     expect(fake.stack.status.inSync).toBe(true);
     expect(fake.stack.status.lints.map(({ what }) => what)).toEqual([
       expect.stringMatching(/^Secret cannot be listed \(permission denied\): /),
     ]);
-    fake.cluster.listForbidden.clear();
-    await passes(fake, 6);
-    expect(deletes(fake)).toEqual([`delete ${A}`, `delete ${SECRET}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
+    fake.cluster.unlistableKinds.clear();
+    await runPasses(fake, 6);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`, `delete ${SECRET}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
     expect(fake.stack.status.lints).toEqual([]);
   });
 
   test("a forbidden kind that is in Git holds every prune, because its objects may use the orphans", async () => {
-    const fake = lose(await install(WITH_SECRET), "forbidden");
-    await move(fake, { ...C_ONLY, "s.yaml": WITH_SECRET["s.yaml"].replace(AFTER_A, "{}") });
-    expect(deletes(fake)).toEqual([]);
-    expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: Secret cannot be listed`)]);
+    const fake = restartWithoutState(await installStack(WITH_SECRET), "forbidden");
+    await commitAndRunPasses(fake, {
+      ...C_ONLY,
+      "s.yaml": WITH_SECRET["s.yaml"].replace(AFTER_A, "{}"),
+    });
+    expect(listDeleteRequests(fake)).toEqual([]);
+    expect(describeOrphans(fake)).toEqual([
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: Secret cannot be listed`),
+    ]);
   });
 
   test("an unreachable kind may have members, so it holds every prune until it can be listed", async () => {
-    const fake = lose(await install(WITH_SECRET), "unreachable");
-    await move(fake, C_ONLY);
-    expect(deletes(fake)).toEqual([]);
-    expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: Secret cannot be listed`)]);
-    expect(kinds(fake)).toEqual(["ConfigMap", "Secret"]);
-    fake.cluster.listForbidden.clear();
-    await passes(fake, 6);
-    expect(deletes(fake)).toEqual([`delete ${SECRET}`, `delete ${A}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
+    const fake = restartWithoutState(await installStack(WITH_SECRET), "unreachable");
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listDeleteRequests(fake)).toEqual([]);
+    expect(describeOrphans(fake)).toEqual([
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: Secret cannot be listed`),
+    ]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap", "Secret"]);
+    fake.cluster.unlistableKinds.clear();
+    await runPasses(fake, 6);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${SECRET}`, `delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 
   test("an unavailable API group holds every prune, and stays in the inventory as a wildcard", async () => {
-    const before = await install(WITH_BOAT);
-    silenceBoats(before);
+    const before = await installStack(WITH_BOAT);
+    makeBoatApiUnresponsive(before);
     before.cluster.remove(STATE);
     const fake = openFakeStack({ like: before });
-    await move(fake, C_ONLY);
-    expect(deletes(fake)).toEqual([]);
-    expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: *.sea.example cannot be`)]);
-    expect(kinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listDeleteRequests(fake)).toEqual([]);
+    expect(describeOrphans(fake)).toEqual([
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: *.sea.example cannot be`),
+    ]);
+    expect(listInventoryKinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
     const later = openFakeStack({ like: fake });
-    await passes(later, 2);
-    expect(deletes(later)).toEqual([]);
-    serveBoats(fake);
-    await passes(later, 6);
-    expect(deletes(later)).toEqual([`delete ${BOAT}`, `delete ${A}`]);
-    expect(kinds(later)).toEqual(["ConfigMap"]);
+    await runPasses(later, 2);
+    expect(listDeleteRequests(later)).toEqual([]);
+    restoreBoatApi(fake);
+    await runPasses(later, 6);
+    expect(listDeleteRequests(later)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(later)).toEqual(["ConfigMap"]);
   });
 
   test("a forbidden kind of a recovered API group holds no other prune", async () => {
-    const fake = await returnGroup();
-    await passes(fake, 4);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
-    expect(kinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
-    fake.cluster.listForbidden.clear();
-    await passes(fake, 4);
-    expect(deletes(fake)).toEqual([`delete ${A}`, `delete ${BOAT}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
+    const fake = await openWithRecoveredGroup();
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
+    fake.cluster.unlistableKinds.clear();
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`, `delete ${BOAT}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 
   test("a kind of a recovered API group stays in the inventory while its list fails", async () => {
-    const fake = await returnGroup();
-    fake.cluster.listRefusal = "unreachable";
-    const answer = { kinds: ["Boat.sea.example"], unknown: [], unanswered: [] };
-    fake.cluster.findKindsOf = async () => Promise.resolve(answer);
-    await passes(fake, 4);
-    expect(deletes(fake)).toEqual([]);
-    expect(kinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
-    fake.cluster.listForbidden.clear();
-    await passes(fake, 6);
-    expect(deletes(fake)).toEqual([`delete ${BOAT}`, `delete ${A}`]);
+    const fake = await openWithRecoveredGroup();
+    fake.cluster.listErrorCode = "unreachable";
+    const searchResult = { kinds: ["Boat.sea.example"], forbiddenKinds: [], unavailableKinds: [] };
+    fake.cluster.findKindsOf = async () => Promise.resolve(searchResult);
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([]);
+    expect(listInventoryKinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
+    fake.cluster.unlistableKinds.clear();
+    await runPasses(fake, 6);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
   });
 
   test("an API group that was removed has no members", async () => {
-    const before = await install(A_AND_C);
-    before.cluster.silent.add("sea.example");
-    before.cluster.put(AGGREGATED);
+    const before = await installStack(A_AND_C);
+    before.cluster.unavailableGroups.add("sea.example");
+    before.cluster.put(BOAT_API_SERVICE);
     before.cluster.remove(STATE);
     const fake = openFakeStack({ like: before });
-    await move(fake, C_ONLY);
-    expect(kinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listInventoryKinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
     fake.cluster.remove("APIService.apiregistration.k8s.io/v1.sea.example");
-    await passes(fake, 4);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 
   test("a stack without any members counts as new, so a forbidden kind holds no prune", async () => {
     const fake = openFakeStack();
-    fake.cluster.listForbidden.add("Secret");
-    await move(fake, A_AND_C);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
-    await move(fake, C_ONLY);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
+    fake.cluster.unlistableKinds.add("Secret");
+    await commitAndRunPasses(fake, A_AND_C);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 });

@@ -8,19 +8,22 @@ import {
   type FakeStack,
   openFakeStack,
 } from "../../../../support/agent/fake-stack.ts";
-import { type Running, runFakeStack as run } from "../../../../support/agent/run-fake-stack.ts";
 import {
-  A,
+  type RunningStack,
+  runFakeStack as run,
+} from "../../../../support/agent/run-fake-stack.ts";
+import {
+  CONFIG_MAP_A,
   A_AND_C,
   A_ONLY,
   C_ONLY,
-  deletes,
-  holds,
+  listDeleteRequests,
+  describeOrphans,
 } from "../../../../support/manifests/dropped-kinds.ts";
 
-const USER = "ConfigMap/shop/u";
-const USER_TEXT = configMapText("u", "1", `{ lockstep.dev/after: ${A}@exists }`);
-const FREED_TEXT = configMapText("u", "1");
+const DEPENDENT = "ConfigMap/shop/u";
+const DEPENDENT_TEXT = configMapText("u", "1", `{ lockstep.dev/after: ${CONFIG_MAP_A}@exists }`);
+const INDEPENDENT_TEXT = configMapText("u", "1");
 
 /**
  * Runs the stack `shop` with the ConfigMaps `a` and `c`. The stack `billing` is configured with
@@ -29,7 +32,7 @@ const FREED_TEXT = configMapText("u", "1");
 async function installWithOtherStack(files: Readonly<Record<string, string>>): Promise<{
   readonly fake: FakeStack;
   readonly billing: FakeSource;
-  readonly running: Running;
+  readonly running: RunningStack;
 }> {
   const billing = new FakeSource();
   billing.commit(files);
@@ -46,46 +49,46 @@ describe("with another configured stack that does not run in this process", () =
     expect(billing.requests).toEqual([]);
     fake.source.commit(C_ONLY);
     await fake.clock.pass(10_000);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
-    const asked = billing.requests.length;
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
+    const requestCount = billing.requests.length;
     running.tick();
     await fake.clock.pass(60_000);
-    expect(billing.requests).toHaveLength(asked);
+    expect(billing.requests).toHaveLength(requestCount);
   });
 
   test("an object that moved there is kept, and not checked again before this stack's next commit", async () => {
     const { fake, billing, running } = await installWithOtherStack(A_ONLY);
     fake.source.commit(C_ONLY);
     await fake.clock.pass(10_000);
-    expect(holds(fake)).toEqual([`keep ${A}: it is moving to stack billing`]);
-    const asked = billing.requests.length;
+    expect(describeOrphans(fake)).toEqual([`keep ${CONFIG_MAP_A}: it is moving to stack billing`]);
+    const requestCount = billing.requests.length;
     for (let pass = 0; pass < 20; pass += 1) {
       running.tick();
       await fake.clock.pass(60_000);
     }
-    expect(billing.requests).toHaveLength(asked);
+    expect(billing.requests).toHaveLength(requestCount);
     billing.commit({ "readme.md": "nothing" });
     fake.source.commit({ ...C_ONLY, "readme.md": "a commit" });
     await fake.clock.pass(10_000);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
   test.each<{
     readonly title: string;
-    readonly told: string;
-    readonly break: (billing: FakeSource) => void;
+    readonly warning: string;
+    readonly breakSource: (billing: FakeSource) => void;
   }>([
     {
       title: "is unreachable",
-      told: "the repository is down",
-      break: (billing) => {
+      warning: "the repository is down",
+      breakSource: (billing) => {
         billing.error = new SourceError("unreachable", "the repository is down");
       },
     },
     {
       title: "has an invalid tip",
-      told: "broken.yaml",
-      break: (billing) => {
+      warning: "broken.yaml",
+      breakSource: (billing) => {
         billing.commit({ "broken.yaml": "apiVersion: v1\nkind: [\n" });
       },
     },
@@ -93,21 +96,21 @@ describe("with another configured stack that does not run in this process", () =
     "a repository that $title holds the prune, is retried twice a minute, and releases it once fixed",
     async (row) => {
       const { fake, billing } = await installWithOtherStack({ "readme.md": "nothing" });
-      row.break(billing);
+      row.breakSource(billing);
       fake.source.commit(C_ONLY);
       await fake.clock.pass(10_000);
-      expect(deletes(fake)).toEqual([]);
-      expect(holds(fake)).toEqual([
+      expect(listDeleteRequests(fake)).toEqual([]);
+      expect(describeOrphans(fake)).toEqual([
         expect.stringMatching(/^hold .*may be moving to stack billing/),
       ]);
-      const asked = billing.requests.filter((line) => line === "tip").length;
+      const requestCount = billing.requests.filter((line) => line === "tip").length;
       await fake.clock.pass(300_000);
-      expect(billing.requests.filter((line) => line === "tip").length - asked).toBe(10);
-      expect(fake.warnings).toEqual([expect.stringContaining(row.told)]);
+      expect(billing.requests.filter((line) => line === "tip").length - requestCount).toBe(10);
+      expect(fake.warnings).toEqual([expect.stringContaining(row.warning)]);
       billing.error = undefined;
       billing.commit({ "readme.md": "mended" });
       await fake.clock.pass(40_000);
-      expect(deletes(fake)).toEqual([`delete ${A}`]);
+      expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
     },
   );
 
@@ -145,9 +148,9 @@ describe("with another configured stack that does not run in this process", () =
     fake.source.commit(C_ONLY);
     source.commit({ ...A_ONLY, "readme.md": "now" });
     await fake.clock.pass(20_000);
-    expect(other.stack.status).toMatchObject({ inSync: true, objects: [{ id: A }] });
+    expect(other.stack.status).toMatchObject({ inSync: true, objects: [{ id: CONFIG_MAP_A }] });
     expect(fake.stack.status).toMatchObject({ inSync: true, orphans: [] });
-    expect(deletes(fake)).toEqual([]);
+    expect(listDeleteRequests(fake)).toEqual([]);
   });
 });
 
@@ -163,18 +166,18 @@ async function installBoth(): Promise<{
   const registry = new StackRegistry();
   const sources = { shop: new FakeSource(), billing: new FakeSource() };
   sources.shop.commit(A_AND_C);
-  sources.billing.commit({ "u.yaml": USER_TEXT });
-  const outside = openFakeStack();
+  sources.billing.commit({ "u.yaml": DEPENDENT_TEXT });
+  const sharedPorts = openFakeStack();
   const shop = openFakeStack({
-    like: { ...outside, source: sources.shop },
+    like: { ...sharedPorts, source: sources.shop },
     sibling: { name: "billing", source: sources.billing },
-    family: registry,
+    registry,
   });
   const billing = openFakeStack({
-    like: { ...outside, source: sources.billing },
+    like: { ...sharedPorts, source: sources.billing },
     name: "billing",
     sibling: { name: "shop", source: sources.shop },
-    family: registry,
+    registry,
   });
   const runs = [run(shop), run(billing)];
   await shop.clock.pass(20_000);
@@ -186,55 +189,57 @@ describe("with another stack that runs in this process", () => {
   test("an orphan stays while the other stack uses it, and is then pruned without another event", async () => {
     const { shop, billing } = await installBoth();
     shop.source.commit(C_ONLY);
-    billing.source.commit({ "u.yaml": FREED_TEXT });
+    billing.source.commit({ "u.yaml": INDEPENDENT_TEXT });
     await shop.clock.pass(20_000);
     const writes = shop.cluster.writes().filter((line) => !line.includes("/agents/"));
-    expect(writes.slice(-2)).toEqual([`apply ${USER}`, `delete ${A}`]);
+    expect(writes.slice(-2)).toEqual([`apply ${DEPENDENT}`, `delete ${CONFIG_MAP_A}`]);
   });
 
   test("a lasting hold names the dependent, and neither stack keeps requeueing the other", async () => {
     const { shop, billing, passes } = await installBoth();
     shop.source.commit(C_ONLY);
     await shop.clock.pass(10_000);
-    expect(holds(shop)).toEqual([
-      `hold ${A}: waits for ${USER}, which depends on it in Git (annotation:lockstep.dev/after)`,
+    expect(describeOrphans(shop)).toEqual([
+      `hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}, which depends on it in Git (annotation:lockstep.dev/after)`,
     ]);
     const before = passes();
-    const asked = billing.source.requests.length;
+    const requestCount = billing.source.requests.length;
     await shop.clock.pass(300_000);
     expect(passes() - before).toBeLessThan(3);
-    expect(billing.source.requests).toHaveLength(asked);
-    billing.source.commit({ "u.yaml": FREED_TEXT });
+    expect(billing.source.requests).toHaveLength(requestCount);
+    billing.source.commit({ "u.yaml": INDEPENDENT_TEXT });
     await shop.clock.pass(20_000);
-    expect(deletes(shop)).toEqual([`delete ${A}`]);
+    expect(listDeleteRequests(shop)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
   test("an API error of the other stack holds only this stack's prunes", async () => {
     const registry = new StackRegistry();
-    const outside = openFakeStack();
+    const sharedPorts = openFakeStack();
     const broken = new FakeSource();
     broken.commit({ "broken.yaml": "apiVersion: v1\nkind: [\n" });
-    outside.cluster.onRequest = (line) => {
+    sharedPorts.cluster.onRequest = (line) => {
       if (line !== "read ConfigMap/agents/lockstep-billing") return;
       throw new ClusterError("forbidden", "no");
     };
     const shop = openFakeStack({
-      like: outside,
+      like: sharedPorts,
       sibling: { name: "billing", source: broken },
-      family: registry,
+      registry,
     });
     openFakeStack({
-      like: { ...outside, source: broken },
+      like: { ...sharedPorts, source: broken },
       name: "billing",
-      sibling: { name: "shop", source: outside.source },
-      family: registry,
+      sibling: { name: "shop", source: sharedPorts.source },
+      registry,
     });
     shop.source.commit(A_AND_C);
     run(shop);
     await shop.clock.pass(20_000);
     shop.source.commit({ "c.yaml": configMapText("c", "2") });
     await shop.clock.pass(20_000);
-    expect(holds(shop)).toEqual([expect.stringMatching(/^hold .*may be moving to stack billing/)]);
+    expect(describeOrphans(shop)).toEqual([
+      expect.stringMatching(/^hold .*may be moving to stack billing/),
+    ]);
     expect(shop.stack.status.refusals).toEqual([]);
     expect(shop.cluster.writes().filter((line) => line === "apply ConfigMap/shop/c")).toHaveLength(
       2,
@@ -243,15 +248,15 @@ describe("with another stack that runs in this process", () => {
 
   test("two stacks that wait for each other stop requeueing", async () => {
     const { shop, billing, passes } = await installBoth();
-    billing.source.commit({ "u.yaml": USER_TEXT, "b.yaml": configMapText("b", "1") });
+    billing.source.commit({ "u.yaml": DEPENDENT_TEXT, "b.yaml": configMapText("b", "1") });
     const v = configMapText("v", "1", "{ lockstep.dev/after: ConfigMap/shop/b@exists }");
     shop.source.commit({ ...A_AND_C, "v.yaml": v });
     await shop.clock.pass(20_000);
     shop.source.commit({ ...C_ONLY, "v.yaml": v });
-    billing.source.commit({ "u.yaml": USER_TEXT });
+    billing.source.commit({ "u.yaml": DEPENDENT_TEXT });
     await shop.clock.pass(20_000);
-    expect([...holds(shop), ...holds(billing)]).toEqual([
-      expect.stringContaining(`hold ${A}: waits for ${USER}`),
+    expect([...describeOrphans(shop), ...describeOrphans(billing)]).toEqual([
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}`),
       expect.stringContaining("hold ConfigMap/shop/b: waits for ConfigMap/shop/v"),
     ]);
     const before = passes();

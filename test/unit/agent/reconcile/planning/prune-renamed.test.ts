@@ -5,7 +5,7 @@ import {
   openFakeStack,
 } from "../../../../support/agent/fake-stack.ts";
 import { runFakeStack as run } from "../../../../support/agent/run-fake-stack.ts";
-import { deletes } from "../../../../support/manifests/dropped-kinds.ts";
+import { listDeleteRequests } from "../../../../support/manifests/dropped-kinds.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
@@ -16,7 +16,10 @@ const C_ONLY = { "c.yaml": configMapText("c", "1") };
 const SECRET_TEXT =
   "apiVersion: v1\nkind: Secret\nmetadata: { name: s, annotations: { lockstep.dev/after: ConfigMap/shop/a@exists } }\n";
 const ALL = { ...C_ONLY, "a.yaml": configMapText("a", "1"), "s.yaml": SECRET_TEXT };
-const KEPT = { ...ALL, "a.yaml": configMapText("a", "1", "{ lockstep.dev/prune: disabled }") };
+const WITH_PRUNE_DISABLED = {
+  ...ALL,
+  "a.yaml": configMapText("a", "1", "{ lockstep.dev/prune: disabled }"),
+};
 
 function kinds({ stack }: FakeStack): readonly string[] {
   return stack.state.current?.content.scope.kinds ?? [];
@@ -45,7 +48,11 @@ describe("a stack that is renamed", () => {
     const store = await installStore(ALL);
     store.source.commit(C_ONLY);
     const shop = await rename(store);
-    expect(deletes(shop)).toEqual([`delete ${SECRET}`, `delete ${A}`, `delete ${OLD_STATE}`]);
+    expect(listDeleteRequests(shop)).toEqual([
+      `delete ${SECRET}`,
+      `delete ${A}`,
+      `delete ${OLD_STATE}`,
+    ]);
     expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
     expect(kinds(shop)).toEqual(["ConfigMap"]);
   });
@@ -53,12 +60,12 @@ describe("a stack that is renamed", () => {
   test("prunes them even if it ran under the new name before renamedFrom was set", async () => {
     const store = await installStore(ALL);
     store.source.commit(C_ONLY);
-    const unaware = openFakeStack({ like: store });
-    const running = run(unaware);
-    await unaware.clock.pass(10_000);
+    const withoutRenamedFrom = openFakeStack({ like: store });
+    const running = run(withoutRenamedFrom);
+    await withoutRenamedFrom.clock.pass(10_000);
     await running.stop();
-    expect(deletes(unaware)).toEqual([]);
-    expect(deletes(await rename(store))).toEqual([
+    expect(listDeleteRequests(withoutRenamedFrom)).toEqual([]);
+    expect(listDeleteRequests(await rename(store))).toEqual([
       `delete ${SECRET}`,
       `delete ${A}`,
       `delete ${OLD_STATE}`,
@@ -69,14 +76,14 @@ describe("a stack that is renamed", () => {
     const store = await installStore(ALL);
     store.cluster.remove(OLD_STATE);
     store.source.commit(C_ONLY);
-    expect(deletes(await rename(store))).toEqual([`delete ${SECRET}`, `delete ${A}`]);
+    expect(listDeleteRequests(await rename(store))).toEqual([`delete ${SECRET}`, `delete ${A}`]);
   });
 
   test("keeps the old state ConfigMap while any member has the old name", async () => {
-    const store = await installStore(KEPT);
+    const store = await installStore(WITH_PRUNE_DISABLED);
     store.source.commit(C_ONLY);
     const shop = await rename(store);
-    expect(deletes(shop)).toEqual([`delete ${SECRET}`]);
+    expect(listDeleteRequests(shop)).toEqual([`delete ${SECRET}`]);
     expect(shop.stack.status.orphans).toMatchObject([{ id: A, action: "keep" }]);
     expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(true);
     shop.cluster.remove(A);
@@ -86,14 +93,14 @@ describe("a stack that is renamed", () => {
   });
 
   test("applies the prune limit to orphans with the old name", async () => {
-    const many = Array.from({ length: 12 }, (_, index) => `m${index + 10}`);
+    const names = Array.from({ length: 12 }, (_, index) => `m${index + 10}`);
     const store = await installStore({
       ...C_ONLY,
-      ...Object.fromEntries(many.map((name) => [`${name}.yaml`, configMapText(name, "1")])),
+      ...Object.fromEntries(names.map((name) => [`${name}.yaml`, configMapText(name, "1")])),
     });
     store.source.commit(C_ONLY);
     const shop = await rename(store);
-    expect(deletes(shop)).toEqual([]);
+    expect(listDeleteRequests(shop)).toEqual([]);
     expect(shop.stack.status.orphans[0]?.reason).toContain(
       "prune limit exceeded (12 objects of 13)",
     );

@@ -6,8 +6,11 @@ import {
   type FakeStack,
   openFakeStack,
 } from "../../../../support/agent/fake-stack.ts";
-import { type Running, runFakeStack as run } from "../../../../support/agent/run-fake-stack.ts";
-import { deletes } from "../../../../support/manifests/dropped-kinds.ts";
+import {
+  type RunningStack,
+  runFakeStack as run,
+} from "../../../../support/agent/run-fake-stack.ts";
+import { listDeleteRequests } from "../../../../support/manifests/dropped-kinds.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
@@ -21,13 +24,13 @@ const ALL = {
 };
 const { "c.yaml": C_ONLY } = ALL;
 
-function orphans({ statuses }: Running): readonly string[] {
+function orphans({ statuses }: RunningStack): readonly string[] {
   return (statuses.at(-1)?.orphans ?? []).map(({ id, action }) => `${action} ${id}`);
 }
 
 async function install(
   files: Record<string, string> = ALL,
-): Promise<FakeStack & { running: Running }> {
+): Promise<FakeStack & { running: RunningStack }> {
   const fake = openFakeStack();
   fake.source.commit(files);
   const running = run(fake);
@@ -40,7 +43,7 @@ describe("an object that was removed from Git", () => {
     const fake = await install();
     fake.source.commit({ "c.yaml": C_ONLY });
     await fake.clock.pass(60_000);
-    expect(deletes(fake)).toEqual([`delete ${B}`, `delete ${A}`]);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${B}`, `delete ${A}`]);
     expect(fake.running.statuses.at(-1)).toMatchObject({ inSync: true, orphans: [] });
   });
 
@@ -62,23 +65,28 @@ describe("an object that was removed from Git", () => {
     };
     fake.source.commit({ "c.yaml": C_ONLY });
     await fake.clock.pass(10_000);
-    expect(deletes(fake)).toEqual([`delete ${B}`, `delete ${B}`]);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${B}`, `delete ${B}`]);
     expect(fake.running.statuses.at(-1)?.orphans).toContainEqual({
       id: B,
       action: "hold",
       reason: "forbidden!",
     });
     await fake.clock.pass(120_000);
-    expect(deletes(fake)).toEqual([`delete ${B}`, `delete ${B}`, `delete ${B}`, `delete ${A}`]);
+    expect(listDeleteRequests(fake)).toEqual([
+      `delete ${B}`,
+      `delete ${B}`,
+      `delete ${B}`,
+      `delete ${A}`,
+    ]);
   });
 
   test("is not deleted while a kind cannot be listed", async () => {
     const fake = await install();
-    fake.cluster.listForbidden.add("ConfigMap");
+    fake.cluster.unlistableKinds.add("ConfigMap");
     fake.cluster.catchUp();
     fake.source.commit({ "c.yaml": C_ONLY });
     await fake.clock.pass(60_000);
-    expect(deletes(fake)).toEqual([]);
+    expect(listDeleteRequests(fake)).toEqual([]);
   });
 });
 
@@ -87,12 +95,16 @@ describe("the prune limit", () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
     await fake.clock.pass(60_000);
-    expect(deletes(fake)).toEqual([]);
+    expect(listDeleteRequests(fake)).toEqual([]);
     expect(orphans(fake.running)).toEqual([`hold ${A}`, `hold ${B}`, "hold ConfigMap/shop/c"]);
     expect(await confirmPrune(fake.stack, "0".repeat(10))).toBe(false);
     expect(await confirmPrune(fake.stack, fake.stack.source.tip.slice(0, 10))).toBe(true);
     await fake.clock.pass(60_000);
-    expect(deletes(fake)).toEqual([`delete ${B}`, "delete ConfigMap/shop/c", `delete ${A}`]);
+    expect(listDeleteRequests(fake)).toEqual([
+      `delete ${B}`,
+      "delete ConfigMap/shop/c",
+      `delete ${A}`,
+    ]);
     expect(fake.cluster.objects.has(keyFrom(A))).toBe(false);
   });
 
@@ -103,7 +115,7 @@ describe("the prune limit", () => {
     expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
     fake.source.commit({ "readme.md": "nothing at all" });
     await fake.clock.pass(60_000);
-    expect(deletes(fake)).toEqual([]);
+    expect(listDeleteRequests(fake)).toEqual([]);
   });
 });
 

@@ -6,18 +6,18 @@ import { ClusterError, SourceError } from "../../../../../src/core/model/base/er
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  A,
+  CONFIG_MAP_A,
   A_AND_C,
   AFTER_A,
-  AGGREGATED,
+  BOAT_API_SERVICE,
   BOAT,
   C_ONLY,
-  deletes,
-  holds,
-  install,
-  kinds,
-  move,
-  passes,
+  listDeleteRequests,
+  describeOrphans,
+  installStack,
+  listInventoryKinds,
+  commitAndRunPasses,
+  runPasses,
   SECRET,
   WITH_BOAT,
   WITH_SECRET,
@@ -33,60 +33,68 @@ spec: {group: sea.example, names: {kind: Boat, plural: boats}}
 `);
 
 describe("a kind that is not served", () => {
-  test.each<{ readonly title: string; readonly there?: JsonObject; readonly refused?: string }>([
-    { title: "an aggregated API server has its group", there: AGGREGATED },
-    { title: "a CRD defines it", there: DEFINITION },
-    { title: "CRDs may not be listed", refused: "list CustomResourceDefinition" },
-    { title: "APIServices may not be listed", refused: "list APIService" },
-  ])("may have members: $title", async ({ there, refused }) => {
-    const fake = await install(WITH_BOAT);
-    if (there !== undefined) fake.cluster.put(there);
+  test.each<{
+    readonly title: string;
+    readonly provider?: JsonObject;
+    readonly forbiddenRequest?: string;
+  }>([
+    { title: "an aggregated API server has its group", provider: BOAT_API_SERVICE },
+    { title: "a CRD defines it", provider: DEFINITION },
+    { title: "CRDs may not be listed", forbiddenRequest: "list CustomResourceDefinition" },
+    { title: "APIServices may not be listed", forbiddenRequest: "list APIService" },
+  ])("may have members: $title", async ({ provider, forbiddenRequest }) => {
+    const fake = await installStack(WITH_BOAT);
+    if (provider !== undefined) fake.cluster.put(provider);
     fake.cluster.onRequest = (line) => {
-      if (line === refused) throw new ClusterError("forbidden", "no");
+      if (line === forbiddenRequest) throw new ClusterError("forbidden", "no");
     };
-    fake.cluster.notServed.add("Boat.sea.example");
-    await move(fake, C_ONLY);
-    expect(deletes(fake)).toEqual([]);
-    expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: Boat.sea.example`)]);
-    expect(kinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
-    fake.cluster.notServed.clear();
-    await passes(fake, 6);
-    expect(deletes(fake)).toEqual([`delete ${BOAT}`, `delete ${A}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
+    fake.cluster.unservedKinds.add("Boat.sea.example");
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listDeleteRequests(fake)).toEqual([]);
+    expect(describeOrphans(fake)).toEqual([
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: Boat.sea.example`),
+    ]);
+    expect(listInventoryKinds(fake)).toEqual(["Boat.sea.example", "ConfigMap"]);
+    fake.cluster.unservedKinds.clear();
+    await runPasses(fake, 6);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 
   test("has no members once no CRD or APIService provides it", async () => {
-    const fake = await install(WITH_BOAT);
-    fake.cluster.notServed.add("Boat.sea.example");
-    await move(fake, C_ONLY);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
+    const fake = await installStack(WITH_BOAT);
+    fake.cluster.unservedKinds.add("Boat.sea.example");
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 });
 
 describe("a kind that was unknown at checkout", () => {
   test("holds every prune until it is served", async () => {
-    const fake = await install(A_AND_C);
-    fake.cluster.notServed.add("Boat.sea.example");
+    const fake = await installStack(A_AND_C);
+    fake.cluster.unservedKinds.add("Boat.sea.example");
     const files = { ...C_ONLY, "b.yaml": WITH_BOAT["b.yaml"].replace(AFTER_A, "{}") };
-    await move(fake, files);
-    expect(deletes(fake)).toEqual([]);
-    expect(holds(fake)).toEqual([expect.stringContaining(`hold ${A}: Boat.sea.example`)]);
-    fake.cluster.notServed.clear();
+    await commitAndRunPasses(fake, files);
+    expect(listDeleteRequests(fake)).toEqual([]);
+    expect(describeOrphans(fake)).toEqual([
+      expect.stringContaining(`hold ${CONFIG_MAP_A}: Boat.sea.example`),
+    ]);
+    fake.cluster.unservedKinds.clear();
     fake.source.error = new SourceError("unreachable", "the repository is down");
-    await passes(fake, 4);
-    expect(deletes(fake)).toEqual([]);
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([]);
     fake.source.error = undefined;
-    await passes(fake, 4);
-    expect(deletes(fake)).toEqual([`delete ${A}`]);
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
   test("prevents ruling out that an orphan of that kind is moving to the other stack", async () => {
-    const [own, other] = [await install(C_ONLY), openFakeStack()];
-    other.cluster.notServed.add("Boat.sea.example");
-    await move(other, WITH_BOAT);
-    expect(keysOfOther(own.stack, other.stack, BOAT)).toBeUndefined();
-    expect(keysOfOther(own.stack, other.stack, A)).toContain(A);
+    const [shop, other] = [await installStack(C_ONLY), openFakeStack()];
+    other.cluster.unservedKinds.add("Boat.sea.example");
+    await commitAndRunPasses(other, WITH_BOAT);
+    expect(keysOfOther(shop.stack, other.stack, BOAT)).toBeUndefined();
+    expect(keysOfOther(shop.stack, other.stack, CONFIG_MAP_A)).toContain(CONFIG_MAP_A);
   });
 });
 
@@ -111,19 +119,21 @@ function keysOfOther(
 
 describe("a written object that no watch shows yet", () => {
   test("is pruned before its target, and its kind stays in the inventory until a list confirms that it is gone", async () => {
-    const fake = await install(A_AND_C);
+    const fake = await installStack(A_AND_C);
     fake.cluster.isWatchBehind = true;
-    await move(fake, WITH_SECRET);
+    await commitAndRunPasses(fake, WITH_SECRET);
     expect(fake.cluster.objects.has(keyFrom(SECRET))).toBe(true);
     expect(await fake.stack.cache.mayHaveMembers("Secret")).toBe(true);
-    await move(fake, C_ONLY);
-    expect(deletes(fake)).toEqual([`delete ${SECRET}`]);
-    expect(holds(fake)).toContain(`hold ${A}: waits for ${SECRET}, which must be pruned first`);
-    expect(kinds(fake)).toEqual(["ConfigMap", "Secret"]);
+    await commitAndRunPasses(fake, C_ONLY);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${SECRET}`]);
+    expect(describeOrphans(fake)).toContain(
+      `hold ${CONFIG_MAP_A}: waits for ${SECRET}, which must be pruned first`,
+    );
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap", "Secret"]);
     fake.cluster.catchUp();
-    fake.cluster.put(AGGREGATED);
-    await passes(fake, 4);
-    expect(deletes(fake)).toEqual([`delete ${SECRET}`, `delete ${A}`]);
-    expect(kinds(fake)).toEqual(["ConfigMap"]);
+    fake.cluster.put(BOAT_API_SERVICE);
+    await runPasses(fake, 4);
+    expect(listDeleteRequests(fake)).toEqual([`delete ${SECRET}`, `delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 });

@@ -42,12 +42,12 @@ async function install(
 
 /** Restarts the agent, and returns the names of the objects that it dry-runs. */
 async function restart(
-  like: FakeStack,
+  previous: FakeStack,
   config: string[] = [],
 ): Promise<readonly (string | undefined)[]> {
-  like.cluster.requests.length = 0;
-  await settle(openFakeStack({ like, config }));
-  return like.cluster.requests
+  previous.cluster.requests.length = 0;
+  await settle(openFakeStack({ like: previous, config }));
+  return previous.cluster.requests
     .filter((line) => line.startsWith("dry-run"))
     .map((line) => line.split("/").at(-1));
 }

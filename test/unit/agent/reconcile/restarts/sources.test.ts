@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
-import { marked, settings } from "../../../../support/manifests/kube-manifests.ts";
+import { withMetadata, settings } from "../../../../support/manifests/kube-manifests.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   fromSecret,
   podWithEnv,
   secret,
-  WATCHED,
+  WATCH_LABEL,
 } from "../../../../support/plan/restart-fixture.ts";
 import {
   consumer,
@@ -50,9 +50,9 @@ describe("references that restart a pod", () => {
     "volumes: [{ csi: { nodePublishSecretRef: { name: db } } }]",
   ])("%s", async (pod) => {
     const stack = await openRestartStack(undefined, []);
-    stack.put(settings("app", { a: "one" }, { labels: WATCHED }));
+    stack.put(settings("app", { a: "one" }, { labels: WATCH_LABEL }));
     await stack.commit(workload("web", yaml(pod)));
-    stack.put(settings("app", { a: "two" }, { labels: WATCHED }));
+    stack.put(settings("app", { a: "two" }, { labels: WATCH_LABEL }));
     await stack.changeSecret("db", "two");
     expect(stack.rollouts()).toBe(1);
   });
@@ -77,8 +77,8 @@ describe("references that restart a pod", () => {
     await writeSecrets("one");
     await stack.commit(
       consumer("default", "plain", "foreign"),
-      marked(consumer("on", "plain"), { annotations: { "lockstep.dev/restart": "on" } }),
-      marked(consumer("off", "db"), { annotations: { "lockstep.dev/restart": "off" } }),
+      withMetadata(consumer("on", "plain"), { annotations: { "lockstep.dev/restart": "on" } }),
+      withMetadata(consumer("off", "db"), { annotations: { "lockstep.dev/restart": "off" } }),
     );
     await writeSecrets("two");
     expect(["default", "on", "off"].map((name) => stack.rollouts(name))).toEqual([0, 1, 0]);
@@ -152,7 +152,7 @@ describe("changes that restart nothing, and do not hide the next change", () => 
   test("one commit labels an optional Secret and annotates its consumer", async () => {
     const web = optionalConsumer();
     const stack = await openRestartStack(undefined, [web, secret("late", { a: "one" }, NO_LABELS)]);
-    const annotated = marked(web, { annotations: { note: "x" } });
+    const annotated = withMetadata(web, { annotations: { note: "x" } });
     await stack.commit(annotated, secret("late", { a: "one" }));
     expect(stack.rollouts()).toBe(0);
     await stack.commit(annotated, secret("late", { a: "two" }));
@@ -188,7 +188,7 @@ test("restart: off keeps the content annotation until Git changes the pod templa
     const live = stack.live("StatefulSet.apps/shop/web");
     return Object.keys(objectAt(live, "spec", "template", "metadata", "annotations") ?? {});
   }
-  await stack.commit(marked(WEB, { annotations: { "lockstep.dev/restart": "off" } }));
+  await stack.commit(withMetadata(WEB, { annotations: { "lockstep.dev/restart": "off" } }));
   expect([stack.rollouts(), annotations().length]).toEqual([0, 1]);
   await stack.commit(consumer("web"));
   expect([stack.rollouts(), annotations()]).toEqual([1, []]);

@@ -3,7 +3,11 @@ import { ScopedCluster } from "../../../../../src/agent/runtime/access/scoped-cl
 import { hasCaughtUp } from "../../../../../src/agent/runtime/selections.ts";
 import { OtherStacks } from "../../../../../src/agent/stacks/other-stacks.ts";
 import { StackRegistry } from "../../../../../src/agent/stacks/registry.ts";
-import { AccessPolicy, mayOverlap, maySee } from "../../../../../src/core/config/access/policy.ts";
+import {
+  AccessPolicy,
+  mayOverlap,
+  mayReadStack,
+} from "../../../../../src/core/config/access/policy.ts";
 import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 import { parseKind } from "../../../../../src/core/model/object/object-id.ts";
 import { FakeCluster } from "../../../../support/agent/fake-cluster.ts";
@@ -59,10 +63,13 @@ test.each([
   ["serviceAccount: shop/a", "namespace: shop, serviceAccount: a", true],
   ["serviceAccount: shop/a", "serviceAccount: bank/a", false],
   ["allow: { namespaces: [shop] }", "allow: { namespaces: [bank] }", false],
-])("a stack with `%s` may read the state of one with `%s`: %s", (own, other, isSeen) => {
-  const { stacks } = configOf(own, other);
-  expect(maySee(stacks[0], stacks[1])).toBe(isSeen);
-});
+])(
+  "a stack with `%s` may read the state of one with `%s`: %s",
+  (viewerKeys, otherStack, isVisible) => {
+    const { stacks } = configOf(viewerKeys, otherStack);
+    expect(mayReadStack(stacks[0], stacks[1])).toBe(isVisible);
+  },
+);
 
 test("a cluster-wide selection covers only the allowed namespaces", async () => {
   const fake = new FakeCluster();
@@ -104,12 +111,12 @@ test("a tenant gets only the object keys of a stack with other permissions", asy
   const registry = new StackRegistry();
   registry.add("bank", bank.stack);
   const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).stack;
-  const seen = configOf("", "serviceAccount: a").stacks.map((config) => {
+  const visibleCounts = configOf("", "serviceAccount: a").stacks.map((config) => {
     const others = new OtherStacks({ ...setup, config }, registry, async () => bank.stack.status);
-    const [{ keys, manifests, rollouts: readings }] = others.describe(new Set());
-    return [keys?.size, manifests.length, readings?.size];
+    const [{ keys, manifests, rollouts }] = others.describe(new Set());
+    return [keys?.size, manifests.length, rollouts?.size];
   });
-  expect(seen).toEqual([
+  expect(visibleCounts).toEqual([
     [1, 1, 1],
     [1, 0, 0],
   ]);
@@ -119,7 +126,12 @@ test("only stacks with disjoint namespaces are independent", () => {
   const { stacks } = configOf(
     ...["a", "a, b", "", "b"].map((each) => `allow: { namespaces: [${each}] }`),
   );
-  expect(stacks.map((other) => mayOverlap(stacks[0], other))).toEqual([true, true, true, false]);
+  expect(stacks.map((otherStack) => mayOverlap(stacks[0], otherStack))).toEqual([
+    true,
+    true,
+    true,
+    false,
+  ]);
 });
 
 test("a read that the policy forbids marks the blocker as denied, and is reported as an error", async () => {

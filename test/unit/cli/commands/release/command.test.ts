@@ -6,16 +6,16 @@ import type { ReleasedObject } from "../../../../../src/core/report/documents/re
 const PLAIN = choosePalette({ isTerminal: false, noColor: "", term: "" });
 
 const WEB: ReleasedObject = { id: "Deployment.apps/shop/web", outcome: "released", message: "" };
-const NONE: ReleasedObject = {
+const GONE: ReleasedObject = {
   id: "ConfigMap/shop/a",
   outcome: "gone",
   message: "it is not there",
 };
-const NO: ReleasedObject = { id: "Secret/shop/b", outcome: "refused", message: "forbidden" };
+const REJECTED: ReleasedObject = { id: "Secret/shop/b", outcome: "refused", message: "forbidden" };
 
 test.each([
   {
-    document: { stack: "shop", dryRun: false, objects: [WEB, NONE, NO] },
+    document: { stack: "shop", dryRun: false, objects: [WEB, GONE, REJECTED] },
     text: `released Deployment.apps/shop/web
 nothing to do ConfigMap/shop/a: it is not there
 failed Secret/shop/b: forbidden
@@ -29,7 +29,7 @@ shop: 1 object released; field values are unchanged
 `,
   },
   {
-    document: { stack: "", dryRun: false, objects: [NONE] },
+    document: { stack: "", dryRun: false, objects: [GONE] },
     text: `nothing to do ConfigMap/shop/a: it is not there
 nothing released
 `,

@@ -21,7 +21,7 @@ status:
 `);
 
 /** Returns `true`, `false`, `unknown`, or the parse error. */
-function evaluated(text: string): string {
+function parseAndEvaluate(text: string): string {
   const parsed = parseExpression(text);
   return parsed.ok ? evaluateExpression(parsed.value, BODY) : parsed.what;
 }
@@ -50,7 +50,7 @@ describe("evaluateExpression", () => {
     ["!exists(status.error)", "true"],
     ["exists(status.nothing)", "false"],
   ])("%s evaluates to %s", (text, expected) => {
-    expect(evaluated(text)).toBe(expected);
+    expect(parseAndEvaluate(text)).toBe(expected);
   });
 
   test.each([
@@ -78,7 +78,7 @@ describe("evaluateExpression", () => {
     ["exists(status.hosts.length)", "false"],
     ["exists(__proto__.toString)", "false"],
   ])("three-valued logic: %s evaluates to %s", (text, expected) => {
-    expect(evaluated(text)).toBe(expected);
+    expect(parseAndEvaluate(text)).toBe(expected);
   });
 
   test.each([
@@ -88,7 +88,7 @@ describe("evaluateExpression", () => {
     ["!!status.ready", "true"],
     ["  ( status . ready )  ", "true"],
   ])("precedence and spacing: %s evaluates to %s", (text, expected) => {
-    expect(evaluated(text)).toBe(expected);
+    expect(parseAndEvaluate(text)).toBe(expected);
   });
 });
 
@@ -124,12 +124,12 @@ describe("parseExpression errors", () => {
     [`${"(".repeat(17)}status.a${")".repeat(17)}`, "is nested too deeply at character 18"],
     [`status.${"a".repeat(1000)}`, "is longer than 1000 characters"],
   ])("the expression %j %s", (text, expected) => {
-    expect(evaluated(text)).toBe(expected);
+    expect(parseAndEvaluate(text)).toBe(expected);
   });
 
   test("sixteen levels of nesting are accepted", () => {
-    expect(evaluated(`${"!".repeat(16)}status.ready`)).toBe("true");
-    expect(evaluated(`${"(".repeat(16)}status.ready${")".repeat(16)}`)).toBe("true");
+    expect(parseAndEvaluate(`${"!".repeat(16)}status.ready`)).toBe("true");
+    expect(parseAndEvaluate(`${"(".repeat(16)}status.ready${")".repeat(16)}`)).toBe("true");
   });
 
   test("parseFieldPath accepts only a path", () => {

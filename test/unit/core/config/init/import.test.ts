@@ -12,7 +12,7 @@ const url = "https://git.example/team/fleet.git";
  * Imports the objects, checks that the rendered file is a valid configuration, and returns its
  * stacks and the notes.
  */
-function imported(importer, ...objects) {
+function importAndRender(importer, ...objects) {
   const { stacks, unmapped } = importStacks(importer, objects);
   const text = renderDraft({ context: "prod", kubeconfig: undefined }, stacks);
   expect(parseConfig(text, "config").ok).toBe(stacks.length > 0);
@@ -66,7 +66,7 @@ describe("from Flux", () => {
       serviceAccountName: "deployer",
       postBuild,
     });
-    expect(imported(FLUX_IMPORTER, object, repository())).toEqual({
+    expect(importAndRender(FLUX_IMPORTER, object, repository())).toEqual({
       notes: [],
       stacks: [
         {
@@ -89,7 +89,9 @@ describe("from Flux", () => {
     [{ semver: "1.x", tag: "v1" }, { semver: "1.x" }],
     [{ name: "refs/heads/a/b", semver: "1.x" }, { branch: "a/b" }],
   ])("the ref %j selects %j", (ref, selected) => {
-    expect(imported(FLUX_IMPORTER, kustomization(), repository({ ref })).stacks[0].source).toEqual({
+    expect(
+      importAndRender(FLUX_IMPORTER, kustomization(), repository({ ref })).stacks[0].source,
+    ).toEqual({
       url,
       path: ".",
       conventions: "flux",
@@ -99,7 +101,7 @@ describe("from Flux", () => {
 
   test("every unmapped field is listed, and a line break in its name cannot escape the YAML comment", () => {
     const object = kustomization({ patches: [{}], postBuild: { future: 1 }, "x\n- name": true });
-    const { stacks, notes } = imported(
+    const { stacks, notes } = importAndRender(
       FLUX_IMPORTER,
       object,
       repository({ secretRef: { name: "git" } }),
@@ -118,7 +120,9 @@ describe("from Flux", () => {
     const objects = [{}, { namespace: "other" }, { name: `${long}1` }, { name: `${long}2` }].map(
       (each) => kustomization({}, each),
     );
-    const names = imported(FLUX_IMPORTER, repository(), ...objects).stacks.map(({ name }) => name);
+    const names = importAndRender(FLUX_IMPORTER, repository(), ...objects).stacks.map(
+      ({ name }) => name,
+    );
     expect(names).toEqual(["other-apps", "a".repeat(40), `${"a".repeat(34)}-2`, "team-apps"]);
   });
 
@@ -136,7 +140,7 @@ describe("from Flux", () => {
     ],
     [{}, { url: "https://me:hunter2@git.example/a" }, "source.url contains credentials"],
   ])("%j with the source %j is skipped", (spec, source, reason) => {
-    expect(imported(FLUX_IMPORTER, kustomization(spec), repository(source))).toEqual({
+    expect(importAndRender(FLUX_IMPORTER, kustomization(spec), repository(source))).toEqual({
       stacks: [],
       notes: [reason],
     });
@@ -153,7 +157,7 @@ describe("from Argo CD", () => {
     const ignoreDifferences = [
       { group: "apps", kind: "Deployment", jsonPointers: ["/spec/replicas", "/spec/x/0"] },
     ];
-    const { stacks, notes } = imported(
+    const { stacks, notes } = importAndRender(
       ARGO_CD_IMPORTER,
       application({ helm }, { ignoreDifferences }),
     );
@@ -180,13 +184,13 @@ describe("from Argo CD", () => {
     ["release-1.2", "branch"],
     ["a".repeat(40), "commit"],
   ])("the revision %s is a %s", (targetRevision, key) => {
-    expect(imported(ARGO_CD_IMPORTER, application({ targetRevision })).stacks[0].source[key]).toBe(
-      targetRevision,
-    );
+    expect(
+      importAndRender(ARGO_CD_IMPORTER, application({ targetRevision })).stacks[0].source[key],
+    ).toBe(targetRevision);
   });
 
   test("an Application with a dot in its name is imported, with a note on its release name", () => {
-    const { stacks, notes } = imported(ARGO_CD_IMPORTER, {
+    const { stacks, notes } = importAndRender(ARGO_CD_IMPORTER, {
       ...application(),
       metadata: { name: "eu.shop" },
     });
@@ -197,7 +201,10 @@ describe("from Argo CD", () => {
   });
 
   test("an Application that does not prune becomes a stack that does not", () => {
-    const { stacks, notes } = imported(ARGO_CD_IMPORTER, application({}, { syncPolicy: {} }));
+    const { stacks, notes } = importAndRender(
+      ARGO_CD_IMPORTER,
+      application({}, { syncPolicy: {} }),
+    );
     expect([stacks[0].prune, notes]).toEqual([
       { enabled: false },
       [expect.stringContaining("manual sync")],
@@ -211,7 +218,7 @@ describe("from Argo CD", () => {
     [{}, { sources: [{}, {}] }, "several sources"],
     [{}, { destination: { name: "edge" } }, "another cluster"],
   ])("the source %j with %j is skipped", (source, spec, reason) => {
-    expect(imported(ARGO_CD_IMPORTER, application(source, spec))).toEqual({
+    expect(importAndRender(ARGO_CD_IMPORTER, application(source, spec))).toEqual({
       stacks: [],
       notes: [expect.stringContaining(reason)],
     });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { AdoptableDrift } from "../../../../../src/core/drift/adopt/adoption.ts";
-import { findUnadoptable } from "../../../../../src/core/drift/adopt/eligibility.ts";
+import { findUnadoptableReason } from "../../../../../src/core/drift/adopt/eligibility.ts";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
@@ -92,6 +92,6 @@ test.each<Row>([
   ({ drift, file = "shop/a.yaml", includesRights, reason }) => {
     const manifest = file === null ? undefined : manifestIn(file);
     const input = { manifest, includesRights: includesRights === true };
-    expect(findUnadoptable({ ...DRIFT, ...drift }, input)).toBe(reason);
+    expect(findUnadoptableReason({ ...DRIFT, ...drift }, input)).toBe(reason);
   },
 );

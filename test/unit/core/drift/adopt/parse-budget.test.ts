@@ -3,111 +3,116 @@ import { type EditedParts, editParts } from "../../../../../src/core/drift/adopt
 import { PARSE_BUDGET_MAX } from "../../../../../src/core/drift/adopt/parse-budget.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
-import { FILE, HEAD, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
+import { FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
 
 /**
  * An edit: the object's index, a key of its map `m` (or undefined for all of `m`), and the live
  * value.
  */
-type Asked = readonly [object: number, name: string | undefined, live: Json];
+type EditRequest = readonly [object: number, name: string | undefined, live: Json];
 
-interface Edited extends EditedParts {
+interface EditResult extends EditedParts {
   /** The number of characters that were parsed. */
-  readonly read: number;
+  readonly parsedChars: number;
   readonly count: number;
 }
 
-function times<Each>(count: number, draw: (index: number) => Each): readonly Each[] {
-  return Array.from({ length: count }, (_, index) => draw(index));
+function times<Each>(count: number, create: (index: number) => Each): readonly Each[] {
+  return Array.from({ length: count }, (_, index) => create(index));
 }
 
-function lines(count: number, draw: (index: number) => string): string {
-  return times(count, (index) => `  ${draw(index)}\n`).join("");
+function lines(count: number, create: (index: number) => string): string {
+  return times(count, (index) => `  ${create(index)}\n`).join("");
 }
 
-function edit(text: string, asked: readonly Asked[], readingMax = PARSE_BUDGET_MAX): Edited {
+function edit(
+  text: string,
+  requests: readonly EditRequest[],
+  budgetMax = PARSE_BUDGET_MAX,
+): EditResult {
   const manifests = manifestsOf(text);
-  const budget = { remaining: readingMax };
-  const wishes = asked.map(([object, name, live]) => {
-    const below = name === undefined ? [] : [{ kind: "field" as const, name }];
-    const path = [{ kind: "field" as const, name: "m" }, ...below];
+  const budget = { remaining: budgetMax };
+  const edits = requests.map(([object, name, live]) => {
+    const subpath = name === undefined ? [] : [{ kind: "field" as const, name }];
+    const path = [{ kind: "field" as const, name: "m" }, ...subpath];
     return {
       edit: { path, live, desired: undefined, isAddition: false },
       location: manifests[object]?.location ?? { file: FILE, line: 1, column: 1 },
     };
   });
-  const edited = editParts(FILE, { text, manifests }, { edits: wishes, budget });
+  const edited = editParts(FILE, { text, manifests }, { edits, budget });
   const count = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
-  return { ...edited, read: readingMax - budget.remaining, count };
+  return { ...edited, parsedChars: budgetMax - budget.remaining, count };
 }
 
 const FILL = "x".repeat(40);
-const ANCHORED = `${HEAD}m:\n${lines(100, (at) => `a${at}: &a${at} ${FILL}\n  b${at}: *a${at}\n  c${at}: 1`)}`;
-const MANY = times(500, (at) => `---\n${HEAD.replace("name: a", `name: a${at}`)}m: {a: 1}\n`).join(
-  "",
-);
-const PIECES = `${HEAD}m:\n${lines(50, (at) => `k${at}: {v: 1} # why`)}fill:\n${lines(1_000, (at) => `f${at}: ${FILL}`)}`;
+const ANCHORED = `${MANIFEST_HEADER}m:\n${lines(100, (index) => `a${index}: &a${index} ${FILL}\n  b${index}: *a${index}\n  c${index}: 1`)}`;
+const MANY_DOCUMENTS = times(
+  500,
+  (index) => `---\n${MANIFEST_HEADER.replace("name: a", `name: a${index}`)}m: {a: 1}\n`,
+).join("");
+const COMMENTED_MAPS = `${MANIFEST_HEADER}m:\n${lines(50, (index) => `k${index}: {v: 1} # why`)}fill:\n${lines(1_000, (index) => `f${index}: ${FILL}`)}`;
 
 describe("the parsing cost of editing a large file", () => {
-  test.each<{ name: string; text: string; asked: readonly Asked[]; most: number }>([
+  test.each<{ name: string; text: string; requests: readonly EditRequest[]; maxParses: number }>([
     {
       name: "editing one of many documents parses the file once",
-      text: MANY,
-      asked: [[400, "a", 2]],
-      most: 1,
+      text: MANY_DOCUMENTS,
+      requests: [[400, "a", 2]],
+      maxParses: 1,
     },
     {
       name: "editing a hundred of many documents parses the file once, and each of them four times",
-      text: MANY,
-      asked: times(100, (at) => [at * 5, "a", 2]),
-      most: 2,
+      text: MANY_DOCUMENTS,
+      requests: times(100, (index) => [index * 5, "a", 2]),
+      maxParses: 2,
     },
     {
       name: "editing a hundred values beside anchors parses the file three times",
       text: ANCHORED,
-      asked: times(100, (at) => [0, `c${at}`, 2]),
-      most: 3,
+      requests: times(100, (index) => [0, `c${index}`, 2]),
+      maxParses: 3,
     },
     {
       name: "editing one value in many places parses the file three times",
-      text: PIECES,
-      asked: [[0, undefined, Object.fromEntries(times(50, (at) => [`k${at}`, { v: 2 }]))]],
-      most: 3,
+      text: COMMENTED_MAPS,
+      requests: [[0, undefined, Object.fromEntries(times(50, (index) => [`k${index}`, { v: 2 }]))]],
+      maxParses: 3,
     },
     {
       name: "adding members parses the file three times",
-      text: PIECES,
-      asked: times(50, (at) => [0, `n${at}`, at]),
-      most: 3,
+      text: COMMENTED_MAPS,
+      requests: times(50, (index) => [0, `n${index}`, index]),
+      maxParses: 3,
     },
-  ])("$name", ({ text, asked, most }) => {
-    const { read, count, text: after } = edit(text, asked);
-    expect(count).toBe(asked.length);
+  ])("$name", ({ text, requests, maxParses }) => {
+    const { parsedChars, count, text: after } = edit(text, requests);
+    expect(count).toBe(requests.length);
     expect(after.split("# why")).toHaveLength(text.split("# why").length);
-    expect(Math.round(read / text.length)).toBeLessThanOrEqual(most);
+    expect(Math.round(parsedChars / text.length)).toBeLessThanOrEqual(maxParses);
   });
 
   test("tries a value with a shared anchor only once", () => {
-    const { read, outcomes } = edit(ANCHORED, [[0, "a7", "y"]]);
+    const { parsedChars, outcomes } = edit(ANCHORED, [[0, "a7", "y"]]);
     expect(outcomes.map(({ outcome }) => outcome)).toEqual(["shared-anchor"]);
-    expect(Math.round(read / ANCHORED.length)).toBe(2);
+    expect(Math.round(parsedChars / ANCHORED.length)).toBe(2);
   });
 
   test("reports the remaining edits as too large once one-by-one edits exhaust the budget", () => {
-    const most = 20 * ANCHORED.length;
-    const { read, count, outcomes } = edit(
+    const maxParses = 20 * ANCHORED.length;
+    const { parsedChars, count, outcomes } = edit(
       ANCHORED,
-      times(100, (at) => [0, `b${at}`, at]),
-      most,
+      times(100, (index) => [0, `b${index}`, index]),
+      maxParses,
     );
     expect(count).toBeGreaterThan(5);
     expect(outcomes.at(-1)?.outcome).toBe("too-large");
-    expect(read).toBeLessThanOrEqual(most + 4 * ANCHORED.length);
+    expect(parsedChars).toBeLessThanOrEqual(maxParses + 4 * ANCHORED.length);
   });
 });
 
 test("charges every file to the shared parse budget", () => {
-  const text = `${HEAD}a: old\n`;
+  const text = `${MANIFEST_HEADER}a: old\n`;
   const [manifest] = manifestsOf(text);
   if (manifest === undefined) throw new Error("a manifest");
   const { id } = manifest;
@@ -116,6 +121,6 @@ test("charges every file to the shared parse budget", () => {
   const budget = { remaining: 10 * text.length };
   expect(planAdoption({ ...request, budget }).edited).toHaveLength(1);
   expect(budget.remaining).toBeLessThan(10 * text.length);
-  const spent = planAdoption({ ...request, budget: { remaining: 0 } });
-  expect(spent.refused.map(({ reason }) => reason)).toEqual(["too-large"]);
+  const planWithoutBudget = planAdoption({ ...request, budget: { remaining: 0 } });
+  expect(planWithoutBudget.refused.map(({ reason }) => reason)).toEqual(["too-large"]);
 });

@@ -6,7 +6,7 @@ import {
   adopt,
   type Change,
   FILE,
-  HEAD,
+  MANIFEST_HEADER,
   manifestsOf,
 } from "../../../../support/adopt/adopt-text.ts";
 
@@ -42,8 +42,8 @@ describe("a scalar", () => {
     ["{b: 1, a: old, c: 2}\n", "x, y", '{b: 1, a: "x, y", c: 2}\n'],
   ])("%j with the live value %j becomes %j", (body, live, expected) => {
     const isFlow = body.startsWith("{");
-    const written = isFlow ? `spec: ${body}` : body;
-    const adopted = adopt(written, [isFlow ? "/spec/a" : "/a", live]);
+    const text = isFlow ? `spec: ${body}` : body;
+    const adopted = adopt(text, [isFlow ? "/spec/a" : "/a", live]);
     expect(isFlow ? adopted.replace("spec: ", "") : adopted).toBe(expected);
   });
 });
@@ -156,8 +156,10 @@ test("JSON stays JSON", () => {
   const text = `${JSON.stringify(object, null, 2)}\n`;
   const adopted = adopt(text, ["/m/b", undefined], ["/m/c", ["y"]], ["/m/a", "z"]);
   expect(JSON.parse(adopted)).toEqual({ ...object, m: { a: "z", c: ["y"] } });
-  const tight = JSON.stringify(object);
-  expect(adopt(tight, ["/m/c", { d: 1 }])).toBe(tight.replace('"b":1', '"b":1,"c":{"d":1}'));
+  const compactJson = JSON.stringify(object);
+  expect(adopt(compactJson, ["/m/c", { d: 1 }])).toBe(
+    compactJson.replace('"b":1', '"b":1,"c":{"d":1}'),
+  );
 });
 
 test("an item of a List and the second of several documents are found", () => {
@@ -165,7 +167,7 @@ test("an item of a List and the second of several documents are found", () => {
     "apiVersion: v1\nkind: List\nitems:\n- apiVersion: example.dev/v1\n  kind: Gadget\n  metadata: {name: a}\n  m: 1 # c\n";
   expect(adopt(list, ["/m", 2])).toBe(list.replace("m: 1", "m: 2"));
   const first = "# head\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n--- # next\n";
-  const text = `${first}${HEAD}m: 1\n`;
+  const text = `${first}${MANIFEST_HEADER}m: 1\n`;
   const second = manifestsOf(text)[1];
   if (second === undefined) throw new Error("there are two");
   const drift: AdoptableDrift = {
@@ -180,12 +182,12 @@ test("an item of a List and the second of several documents are found", () => {
     files: new Map([[FILE, text]]),
     drifts: [drift],
   });
-  expect(plan.files.get(FILE)).toBe(`${first}${HEAD}m: 2\n`);
+  expect(plan.files.get(FILE)).toBe(`${first}${MANIFEST_HEADER}m: 2\n`);
   expect(plan.edited).toEqual([{ drift, file: FILE, line: 10 }]);
 });
 
 describe("drifts that cannot be adopted", () => {
-  const text = `${HEAD}m: 1\n`;
+  const text = `${MANIFEST_HEADER}m: 1\n`;
   const [manifest] = manifestsOf(text);
   const id = manifest?.id ?? { group: "", kind: "", namespace: "", name: "" };
   const drift: AdoptableDrift = { id, class: "changed", path: "/m", desired: 1, live: 2 };
@@ -215,11 +217,11 @@ describe("drifts that cannot be adopted", () => {
     ["too-large", { live: "x".repeat(70_000) }],
   ])("the reason is %s for %j", (reason, { file = FILE, ...change }) => {
     if (manifest === undefined) throw new Error("there is one");
-    const asked: AdoptableDrift = { ...drift, ...change };
+    const requestedDrift: AdoptableDrift = { ...drift, ...change };
     const plan = planAdoption({
       manifests: [{ ...manifest, location: { file, line: 1, column: 1 } }],
       files: new Map([[FILE, text]]),
-      drifts: [asked],
+      drifts: [requestedDrift],
     });
     expect(plan.refused.map((each) => each.reason)).toEqual([reason]);
     expect(plan.files.size).toBe(0);

@@ -3,12 +3,12 @@ import { chooseRevertTime, type FightRules } from "../../../../../src/core/drift
 import { recordForeignChanges } from "../../../../../src/core/drift/fights/history.ts";
 import { listFights } from "../../../../../src/core/drift/fights/summary.ts";
 import {
-  every,
+  changesEvery,
   FIGHT_RULES,
   type FightResult,
   HOUR_MS,
   MINUTE_MS,
-  type Move,
+  type TimedChange,
   simulateFight,
 } from "../../../../support/drift/fight-simulation.ts";
 
@@ -19,7 +19,7 @@ function clockText(ms: number): string {
 }
 
 /** Formats a fight as `<revert times> | <contested periods>`. */
-function briefPlay({ reverts, contested }: FightResult): string {
+function formatFight({ reverts, contested }: FightResult): string {
   const spans = contested.map(([from, to]) => `${clockText(from)}-${clockText(to)}`).join(" ");
   return `${reverts.map(clockText).join(" ")} | ${spans}`;
 }
@@ -28,82 +28,85 @@ const STOP: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
 
 describe("with the default rules, five reverts are immediate and later ones wait 1, 2 and 5 minutes", () => {
   test.each<{
-    readonly opponent: string;
-    readonly moves: readonly Move[];
+    readonly title: string;
+    readonly changes: readonly TimedChange[];
     readonly rules?: FightRules;
     readonly until?: number;
-    readonly played: string;
+    readonly expected: string;
   }>([
     {
-      opponent: "a change every 15 s",
-      moves: every(15_000, 20 * MINUTE_MS),
-      played: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
+      title: "a change every 15 s",
+      changes: changesEvery(15_000, 20 * MINUTE_MS),
+      expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
     },
     {
-      opponent: "a change every 60 s",
-      moves: every(60_000, 20 * MINUTE_MS),
-      played: "0:00 1:00 2:00 3:00 4:00 5:00 7:00 12:00 17:00 | 4:00-end",
+      title: "a change every 60 s",
+      changes: changesEvery(60_000, 20 * MINUTE_MS),
+      expected: "0:00 1:00 2:00 3:00 4:00 5:00 7:00 12:00 17:00 | 4:00-end",
     },
     {
-      opponent: "a change within 50 ms of each revert",
-      moves: every(50, 10 * MINUTE_MS),
+      title: "a change within 50 ms of each revert",
+      changes: changesEvery(50, 10 * MINUTE_MS),
       until: 10 * MINUTE_MS,
-      played: "0:00 0:00 0:00 0:00 0:00 1:00 3:00 8:00 | 0:00-end",
+      expected: "0:00 0:00 0:00 0:00 0:00 1:00 3:00 8:00 | 0:00-end",
     },
     {
-      opponent: "a new manager name for each change",
-      moves: every(15_000, 10 * MINUTE_MS, (index) => ({ managers: [`x${index}`] })),
+      title: "a new manager name for each change",
+      changes: changesEvery(15_000, 10 * MINUTE_MS, (index) => ({ managers: [`x${index}`] })),
       until: 10 * MINUTE_MS,
-      played: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 | 1:00-end",
+      expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 | 1:00-end",
     },
     {
-      opponent: "changes that stop after the sixth end the fight ten minutes later",
-      moves: every(15_000, 90_000),
+      title: "changes that stop after the sixth end the fight ten minutes later",
+      changes: changesEvery(15_000, 90_000),
       until: HOUR_MS,
-      played: "0:00 0:15 0:30 0:45 1:00 2:00 | 1:00-12:00",
+      expected: "0:00 0:15 0:30 0:45 1:00 2:00 | 1:00-12:00",
     },
     {
-      opponent: "changes that resume after the fight ended get a full budget",
-      moves: [...every(15_000, 75_000), ...every(15_000, 75_000).map(later(20 * MINUTE_MS))],
+      title: "changes that resume after the fight ended get a full budget",
+      changes: [
+        ...changesEvery(15_000, 75_000),
+        ...changesEvery(15_000, 75_000).map(delayedBy(20 * MINUTE_MS)),
+      ],
       until: HOUR_MS,
-      played: "0:00 0:15 0:30 0:45 1:00 20:00 20:15 20:30 20:45 21:00 | 1:00-11:00 21:00-31:00",
+      expected: "0:00 0:15 0:30 0:45 1:00 20:00 20:15 20:30 20:45 21:00 | 1:00-11:00 21:00-31:00",
     },
     {
-      opponent: "a change every three minutes stays within the budget",
-      moves: every(3 * MINUTE_MS, 16 * MINUTE_MS),
+      title: "a change every three minutes stays within the budget",
+      changes: changesEvery(3 * MINUTE_MS, 16 * MINUTE_MS),
       until: HOUR_MS,
-      played: "0:00 3:00 6:00 9:00 12:00 15:00 | ",
+      expected: "0:00 3:00 6:00 9:00 12:00 15:00 | ",
     },
     {
-      opponent: "a change every three minutes against a budget of two",
-      moves: every(3 * MINUTE_MS, 16 * MINUTE_MS),
+      title: "a change every three minutes against a budget of two",
+      changes: changesEvery(3 * MINUTE_MS, 16 * MINUTE_MS),
       rules: { ...FIGHT_RULES, budget: 2 },
       until: HOUR_MS,
-      played: "0:00 3:00 6:00 9:00 14:00 19:00 | 3:00-29:00",
+      expected: "0:00 3:00 6:00 9:00 14:00 19:00 | 3:00-29:00",
     },
     {
-      opponent: "with onBudget: stop, continued changes are no longer reverted",
-      moves: every(15_000, HOUR_MS),
+      title: "with onBudget: stop, continued changes are no longer reverted",
+      changes: changesEvery(15_000, HOUR_MS),
       rules: STOP,
       until: HOUR_MS,
-      played: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
+      expected: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
     {
-      opponent: "changes to an image are reverted even with onBudget: stop",
-      moves: every(15_000, 20 * MINUTE_MS, () => ({ isNeverStopped: true })),
+      title: "changes to an image are reverted even with onBudget: stop",
+      changes: changesEvery(15_000, 20 * MINUTE_MS, () => ({ isNeverStopped: true })),
       rules: STOP,
       until: 20 * MINUTE_MS,
-      played: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
+      expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
     },
     {
-      opponent: "a path that stays changed for an hour after a stop does not count as quiet",
-      moves: [...every(15_000, 90_000)],
+      title: "a path that stays changed for an hour after a stop does not count as quiet",
+      changes: [...changesEvery(15_000, 90_000)],
       rules: STOP,
       until: HOUR_MS,
-      played: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
+      expected: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
-  ])("$title", ({ moves, rules, until, played }) => {
-    expect(briefPlay(simulateFight(moves, until ?? 20 * MINUTE_MS, rules))).toBe(played);
+  ])("$title", ({ changes, rules, until, expected }) => {
+    expect(formatFight(simulateFight(changes, until ?? 20 * MINUTE_MS, rules))).toBe(expected);
   });
 
   test.each([
@@ -113,19 +116,19 @@ describe("with the default rules, five reverts are immediate and later ones wait
   ])(
     "six hours of changes $name cause five quick reverts, two slower ones, then one every 5 minutes",
     ({ stepMs }) => {
-      const { reverts, fights } = simulateFight(every(stepMs, 6 * HOUR_MS), 6 * HOUR_MS);
+      const { reverts, fights } = simulateFight(changesEvery(stepMs, 6 * HOUR_MS), 6 * HOUR_MS);
       expect(reverts.length).toBeGreaterThanOrEqual(7 + 70);
       expect(reverts.length).toBeLessThanOrEqual(7 + 72);
-      const gaps = reverts.slice(1).map((at, index) => at - (reverts[index] ?? 0));
+      const gaps = reverts.slice(1).map((context, index) => context - (reverts[index] ?? 0));
       expect(Math.max(...gaps)).toBeLessThanOrEqual(5 * MINUTE_MS + stepMs);
       expect(fights.paths.get("/data/x")?.count).toBe(reverts.length);
     },
   );
 
   test("changing a new path each time uses up the object's budget of 20, and reverts continue", () => {
-    const moves = every(15_000, HOUR_MS, (index) => ({ path: `/data/x${index}` }));
-    const { reverts, fights } = simulateFight(moves, HOUR_MS);
-    expect(reverts.filter((at) => at <= 5 * MINUTE_MS)).toHaveLength(20);
+    const changes = changesEvery(15_000, HOUR_MS, (index) => ({ path: `/data/x${index}` }));
+    const { reverts, fights } = simulateFight(changes, HOUR_MS);
+    expect(reverts.filter((context) => context <= 5 * MINUTE_MS)).toHaveLength(20);
     expect(reverts.slice(20).map(clockText)).toEqual(
       [
         "5:45",
@@ -146,25 +149,28 @@ describe("with the default rules, five reverts are immediate and later ones wait
   });
 
   test("changing both the list item and the manager name each time does not evade the budget", () => {
-    const moves = every(5_000, HOUR_MS, (index) => ({
+    const changes = changesEvery(5_000, HOUR_MS, (index) => ({
       path: `/spec/ports/[port=${index},protocol=TCP]`,
       managers: [`m${index}`],
     }));
-    const { reverts, fights } = simulateFight(moves, HOUR_MS);
+    const { reverts, fights } = simulateFight(changes, HOUR_MS);
     expect(reverts.length).toBeLessThanOrEqual(20 + 2 + 12);
     expect(fights.whole?.managers).toHaveLength(10);
-    expect(simulateFight(moves, HOUR_MS, STOP).reverts).toEqual(reverts);
+    expect(simulateFight(changes, HOUR_MS, STOP).reverts).toEqual(reverts);
   });
 
   test("one write to many paths counts as one revert and is not a fight", () => {
-    const moves = Array.from({ length: 30 }, (_, index) => ({ atMs: 0, path: `/data/x${index}` }));
-    const { reverts, contested } = simulateFight(moves, HOUR_MS);
+    const changes = Array.from({ length: 30 }, (_, index) => ({
+      atMs: 0,
+      path: `/data/x${index}`,
+    }));
+    const { reverts, contested } = simulateFight(changes, HOUR_MS);
     expect([reverts, contested]).toEqual([[0], []]);
   });
 
   test("a change to another path is reverted at once, together with the contested path", () => {
-    const moves = [...every(15_000, 4 * MINUTE_MS), { atMs: 95_000, path: "/data/y" }];
-    const { reverts, places, fights } = simulateFight(moves, 4 * MINUTE_MS);
+    const changes = [...changesEvery(15_000, 4 * MINUTE_MS), { atMs: 95_000, path: "/data/y" }];
+    const { reverts, revertedPaths, fights } = simulateFight(changes, 4 * MINUTE_MS);
     expect(reverts.map(clockText)).toEqual([
       "0:00",
       "0:15",
@@ -174,15 +180,15 @@ describe("with the default rules, five reverts are immediate and later ones wait
       "1:35",
       "3:35",
     ]);
-    expect(places[5]).toEqual(["/data/x", "/data/y"]);
+    expect(revertedPaths[5]).toEqual(["/data/x", "/data/y"]);
     expect(fights.paths.get("/data/x")?.count).toBe(7);
     expect(fights.paths.get("/data/y")?.count).toBe(1);
   });
 });
 
 test("no next revert is reported when every path is stopped, even if the object's budget is spent", () => {
-  const moves = every(5_000, 5 * MINUTE_MS, (index) => ({ path: `/data/x${index % 4}` }));
-  const { reverts, fights } = simulateFight(moves, HOUR_MS, STOP);
+  const changes = changesEvery(5_000, 5 * MINUTE_MS, (index) => ({ path: `/data/x${index % 4}` }));
+  const { reverts, fights } = simulateFight(changes, HOUR_MS, STOP);
   expect(reverts).toHaveLength(20);
   const rows = listFights(fights, { rules: STOP, nowMs: HOUR_MS });
   expect(
@@ -194,20 +200,27 @@ test("no next revert is reported when every path is stopped, even if the object'
 
 test("a clock that was set back does not delay the next revert beyond its normal interval", () => {
   const nowMs = 7 * HOUR_MS;
-  const { fights } = simulateFight(every(15_000, 90_000).map(later(9 * HOUR_MS)), 10 * HOUR_MS);
+  const { fights } = simulateFight(
+    changesEvery(15_000, 90_000).map(delayedBy(9 * HOUR_MS)),
+    10 * HOUR_MS,
+  );
   const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
-  const at = { rules: FIGHT_RULES, nowMs };
-  const { atMs } = chooseRevertTime(recordForeignChanges(fights, [change], at), [change], at);
+  const context = { rules: FIGHT_RULES, nowMs };
+  const { atMs } = chooseRevertTime(
+    recordForeignChanges(fights, [change], context),
+    [change],
+    context,
+  );
   expect(atMs).toBeLessThanOrEqual(nowMs + 2 * MINUTE_MS);
 });
 
 test("a check that finds nothing new returns the same history object", () => {
-  const { fights } = simulateFight(every(15_000, 30_000), HOUR_MS);
-  const at = { rules: FIGHT_RULES, nowMs: 2 * HOUR_MS };
-  const seen = recordForeignChanges(fights, [], at);
-  expect(recordForeignChanges(seen, [], at)).toBe(seen);
+  const { fights } = simulateFight(changesEvery(15_000, 30_000), HOUR_MS);
+  const context = { rules: FIGHT_RULES, nowMs: 2 * HOUR_MS };
+  const history = recordForeignChanges(fights, [], context);
+  expect(recordForeignChanges(history, [], context)).toBe(history);
 });
 
-function later(byMs: number): (move: Move) => Move {
+function delayedBy(byMs: number): (move: TimedChange) => TimedChange {
   return (move) => ({ ...move, atMs: move.atMs + byMs });
 }

@@ -6,7 +6,7 @@ import {
 } from "../../../../../src/core/drift/fights/history.ts";
 import { listFights, type UnenforcedPaths } from "../../../../../src/core/drift/fights/summary.ts";
 import {
-  every,
+  changesEvery,
   FIGHT_RULES,
   MINUTE_MS,
   simulateFight,
@@ -57,26 +57,29 @@ test.each<{
     unenforced: new Map([["/data/y", "ignored"]]),
     rows: ["5 contested, contested now"],
   },
-])("$what", ({ times, atMinute, rules = FIGHT_RULES, unenforced: left = new Map(), rows }) => {
-  const { fights } = simulateFight(every(15_000, times * 15_000), 2 * MINUTE_MS, rules);
-  const at = { rules, nowMs: atMinute * MINUTE_MS, unenforced: left };
-  expect(listFights(fights, at).map(briefRow)).toEqual(rows);
-});
+])(
+  "$what",
+  ({ times, atMinute, rules = FIGHT_RULES, unenforced: unenforcedPaths = new Map(), rows }) => {
+    const { fights } = simulateFight(changesEvery(15_000, times * 15_000), 2 * MINUTE_MS, rules);
+    const context = { rules, nowMs: atMinute * MINUTE_MS, unenforced: unenforcedPaths };
+    expect(listFights(fights, context).map(briefRow)).toEqual(rows);
+  },
+);
 
 test("a path that changes again after a quiet window gets a new budget and keeps its history", () => {
-  const { fights } = simulateFight(every(15_000, 75_000), 2 * MINUTE_MS);
-  const at = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
-  const after = recordReverts(recordForeignChanges(fights, [change], at), [change], at);
-  expect(listFights(after, at).map(briefRow)).toEqual(["6 again"]);
+  const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
+  const context = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
+  const after = recordReverts(recordForeignChanges(fights, [change], context), [change], context);
+  expect(listFights(after, context).map(briefRow)).toEqual(["6 again"]);
 });
 
 /** Formats a fight as `<reverts> <state>[: why it is not enforced][, contested now]`. */
 function briefRow({
   count,
   state,
-  left,
+  unenforcedReason: unenforcedPaths,
   isContested,
 }: ReturnType<typeof listFights>[number]): string {
-  const why = left === undefined ? "" : `: ${left}`;
-  return `${count} ${state}${why}${isContested ? ", contested now" : ""}`;
+  const reason = unenforcedPaths === undefined ? "" : `: ${unenforcedPaths}`;
+  return `${count} ${state}${reason}${isContested ? ", contested now" : ""}`;
 }

@@ -9,7 +9,11 @@ import { formatFieldSet } from "../../../../../src/core/drift/ownership/fields/f
 import { readManagerEntries } from "../../../../../src/core/drift/ownership/fields/manager-entry.ts";
 import type { Move } from "../../../../../src/core/drift/ownership/transfer.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { entryOf, managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import {
+  entryOf,
+  withManagedFields,
+  rawEntry,
+} from "../../../../support/ownership/managed-object.ts";
 
 describe("findRemovedPaths and findCoOwners", () => {
   const item = 'k:{"name":"cfg"}';
@@ -32,7 +36,7 @@ describe("findRemovedPaths and findCoOwners", () => {
   };
 
   test("transfers a removed item from foreign co-owners, and reports allowed ones as remaining", () => {
-    const live = managed({}, [
+    const live = withManagedFields({}, [
       applied,
       rawEntry("kubectl-edit", {
         "f:spec": {
@@ -57,17 +61,17 @@ describe("findRemovedPaths and findCoOwners", () => {
       emptyContainers: EMPTY_SET,
       rules,
     });
-    expect(text(found.moves)).toEqual([
+    expect(formatMoves(found.moves)).toEqual([
       `kubectl-edit {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{"f:emptyDir":{"f:sizeLimit":{}}}}}}`,
     ]);
-    expect(text(found.stays)).toEqual([
+    expect(formatMoves(found.retainedPaths)).toEqual([
       `operator {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
       `somebody {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
     ]);
   });
 
   test("removes an allowed manager's fields with their item if no allowed manager owns the item", () => {
-    const live = managed({}, [
+    const live = withManagedFields({}, [
       applied,
       rawEntry("operator", { "f:spec": { "f:volumes": { [item]: { "f:emptyDir": {} } } } }),
       rawEntry("peer/Apply", { "f:spec": { "f:volumes": { [item]: { ".": {}, "f:name": {} } } } }),
@@ -79,7 +83,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       emptyContainers: EMPTY_SET,
       rules,
     });
-    expect([text(found.moves), text(found.stays)]).toEqual([
+    expect([formatMoves(found.moves), formatMoves(found.retainedPaths)]).toEqual([
       [`peer {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{".":{},"f:name":{}}}}}`],
       [],
     ]);
@@ -126,7 +130,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       releases: {},
     },
   ])("$what", ({ owned, other, moves, releases }) => {
-    const live = managed({}, [rawEntry("lockstep/Apply", owned), other]);
+    const live = withManagedFields({}, [rawEntry("lockstep/Apply", owned), other]);
     const { fields } = entryOf(live, "lockstep/Apply");
     const found = findCoOwners({
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
@@ -135,19 +139,19 @@ describe("findRemovedPaths and findCoOwners", () => {
       emptyContainers: findEmptiedContainers(fields, {}),
       rules,
     });
-    expect(text(found.moves)).toEqual(moves);
-    expect(formatFieldSet(found.releases)).toEqual(releases);
+    expect(formatMoves(found.moves)).toEqual(moves);
+    expect(formatFieldSet(found.disownedContainers)).toEqual(releases);
   });
 
   test("removes nothing if the desired object sets every owned path, or none is owned", () => {
     const full: JsonObject = { spec: { paused: true, volumes: [{ name: "cfg", emptyDir: {} }] } };
-    const entry = entryOf(managed({}, [applied]), "lockstep/Apply");
+    const entry = entryOf(withManagedFields({}, [applied]), "lockstep/Apply");
     expect(isEmptySet(findRemovedPaths(entry.fields, full))).toBe(true);
     expect(isEmptySet(findRemovedPaths(EMPTY_SET, {}))).toBe(true);
   });
 });
 
-function text(moves: readonly Move[]): readonly string[] {
+function formatMoves(moves: readonly Move[]): readonly string[] {
   return moves.map(
     ({ entry, paths }) => `${entry.manager} ${JSON.stringify(formatFieldSet(paths))}`,
   );

@@ -3,27 +3,30 @@ import { findPathsOwnedByOthers } from "../../../../../src/core/drift/ownership/
 import { pathsOf } from "../../../../../src/core/drift/ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../../../../src/core/drift/ownership/fields/manager-entry.ts";
 import { formatPath } from "../../../../../src/core/drift/ownership/fields/path.ts";
-import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
 
-const LIVE = managed({ apiVersion: "v1", kind: "ConfigMap", data: { a: "1", b: "1", c: "1" } }, [
-  rawEntry("k9s", { "f:data": { "f:a": {}, "f:z": {} } }),
-  rawEntry("helm/Apply", { "f:data": { "f:b": {} } }),
-  { ...rawEntry("scaler", { "f:data": { "f:c": {} } }), subresource: "scale" },
-]);
+const LIVE = withManagedFields(
+  { apiVersion: "v1", kind: "ConfigMap", data: { a: "1", b: "1", c: "1" } },
+  [
+    rawEntry("k9s", { "f:data": { "f:a": {}, "f:z": {} } }),
+    rawEntry("helm/Apply", { "f:data": { "f:b": {} } }),
+    { ...rawEntry("scaler", { "f:data": { "f:c": {} } }), subresource: "scale" },
+  ],
+);
 const DESIRED = { data: { a: "1", b: "1", c: "1" } };
 
 test.each([
   {
     what: "finds the desired paths that other managers own by Update or Apply",
-    left: "",
-    taken: ["/data/a", "/data/b"],
+    exemptPath: "",
+    expected: ["/data/a", "/data/b"],
   },
-  { what: "skips exempt paths", left: "/data/a", taken: ["/data/b"] },
-])("$what, excluding scale writes and additions", ({ left, taken }) => {
+  { what: "skips exempt paths", exemptPath: "/data/a", expected: ["/data/b"] },
+])("$what, excluding scale writes and additions", ({ exemptPath, expected }) => {
   const found = findPathsOwnedByOthers(
     readManagerEntries(LIVE).entries,
     DESIRED,
-    (path) => formatPath(path) === left,
+    (path) => formatPath(path) === exemptPath,
   );
-  expect(pathsOf(found).map(formatPath)).toEqual(taken);
+  expect(pathsOf(found).map(formatPath)).toEqual(expected);
 });

@@ -7,23 +7,23 @@ import {
   textAt,
 } from "../../../../../src/core/model/object/json.ts";
 import { settings } from "../../../../support/manifests/kube-manifests.ts";
-import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
 
 const TIME = "2030-01-01T00:00:00Z";
 const FIELDS = { "f:data": { "f:a": {} } };
-const OWN = rawEntry("lockstep/Apply", FIELDS);
-const EARLIER = rawEntry("keel/Apply", FIELDS);
-const PERSON = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
+const LOCKSTEP_ENTRY = rawEntry("lockstep/Apply", FIELDS);
+const OLD_NAME_ENTRY = rawEntry("keel/Apply", FIELDS);
+const USER_ENTRY = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
 const UNREADABLE = rawEntry("lockstep/Apply", { "?": {} });
 const SCALE = rawEntry("lockstep/Apply", FIELDS, { subresource: "scale" });
-const MARK = rawEntry(
+const RELEASE_MARKER = rawEntry(
   "lockstep-released/Update",
   { "f:metadata": { "f:annotations": { "f:lockstep.dev/released": {} } } },
   { time: TIME },
 );
-const OLDER_MARK = { ...MARK, time: "2029-01-01T00:00:00Z" };
+const OLDER_RELEASE_MARKER = { ...RELEASE_MARKER, time: "2029-01-01T00:00:00Z" };
 
-const MARKED = settings(
+const WITH_STACK_LABELS = settings(
   "a",
   { a: "1" },
   {
@@ -31,9 +31,9 @@ const MARKED = settings(
     annotations: { note: "n", "lockstep.dev/revision": "c0ffee" },
   },
 );
-const BARE = settings("a", { a: "1" });
+const WITHOUT_LABELS = settings("a", { a: "1" });
 /** An object with the labels and annotations that track its Secrets and ConfigMaps. */
-const NOTED = settings(
+const WITH_SOURCE_LABELS = settings(
   "a",
   { a: "1" },
   {
@@ -56,41 +56,54 @@ function brief(live: JsonObject): string {
     .join(" | ");
 }
 
-const MARKS = "-lockstep.dev~1stack | -applyset.kubernetes.io~1part-of | -lockstep.dev~1revision";
+const REMOVED_KEYS =
+  "-lockstep.dev~1stack | -applyset.kubernetes.io~1part-of | -lockstep.dev~1revision";
 
 describe("planObjectRelease", () => {
   test.each([
-    { live: managed(MARKED, [OWN]), plan: `${MARKS} | lockstep-released Update | at "7"` },
     {
-      live: managed(MARKED, [OWN, PERSON]),
-      plan: `${MARKS} | kubectl-edit Update, lockstep-released Update | at "7"`,
+      live: withManagedFields(WITH_STACK_LABELS, [LOCKSTEP_ENTRY]),
+      plan: `${REMOVED_KEYS} | lockstep-released Update | at "7"`,
     },
     {
-      live: managed(NOTED, [OWN]),
+      live: withManagedFields(WITH_STACK_LABELS, [LOCKSTEP_ENTRY, USER_ENTRY]),
+      plan: `${REMOVED_KEYS} | kubectl-edit Update, lockstep-released Update | at "7"`,
+    },
+    {
+      live: withManagedFields(WITH_SOURCE_LABELS, [LOCKSTEP_ENTRY]),
       plan: '-source.lockstep.dev~1u1 | -lockstep.dev~1seen-0123 | lockstep-released Update | at "7"',
     },
-    { live: managed(BARE, [EARLIER, OWN]), plan: 'lockstep-released Update | at "7"' },
-    { live: managed(BARE, [UNREADABLE]), plan: 'lockstep-released Update | at "7"' },
     {
-      live: managed(BARE, [SCALE, OWN]),
+      live: withManagedFields(WITHOUT_LABELS, [OLD_NAME_ENTRY, LOCKSTEP_ENTRY]),
+      plan: 'lockstep-released Update | at "7"',
+    },
+    {
+      live: withManagedFields(WITHOUT_LABELS, [UNREADABLE]),
+      plan: 'lockstep-released Update | at "7"',
+    },
+    {
+      live: withManagedFields(WITHOUT_LABELS, [SCALE, LOCKSTEP_ENTRY]),
       plan: 'lockstep Apply, lockstep-released Update | at "7"',
     },
-    { live: managed(MARKED, [PERSON]), plan: `${MARKS} | at "7"` },
-    { live: managed(MARKED, []), plan: `${MARKS} | at "7"` },
-    { live: managed(BARE, [PERSON]), plan: "" },
-    { live: managed(BARE, [OLDER_MARK, PERSON]), plan: "" },
-    { live: managed(BARE, [OLDER_MARK, OWN]), plan: 'lockstep-released Update | at "7"' },
+    { live: withManagedFields(WITH_STACK_LABELS, [USER_ENTRY]), plan: `${REMOVED_KEYS} | at "7"` },
+    { live: withManagedFields(WITH_STACK_LABELS, []), plan: `${REMOVED_KEYS} | at "7"` },
+    { live: withManagedFields(WITHOUT_LABELS, [USER_ENTRY]), plan: "" },
+    { live: withManagedFields(WITHOUT_LABELS, [OLDER_RELEASE_MARKER, USER_ENTRY]), plan: "" },
+    {
+      live: withManagedFields(WITHOUT_LABELS, [OLDER_RELEASE_MARKER, LOCKSTEP_ENTRY]),
+      plan: 'lockstep-released Update | at "7"',
+    },
   ])("plans the patch $plan", ({ live, plan }) => {
     expect(brief(live)).toBe(plan);
   });
 
   test("keeps other entries unchanged, and adds a marker that owns no existing field", () => {
-    const live = managed(MARKED, [OWN, PERSON]);
+    const live = withManagedFields(WITH_STACK_LABELS, [LOCKSTEP_ENTRY, USER_ENTRY]);
     const patch = planObjectRelease({ live, managers: ["lockstep"], time: TIME });
     const list = patch.find(({ path }) => path === "/metadata/managedFields")?.value ?? null;
-    expect(list).toEqual([PERSON, MARK]);
+    expect(list).toEqual([USER_ENTRY, RELEASE_MARKER]);
     const entries = listAt({ list }, "list").filter(isJsonObject);
-    expect(wasReleased(managed(BARE, entries))).toBe(true);
-    expect(wasReleased(managed(BARE, [PERSON]))).toBe(false);
+    expect(wasReleased(withManagedFields(WITHOUT_LABELS, entries))).toBe(true);
+    expect(wasReleased(withManagedFields(WITHOUT_LABELS, [USER_ENTRY]))).toBe(false);
   });
 });

@@ -10,7 +10,11 @@ import {
   type TransferPlan,
 } from "../../../../../src/core/drift/ownership/transfer.ts";
 import type { Json, JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { entryOf, managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import {
+  entryOf,
+  withManagedFields,
+  rawEntry,
+} from "../../../../support/ownership/managed-object.ts";
 
 function set(json: Json): FieldSet {
   const parsed = parseFieldSet(json);
@@ -18,7 +22,7 @@ function set(json: Json): FieldSet {
   return parsed.value;
 }
 
-const own = rawEntry("lockstep/Apply", { "f:data": { "f:a": {} } });
+const lockstepEntry = rawEntry("lockstep/Apply", { "f:data": { "f:a": {} } });
 const edit = rawEntry("kubectl-edit", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } });
 const peer = rawEntry("peer/Apply", { "f:data": { "f:b": {} } });
 const status = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } }, { subresource: "status" });
@@ -34,11 +38,11 @@ const body: JsonObject = {
  * entries.
  */
 function brief(plan: TransferPlan, before: JsonObject): readonly string[] {
-  const raws = readManagerEntries(before).entries.map((entry) => entry.raw);
+  const rawEntries = readManagerEntries(before).entries.map((entry) => entry.raw);
   const list = plan.patch[0]?.value;
   const after = readManagerEntries({ metadata: { managedFields: list ?? [] } }).entries;
   return after.map((entry) => {
-    const isSame = raws.includes(entry.raw) ? " (as read)" : "";
+    const isSame = rawEntries.includes(entry.raw) ? " (as read)" : "";
     return `${entry.manager}/${entry.operation} ${JSON.stringify(formatFieldSet(entry.fields))}${isSame}`;
   });
 }
@@ -48,7 +52,7 @@ function transfer(live: JsonObject, moves: readonly (readonly [string, Json])[])
     live,
     manager: "lockstep",
     apiVersion: "v1",
-    moves: moves.map(([who, fields]) => ({ entry: entryOf(live, who), paths: set(fields) })),
+    moves: moves.map(([writer, fields]) => ({ entry: entryOf(live, writer), paths: set(fields) })),
   });
 }
 
@@ -57,13 +61,13 @@ describe("planTransfer", () => {
     what: string;
     entries: readonly JsonObject[];
     moves: readonly (readonly [string, Json])[];
-    out: readonly string[];
+    expected: readonly string[];
   }>([
     {
       what: "moves only the given path, and keeps other entries as read",
-      entries: [own, peer, edit],
+      entries: [lockstepEntry, peer, edit],
       moves: [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]],
-      out: [
+      expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
         `peer/Apply {"f:data":{"f:b":{}}} (as read)`,
         `kubectl-edit/Update {"f:data":{".":{},"f:c":{}}}`,
@@ -71,22 +75,22 @@ describe("planTransfer", () => {
     },
     {
       what: "drops an entry that has no fields left",
-      entries: [own, edit, peer],
+      entries: [lockstepEntry, edit, peer],
       moves: [["peer/Apply", { "f:data": { "f:b": {} } }]],
-      out: [
+      expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
         `kubectl-edit/Update {"f:data":{".":{},"f:b":{},"f:c":{}}} (as read)`,
       ],
     },
     {
       what: "moves paths from several entries at once",
-      entries: [peer, own, edit],
+      entries: [peer, lockstepEntry, edit],
       moves: [
         ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
         ["peer/Apply", { "f:data": { "f:b": {} } }],
         ["kubectl-edit/Update", { "f:data": { "f:c": {} } }],
       ],
-      out: [
+      expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{},"f:c":{}}}`,
         `kubectl-edit/Update {"f:data":{}}`,
       ],
@@ -95,22 +99,27 @@ describe("planTransfer", () => {
       what: "creates Lockstep's entry if it is missing",
       entries: [edit],
       moves: [["kubectl-edit/Update", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } }]],
-      out: [`lockstep/Apply {"f:data":{".":{},"f:b":{},"f:c":{}}}`],
+      expected: [`lockstep/Apply {"f:data":{".":{},"f:b":{},"f:c":{}}}`],
     },
     {
       what: "ignores a path that the entry does not own",
-      entries: [own, edit],
+      entries: [lockstepEntry, edit],
       moves: [["kubectl-edit/Update", { "f:data": { "f:nope": {} } }]],
-      out: [],
+      expected: [],
     },
-    { what: "returns no patch without moves", entries: [own, edit], moves: [], out: [] },
-  ])("$what", ({ entries, moves, out }) => {
-    const live = managed(body, entries);
-    expect(brief(transfer(live, moves), live)).toEqual(out);
+    {
+      what: "returns no patch without moves",
+      entries: [lockstepEntry, edit],
+      moves: [],
+      expected: [],
+    },
+  ])("$what", ({ entries, moves, expected }) => {
+    const live = withManagedFields(body, entries);
+    expect(brief(transfer(live, moves), live)).toEqual(expected);
   });
 
   test("is one patch guarded by the resourceVersion that was read", () => {
-    const plan = transfer(managed(body, [own, edit]), [
+    const plan = transfer(withManagedFields(body, [lockstepEntry, edit]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect(plan.patch.map(({ op, path }) => `${op} ${path}`)).toEqual([
@@ -121,17 +130,23 @@ describe("planTransfer", () => {
   });
 
   test.each([
-    { what: "an entry at another version", entries: [own, { ...edit, apiVersion: "v1beta1" }] },
-    { what: "an entry of a subresource", entries: [own, { ...edit, subresource: "status" }] },
+    {
+      what: "an entry at another version",
+      entries: [lockstepEntry, { ...edit, apiVersion: "v1beta1" }],
+    },
+    {
+      what: "an entry of a subresource",
+      entries: [lockstepEntry, { ...edit, subresource: "status" }],
+    },
   ])("$what is skipped", ({ entries }) => {
-    const plan = transfer(managed(body, entries), [
+    const plan = transfer(withManagedFields(body, entries), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect([plan.patch.length, plan.skipped.length]).toEqual([0, 1]);
   });
 
   test("transfers a field that was written through scale", () => {
-    const live = managed(body, [own, { ...edit, subresource: "scale" }]);
+    const live = withManagedFields(body, [lockstepEntry, { ...edit, subresource: "scale" }]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
     expect(brief(plan, live)).toEqual([
       `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
@@ -140,15 +155,15 @@ describe("planTransfer", () => {
   });
 
   test("from another API version, transfers only paths that are equal in both versions", () => {
-    const live = managed(body, [own, { ...edit, apiVersion: "v1beta1" }]);
-    const readings = new Map<string, JsonObject>([
+    const live = withManagedFields(body, [lockstepEntry, { ...edit, apiVersion: "v1beta1" }]);
+    const byVersion = new Map<string, JsonObject>([
       ["v1", live],
       ["v1beta1", { ...live, data: { a: "1", b: "2", c: "another" } }],
     ]);
     const entry = entryOf(live, "kubectl-edit/Update");
     const moves = [{ entry, paths: set({ "f:data": { ".": {}, "f:b": {}, "f:c": {} } }) }];
     const input = { live, manager: "lockstep", apiVersion: "v1", moves };
-    const plan = planTransfer({ ...input, byVersion: readings });
+    const plan = planTransfer({ ...input, byVersion });
     expect(brief(plan, live)).toEqual([
       `lockstep/Apply {"f:data":{".":{},"f:a":{},"f:b":{}}}`,
       `kubectl-edit/Update {"f:data":{"f:c":{}}}`,
@@ -158,7 +173,7 @@ describe("planTransfer", () => {
   });
 
   test("removes disowned paths from Lockstep's entry, even those that were just transferred", () => {
-    const live = managed(body, [own, edit]);
+    const live = withManagedFields(body, [lockstepEntry, edit]);
     const moves = [
       {
         entry: entryOf(live, "kubectl-edit/Update"),
@@ -175,11 +190,11 @@ describe("planTransfer", () => {
 
   test("skips an entry that no longer exists", () => {
     const move = {
-      entry: entryOf(managed(body, [edit]), "kubectl-edit/Update"),
+      entry: entryOf(withManagedFields(body, [edit]), "kubectl-edit/Update"),
       paths: set({ "f:data": {} }),
     };
     const plan = planTransfer({
-      live: managed(body, [own]),
+      live: withManagedFields(body, [lockstepEntry]),
       manager: "lockstep",
       apiVersion: "v1",
       moves: [move],
@@ -188,8 +203,8 @@ describe("planTransfer", () => {
   });
 
   test("Lockstep's entry at an older API version keeps that version, and takes only paths of that version", () => {
-    const old = { ...own, apiVersion: "v1beta1" };
-    const live = managed(body, [old, { ...edit, apiVersion: "v1beta1" }, peer]);
+    const old = { ...lockstepEntry, apiVersion: "v1beta1" };
+    const live = withManagedFields(body, [old, { ...edit, apiVersion: "v1beta1" }, peer]);
     const plan = transfer(live, [
       ["kubectl-edit/Update", { "f:data": { "f:c": {} } }],
       ["peer/Apply", { "f:data": { "f:b": {} } }],
@@ -199,18 +214,18 @@ describe("planTransfer", () => {
   });
 
   test("does not change a subresource entry of the same manager", () => {
-    const live = managed(body, [own, edit, status]);
+    const live = withManagedFields(body, [lockstepEntry, edit, status]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
     expect(brief(plan, live)[2]).toBe(`kubectl-edit/Update {"f:data":{"f:b":{}}} (as read)`);
   });
 
   test("keeps unparsable entries, and does not create Lockstep's entry beside one", () => {
-    const strange = rawEntry("strange", { "v:9007199254740993": {} });
-    const plan = transfer(managed(body, [own, strange, edit]), [
+    const unparsableEntry = rawEntry("strange", { "v:9007199254740993": {} });
+    const plan = transfer(withManagedFields(body, [lockstepEntry, unparsableEntry, edit]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
-    expect(plan.patch[0]?.value).toContain(strange);
-    const blocked = transfer(managed(body, [strange, edit]), [
+    expect(plan.patch[0]?.value).toContain(unparsableEntry);
+    const blocked = transfer(withManagedFields(body, [unparsableEntry, edit]), [
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect([blocked.patch.length, blocked.skipped.length]).toEqual([0, 1]);
@@ -219,7 +234,7 @@ describe("planTransfer", () => {
   test("claims unowned paths, except on an object without any entry", () => {
     const claims = set({ "f:data": { "f:z": {} } });
     const input = { manager: "lockstep", apiVersion: "v1", moves: [], claims };
-    const live = managed(body, [peer]);
+    const live = withManagedFields(body, [peer]);
     expect(brief(planTransfer({ ...input, live }), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:z":{}}}`,
       `peer/Apply {"f:data":{"f:b":{}}} (as read)`,

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { PrivateValues } from "../../../../../src/core/drift/proposals/private-values.ts";
 import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
-import { proposed } from "../../../../support/documents/proposal-builder.ts";
+import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 import {
   blockerStatus,
   objectStatus,
@@ -10,7 +10,7 @@ import {
 } from "../../../../support/documents/status-builder.ts";
 
 const MANIFEST: Manifest = {
-  id: proposed("x").id,
+  id: proposedDrift("x").id,
   apiVersion: "v1",
   body: { data: { zone: "eu", key: "random", image: "prod/web:1" } },
   location: { file: "kustomization.yaml", line: 1, column: 1 },
@@ -20,7 +20,7 @@ const MANIFEST: Manifest = {
     generated: [{ path: ["data", "key"] }],
   },
 };
-const HIDDEN = new PrivateValues([MANIFEST], new SecretValues(["hunter2"]), [
+const PRIVATE_VALUES = new PrivateValues([MANIFEST], new SecretValues(["hunter2"]), [
   "eu",
   "prod",
   "9.1.0",
@@ -35,13 +35,13 @@ test.each([
   ["/data/image", "prod/web:2", undefined],
   ["/data/new", ["--password=hunter2"], "encrypted"],
 ])("%s set to %j is private for the reason: %s", (path, live, reason) => {
-  expect(HIDDEN.find(proposed("x", { path, live }))).toBe(reason);
+  expect(PRIVATE_VALUES.find(proposedDrift("x", { path, live }))).toBe(reason);
 });
 
 test("a blocker does not quote a version that comes from a variable", () => {
   const held = objectStatus("ConfigMap/shop/a", {
     blockers: [blockerStatus("Deployment.apps/shop/db")],
   });
-  const { objects } = HIDDEN.hideInBlockers(stackStatus({ objects: [held] }));
+  const { objects } = PRIVATE_VALUES.hideInBlockers(stackStatus({ objects: [held] }));
   expect(objects[0]?.blockers).toMatchObject([{ want: "(hidden)", have: "8.19.2" }]);
 });

@@ -78,21 +78,21 @@ Lockstep-Offer: demo/shop
       ["open"],
       "2 values of stack `shop` were changed in cluster `demo`, and still differ from Git.",
     ],
-  ] as const)("summarize %d changes in state %s as: %s", (count, states, first) => {
-    const edited = Array.from({ length: count }, (_, at) => drift({ path: `/data/${at}` }));
+  ] as const)("summarize %d changes in state %s as: %s", (count, states, firstLine) => {
+    const edited = Array.from({ length: count }, (_, index) => drift({ path: `/data/${index}` }));
     const lines = render({ edited, states }).body.split("\n");
-    const answers = lines.indexOf("## What to do");
-    expect(lines[0]).toBe(first);
-    expect(lines[answers + 3]).toMatch(
+    const instructionsIndex = lines.indexOf("## What to do");
+    expect(lines[0]).toBe(firstLine);
+    expect(lines[instructionsIndex + 3]).toMatch(
       states[0] === "open" ? /remain as drift\.$/ : /not proposed again\.$/,
     );
-    expect(lines[answers + 2]).toMatch(
+    expect(lines[instructionsIndex + 2]).toMatch(
       states[0] === "open" ? /into Git\.$/ : /reapplies the values that it reverted\.$/,
     );
   });
 
   test("drop rows to fit the forge's limit, but keep the instructions", () => {
-    const edited = Array.from({ length: 90 }, (_, at) => drift({ path: `/data/key-${at}` }));
+    const edited = Array.from({ length: 90 }, (_, index) => drift({ path: `/data/key-${index}` }));
     const { body } = render({ edited, bodyMax: 4_300 });
     expect(body.length).toBeLessThanOrEqual(4_300);
     expect(body).toContain("\n- **Close** ");
@@ -100,10 +100,17 @@ Lockstep-Offer: demo/shop
   });
 
   test("put untrusted text in code spans, and keep it out of the commit message", () => {
-    const bad = "`</code>|\n@team #1 [x](y)";
+    const hostileText = "`</code>|\n@team #1 [x](y)";
     const { body, message } = render({
-      edited: [drift({ desired: bad, live: bad, manager: bad, path: `/data/${bad}` })],
-      refused: [drift({ path: `/data/b${bad}` })],
+      edited: [
+        drift({
+          desired: hostileText,
+          live: hostileText,
+          manager: hostileText,
+          path: `/data/${hostileText}`,
+        }),
+      ],
+      refused: [drift({ path: `/data/b${hostileText}` })],
     });
     expect(body.replaceAll(/`[^`\n]*`/g, "")).not.toMatch(/team|code>|\[x\]/);
     expect(message).not.toMatch(/@|#|\[x\]\(/);
@@ -111,9 +118,9 @@ Lockstep-Offer: demo/shop
 });
 
 function drift(
-  written: Partial<Omit<ProposedDrift, "id">> & { readonly id?: string } = {},
+  overrides: Partial<Omit<ProposedDrift, "id">> & { readonly id?: string } = {},
 ): ProposedDrift {
-  const { id = "ConfigMap/shop/colours", ...rest } = written;
+  const { id = "ConfigMap/shop/colours", ...rest } = overrides;
   const parsed = parseObjectId(id);
   if (parsed === undefined) throw new Error(`no id: ${id}`);
   return {
@@ -142,18 +149,18 @@ function render({
   /** The report's URL, or empty if it is unknown. */
   readonly page?: string;
 }): ReturnType<typeof renderPullRequest> {
-  const offers = edited.map((each, at): [ProposedDrift, ProposedChange] => {
-    const state = states[at % states.length] ?? "open";
+  const proposals = edited.map((each, index): [ProposedDrift, ProposedChange] => {
+    const state = states[index % states.length] ?? "open";
     return [each, { drift: each, state, foundAtMs: 0, pullRequest: 0, isDeclined: false }];
   });
   const adopted = edited.map(
-    (each, at): AdoptedDrift<ProposedDrift> => ({
+    (each, index): AdoptedDrift<ProposedDrift> => ({
       drift: each,
       file: "shop/colours.yaml",
-      line: 7 + at,
+      line: 7 + index,
     }),
   );
-  const left = refused.map(
+  const unadopted = refused.map(
     (each): UnadoptedDrift<ProposedDrift> => ({
       drift: each,
       reason: "shared-anchor",
@@ -164,9 +171,9 @@ function render({
   return renderPullRequest({
     stack: "shop",
     cluster: "demo",
-    adoption: { files: new Map(), edited: adopted, refused: left },
-    later: 0,
-    offers: new Map(offers),
+    adoption: { files: new Map(), edited: adopted, refused: unadopted },
+    deferredCount: 0,
+    proposals: new Map(proposals),
     report: {
       path: "drift-reports/demo/shop.md",
       branch: "lockstep/demo/shop",

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import {
-  identityOf,
+  driftIdentity,
   isProposable,
-  NO_NOTES,
+  EMPTY_PULL_REQUEST_RECORD,
   type ProposedDrift,
 } from "../../../../../src/core/drift/proposals/proposal.ts";
 import {
@@ -13,69 +13,93 @@ import {
   applyPullRequestState,
   assignPullRequest,
 } from "../../../../../src/core/drift/proposals/tracking.ts";
-import { found, lookAt, proposed } from "../../../../support/documents/proposal-builder.ts";
+import {
+  proposalCandidate,
+  proposalsAfterPass,
+  proposedDrift,
+} from "../../../../support/documents/proposal-builder.ts";
 
 describe("proposals in the state ConfigMap", () => {
   test("survive a round trip", () => {
     const values = [null, true, 7, "é\n", { a: [1, { b: null }] }, undefined];
-    const book = lookAt(
+    const proposals = proposalsAfterPass(
       [],
       3,
-      values.map((live, index) => found(proposed(`k${index}`, { live }), "observed")),
+      values.map((live, index) =>
+        proposalCandidate(proposedDrift(`k${index}`, { live }), "observed"),
+      ),
     );
-    const kept = {
-      book,
-      notes: { ...NO_NOTES, pushed: "0123abcd", newest: 7, isUnlabelled: true },
+    const stored = {
+      proposals,
+      notes: { ...EMPTY_PULL_REQUEST_RECORD, pushed: "0123abcd", newest: 7, isUnlabelled: true },
     };
-    expect(parseProposals(serializeProposals(kept))).toEqual(kept);
-    expect(parseProposals(serializeProposals({ ...kept, book: [] }))).toEqual({
-      ...kept,
-      book: [],
+    expect(parseProposals(serializeProposals(stored))).toEqual(stored);
+    expect(parseProposals(serializeProposals({ ...stored, proposals: [] }))).toEqual({
+      ...stored,
+      proposals: [],
     });
-    expect(serializeProposals({ book: [], notes: NO_NOTES })).toBe("");
+    expect(serializeProposals({ proposals: [], notes: EMPTY_PULL_REQUEST_RECORD })).toBe("");
   });
 
   test.each(['"', "\n", "\u0001"])(
     "a value of many %j is stored along with the other entries",
     (character) => {
-      const drift = proposed("k", { live: character.repeat(1_024) });
+      const drift = proposedDrift("k", { live: character.repeat(1_024) });
       expect(isProposable(drift)).toBe(true);
-      const book = lookAt([], 3, [found(proposed("x"), "observed"), found(drift, "observed")]);
-      const kept = { book, notes: { ...NO_NOTES, newest: 7 } };
-      expect(parseProposals(serializeProposals(kept))).toEqual(kept);
+      const proposals = proposalsAfterPass([], 3, [
+        proposalCandidate(proposedDrift("x"), "observed"),
+        proposalCandidate(drift, "observed"),
+      ]);
+      const stored = { proposals, notes: { ...EMPTY_PULL_REQUEST_RECORD, newest: 7 } };
+      expect(parseProposals(serializeProposals(stored))).toEqual(stored);
     },
   );
 
   test("a malformed entry is dropped without affecting the others", () => {
-    const drifts = [found(proposed("x"), "observed"), found(proposed("y"), "observed")];
-    const text = serializeProposals({ book: lookAt([], 3, drifts), notes: NO_NOTES });
-    const { book } = parseProposals(text.replace('"open"', '"lost"'));
-    expect(book.map(({ drift }) => drift.path)).toEqual(["/data/y"]);
+    const drifts = [
+      proposalCandidate(proposedDrift("x"), "observed"),
+      proposalCandidate(proposedDrift("y"), "observed"),
+    ];
+    const text = serializeProposals({
+      proposals: proposalsAfterPass([], 3, drifts),
+      notes: EMPTY_PULL_REQUEST_RECORD,
+    });
+    const { proposals } = parseProposals(text.replace('"open"', '"lost"'));
+    expect(proposals.map(({ drift }) => drift.path)).toEqual(["/data/y"]);
   });
 
   test("only the newest are stored if the list is too long", () => {
     const live = "x".repeat(1000);
     const drifts = Array.from({ length: 100 }, (_, index) =>
-      found(proposed(`k${index}`, { live: live + index }), "observed"),
+      proposalCandidate(proposedDrift(`k${index}`, { live: live + index }), "observed"),
     );
-    const text = serializeProposals({ book: lookAt([], 0, drifts), notes: NO_NOTES });
+    const text = serializeProposals({
+      proposals: proposalsAfterPass([], 0, drifts),
+      notes: EMPTY_PULL_REQUEST_RECORD,
+    });
     expect(text.length).toBeLessThanOrEqual(60_000);
-    expect(parseProposals(text).book.at(-1)?.drift.path).toBe("/data/k99");
+    expect(parseProposals(text).proposals.at(-1)?.drift.path).toBe("/data/k99");
   });
 
   test("declined changes are stored in preference to newer ones", () => {
     const live = "x".repeat(1000);
-    const all = Array.from({ length: 100 }, (_, index) => proposed(`k${index}`, { live }));
-    const looked = lookAt(
+    const all = Array.from({ length: 100 }, (_, index) => proposedDrift(`k${index}`, { live }));
+    const observed = proposalsAfterPass(
       [],
       0,
-      all.map((drift) => found(drift, "observed")),
+      all.map((drift) => proposalCandidate(drift, "observed")),
     );
-    const told = assignPullRequest(looked, 3, new Set(all.slice(0, 1).map(identityOf)));
-    const book = applyPullRequestState(told, { number: 3, state: "closed", base: "main" }, "main");
-    const { book: kept } = parseProposals(serializeProposals({ book, notes: NO_NOTES }));
-    expect(kept[0]).toMatchObject({ drift: { path: "/data/k0" }, isDeclined: true });
-    expect(kept.at(-1)?.drift.path).toBe("/data/k99");
+    const assigned = assignPullRequest(observed, 3, new Set(all.slice(0, 1).map(driftIdentity)));
+    const proposals = applyPullRequestState(
+      assigned,
+      { number: 3, state: "closed", base: "main" },
+      "main",
+    );
+    const { proposals: stored } = parseProposals(
+      serializeProposals({ proposals, notes: EMPTY_PULL_REQUEST_RECORD }),
+    );
+    expect(stored[0]).toMatchObject({ drift: { path: "/data/k0" }, isDeclined: true });
+    expect(stored.at(-1)?.drift.path).toBe("/data/k99");
   });
 
   test.each([
@@ -88,7 +112,7 @@ describe("proposals in the state ConfigMap", () => {
     ["a whole object", textWith({ path: "" })],
     ["a value that is not JSON", textWith({ live: "[".repeat(500) })],
   ])("stored text with %s is read as no proposals", (_, text) => {
-    expect(parseProposals(text)).toEqual({ book: [], notes: NO_NOTES });
+    expect(parseProposals(text)).toEqual({ proposals: [], notes: EMPTY_PULL_REQUEST_RECORD });
   });
 });
 
@@ -108,11 +132,11 @@ test.each<[string, Partial<ProposedDrift>, boolean]>([
   ["a manager that a report masks", { manager: "https://bot:hunter2@host" }, false],
   ["a path that a report masks", { path: "/data/https:~1~1bot:hunter2@host" }, false],
 ])("%s: proposable is %o", (_, drift, expected) => {
-  expect(isProposable(proposed("x", drift))).toBe(expected);
+  expect(isProposable(proposedDrift("x", drift))).toBe(expected);
 });
 
 function textWith(change: Readonly<Record<string, string>>): string {
-  const offer = {
+  const proposal = {
     id: "ConfigMap/shop/a",
     class: "changed",
     path: "/data/x",
@@ -124,5 +148,5 @@ function textWith(change: Readonly<Record<string, string>>): string {
     isDeclined: false,
     ...change,
   };
-  return JSON.stringify({ notes: NO_NOTES, offers: [offer] });
+  return JSON.stringify({ notes: EMPTY_PULL_REQUEST_RECORD, offers: [proposal] });
 }

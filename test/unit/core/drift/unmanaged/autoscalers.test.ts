@@ -39,6 +39,6 @@ test.each([
 ])("$what", ({ text, lines }) => {
   const index = indexAutoscalers([yaml(text), yaml(text)]);
   expect(
-    [...index].map(([target, holders]) => `${target} by ${holders.map(String).join(", ")}`),
+    [...index].map(([target, autoscalers]) => `${target} by ${autoscalers.map(String).join(", ")}`),
   ).toEqual(lines);
 });

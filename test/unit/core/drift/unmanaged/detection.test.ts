@@ -5,21 +5,21 @@ import {
 } from "../../../../../src/core/drift/unmanaged/detection.ts";
 import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
-import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
 import { idFrom, yaml } from "../../../../support/plan/graph-builders.ts";
 
 const ID = idFrom("Deployment.apps/shop/web");
 const BODY = yaml("spec: {replicas: 2, args: [a]}");
 const SCALE = { subresource: "scale" };
 
-function rule(more: Partial<IgnoreRule>): IgnoreRule {
+function rule(overrides: Partial<IgnoreRule>): IgnoreRule {
   return {
     kinds: [],
     names: [],
     path: "/spec/replicas",
     manager: undefined,
     untilMs: undefined,
-    ...more,
+    ...overrides,
   };
 }
 
@@ -32,12 +32,12 @@ function lines(
   entries: readonly ReturnType<typeof rawEntry>[] = [],
 ): readonly string[] {
   const { paths, atomic } = findUnmanagedPaths(
-    { id: ID, body: BODY, live: managed(BODY, entries) },
+    { id: ID, body: BODY, live: withManagedFields(BODY, entries) },
     { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 100, ...inputs },
   );
   return [
     ...paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`),
-    ...atomic.map(({ rule: path, location: place }) => `not ${path} in ${place}`),
+    ...atomic.map(({ rule: path, location }) => `not ${path} in ${location}`),
   ];
 }
 
@@ -46,15 +46,15 @@ const SCALED = ["path /spec/replicas by controller"];
 
 describe("findUnmanagedPaths", () => {
   test.each([
-    { what: "every kind and name", more: {}, is: REPLICAS },
-    { what: "its kind", more: { kinds: ["Deployment.apps"] }, is: REPLICAS },
-    { what: "another kind", more: { kinds: ["StatefulSet.apps"] }, is: [] },
-    { what: "a name prefix", more: { names: ["db", "w*"] }, is: REPLICAS },
-    { what: "another name", more: { names: ["we"] }, is: [] },
-    { what: "an expiry in the future", more: { untilMs: 101 }, is: REPLICAS },
-    { what: "an expiry that has passed", more: { untilMs: 100 }, is: [] },
-  ])("an ignore rule for $what", ({ more, is }) => {
-    expect(lines({ ignore: [rule(more)] })).toEqual(is);
+    { what: "every kind and name", overrides: {}, expected: REPLICAS },
+    { what: "its kind", overrides: { kinds: ["Deployment.apps"] }, expected: REPLICAS },
+    { what: "another kind", overrides: { kinds: ["StatefulSet.apps"] }, expected: [] },
+    { what: "a name prefix", overrides: { names: ["db", "w*"] }, expected: REPLICAS },
+    { what: "another name", overrides: { names: ["we"] }, expected: [] },
+    { what: "an expiry in the future", overrides: { untilMs: 101 }, expected: REPLICAS },
+    { what: "an expiry that has passed", overrides: { untilMs: 100 }, expected: [] },
+  ])("an ignore rule for $what", ({ overrides, expected }) => {
+    expect(lines({ ignore: [rule(overrides)] })).toEqual(expected);
   });
 
   test("a rule with a manager covers its leaves with everything below them, and its items without their children", () => {
@@ -73,45 +73,47 @@ describe("findUnmanagedPaths", () => {
   });
 
   test("a path inside an atomic value stays managed", () => {
-    const own = rawEntry("lockstep/Apply", { "f:spec": { "f:args": {}, "f:replicas": {} } });
-    expect(lines({ ignore: [rule({ path: "/spec/args/0" }), rule({})] }, [own])).toEqual([
+    const lockstepEntry = rawEntry("lockstep/Apply", {
+      "f:spec": { "f:args": {}, "f:replicas": {} },
+    });
+    expect(lines({ ignore: [rule({ path: "/spec/args/0" }), rule({})] }, [lockstepEntry])).toEqual([
       ...REPLICAS,
       "not /spec/args/0 in /spec/args",
     ]);
   });
 
   test.each([
-    { who: "kube-controller-manager", more: SCALE, is: SCALED },
-    { who: "kubectl", more: SCALE, is: [] },
-    { who: "kube-controller-manager", more: {}, is: [] },
+    { manager: "kube-controller-manager", overrides: SCALE, expected: SCALED },
+    { manager: "kubectl", overrides: SCALE, expected: [] },
+    { manager: "kube-controller-manager", overrides: {}, expected: [] },
   ])(
     "if autoscalers cannot be listed, a write by $manager makes these paths unmanaged: $expected",
-    ({ who, more, is }) => {
-      const unlisted = new Map([["shop", "forbidden"]]);
-      const entry = rawEntry(who, { "f:spec": { "f:replicas": {} } }, more);
-      expect([lines({ listFailed: unlisted }, [entry]), lines({}, [entry])]).toEqual([is, []]);
+    ({ manager, overrides, expected }) => {
+      const listFailed = new Map([["shop", "forbidden"]]);
+      const entry = rawEntry(manager, { "f:spec": { "f:replicas": {} } }, overrides);
+      expect([lines({ listFailed }, [entry]), lines({}, [entry])]).toEqual([expected, []]);
     },
   );
 
   test("the replicas of an autoscaler's target are unmanaged", () => {
-    const holder = objectKey(idFrom("HorizontalPodAutoscaler.autoscaling/shop/web"));
-    expect(lines({ autoscalers: new Map([[objectKey(ID), [holder]]]) })).toEqual(SCALED);
+    const autoscaler = objectKey(idFrom("HorizontalPodAutoscaler.autoscaling/shop/web"));
+    expect(lines({ autoscalers: new Map([[objectKey(ID), [autoscaler]]]) })).toEqual(SCALED);
   });
 
   test.each([
     {
-      asks: "cert-manager.io/inject-ca-from",
-      is: ["pattern /webhooks/*/clientConfig/caBundle by controller"],
+      annotation: "cert-manager.io/inject-ca-from",
+      expected: ["pattern /webhooks/*/clientConfig/caBundle by controller"],
     },
-    { asks: "cert-manager.io/other", is: [] },
+    { annotation: "cert-manager.io/other", expected: [] },
   ])(
     "whether the CA bundle is unmanaged on a webhook with the annotation $annotation",
-    ({ asks, is }) => {
+    ({ annotation, expected }) => {
       const id = idFrom("MutatingWebhookConfiguration.admissionregistration.k8s.io/web");
-      const body = yaml(`metadata: {annotations: {${asks}: a/b}}`);
+      const body = yaml(`metadata: {annotations: {${annotation}: a/b}}`);
       const inputs = { autoscalers: new Map(), listFailed: new Map(), ignore: [], nowMs: 0 };
       const { paths } = findUnmanagedPaths({ id, body, live: undefined }, inputs);
-      expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(is);
+      expect(paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`)).toEqual(expected);
     },
   );
 });

@@ -7,7 +7,7 @@ import type { UnmanagedPath } from "../../../../../src/core/drift/unmanaged/unma
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 function pattern(path: string, kind: UnmanagedPath["kind"] = "pattern"): UnmanagedPath {
-  return { kind, path, by: "ignore", holder: "" };
+  return { kind, path, by: "ignore", controllerOrRule: "" };
 }
 
 const BODY = yaml(`
@@ -33,31 +33,33 @@ const SHAPE = PARSED.ok ? shapeOf([PARSED.value]) : undefined;
 
 test.each<{
   readonly paths: readonly UnmanagedPath[];
-  readonly places: readonly string[];
-  readonly left: string;
+  readonly omittedPaths: readonly string[];
+  readonly remainingSpec: string;
 }>([
   {
     paths: [pattern("/spec/replicas")],
-    places: ["/spec/replicas"],
-    left: '{"ports":[{"port":80,"name":"web"},{"port":80,"protocol":"UDP"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
+    omittedPaths: ["/spec/replicas"],
+    remainingSpec:
+      '{"ports":[{"port":80,"name":"web"},{"port":80,"protocol":"UDP"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
   {
     paths: [pattern("/spec/containers/[name=web]/image"), pattern("/spec/ports/*")],
-    places: [
+    omittedPaths: [
       "/spec/ports/[port=80,protocol=TCP]",
       "/spec/ports/[port=80,protocol=UDP]",
       "/spec/containers/[name=web]/image",
     ],
-    left: '{"replicas":2,"containers":[{"name":"web"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
+    remainingSpec:
+      '{"replicas":2,"containers":[{"name":"web"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
   {
     paths: [pattern("/spec/containers/*/*"), pattern("/spec/ports"), pattern("/spec/args/0")],
-    places: [
+    omittedPaths: [
       "/spec/ports",
       "/spec/containers/[name=web]/image",
       "/spec/containers/[name=side]/image",
     ],
-    left: '{"replicas":2,"containers":[{"name":"web"},{"name":"side"}],"args":["x","y"]}',
+    remainingSpec: '{"replicas":2,"containers":[{"name":"web"},{"name":"side"}],"args":["x","y"]}',
   },
   {
     paths: [
@@ -65,17 +67,18 @@ test.each<{
       pattern("/spec/containers/[name=web]", "member"),
       pattern("/spec/rep*", "path"),
     ],
-    places: ["/spec/ports/[port=80,protocol=UDP]"],
-    left: '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
+    omittedPaths: ["/spec/ports/[port=80,protocol=UDP]"],
+    remainingSpec:
+      '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
-])("omits $omittedPaths", ({ paths, places, left }) => {
-  const { body, places: found } = replaceUnmanaged(BODY, {
+])("omits $omittedPaths", ({ paths, omittedPaths, remainingSpec }) => {
+  const { body, unmanagedValues: found } = replaceUnmanaged(BODY, {
     unmanaged: paths,
     shape: SHAPE,
     choose: () => undefined,
   });
-  expect(found.map(({ path }) => formatPath(path))).toEqual(places);
-  expect(JSON.stringify(body["spec"])).toBe(left);
+  expect(found.map(({ path }) => formatPath(path))).toEqual(omittedPaths);
+  expect(JSON.stringify(body["spec"])).toBe(remainingSpec);
 });
 
 test("a list without known merge keys is matched by the keys in the path", () => {
@@ -88,8 +91,8 @@ test("a list without known merge keys is matched by the keys in the path", () =>
 });
 
 test("replaces an unmanaged value, but never Lockstep's own labels", () => {
-  const ours = yaml('metadata: {labels: {lockstep.dev/stack: shop, a: "1"}}');
-  const { body } = replaceUnmanaged(ours, {
+  const labelledObject = yaml('metadata: {labels: {lockstep.dev/stack: shop, a: "1"}}');
+  const { body } = replaceUnmanaged(labelledObject, {
     unmanaged: [pattern("/metadata/labels/*")],
     shape: undefined,
     choose: () => "live",

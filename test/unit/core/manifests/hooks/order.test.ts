@@ -58,8 +58,8 @@ it("accepts 500 hooks with a linear number of edges, and rejects 501", () => {
   const hooks = Array.from({ length: 500 }, (_, index) =>
     hookJob(`h${index}`, argoHook(index % 2 === 0 ? "PreSync" : "PostSync")),
   );
-  const mains = hooks.map((_, index) => settings(`c${index}`, {}));
-  expect(graphOf([...hooks, ...mains]).edges).toHaveLength(499 + 2 * 500);
+  const configMaps = hooks.map((_, index) => settings(`c${index}`, {}));
+  expect(graphOf([...hooks, ...configMaps]).edges).toHaveLength(499 + 2 * 500);
   expect(assemble([...hooks, hookJob("more", PRE)]).ok).toBe(false);
 });
 
@@ -75,10 +75,10 @@ it("adds no cycle, and keeps unreferenced objects between pre and post hooks", (
       fc.array(hook, { maxLength: 5 }),
       fc.array(wave, { maxLength: 4 }),
       wave,
-      (hooks, waves, own) => {
+      (hooks, waves, appWave) => {
         const { cycles, tiers } = graphOf([
           { apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } },
-          settings("app", {}, { annotations: syncWave(own) }),
+          settings("app", {}, { annotations: syncWave(appWave) }),
           ...waves.map((each, index) => settings(`c${index}`, {}, { annotations: syncWave(each) })),
           ...hooks.map((each, index) =>
             hookJob(

@@ -41,9 +41,11 @@ test("a path has a pasted set item masked", () => {
 });
 
 test("beyond the limit, the oldest values are evicted", () => {
-  const many = new KnownSecrets();
+  const largeRegistry = new KnownSecrets();
   const values = Array.from({ length: 150 }, (_, index) => `${index}`.padEnd(60_000, "x"));
-  many.addValues("shop", new Set(values));
-  const counts = [values[0], values[149]].map((each) => many.findIn(each ?? "", "shop").length);
+  largeRegistry.addValues("shop", new Set(values));
+  const counts = [values[0], values[149]].map(
+    (each) => largeRegistry.findIn(each ?? "", "shop").length,
+  );
   expect(counts).toEqual([0, 1]);
 });

@@ -104,8 +104,11 @@ test.each([
 });
 
 test("a variable can fill a whole map of strings", () => {
-  const written = { metadata: { labels: "${MAP}" }, spec: { selector: { matchLabels: "${MAP}" } } };
-  const { value } = substitute(written, { values: { MAP: "{a: b}" }, secretNames: [] });
+  const template = {
+    metadata: { labels: "${MAP}" },
+    spec: { selector: { matchLabels: "${MAP}" } },
+  };
+  const { value } = substitute(template, { values: { MAP: "{a: b}" }, secretNames: [] });
   expect(value).toEqual({
     metadata: { labels: { a: "b" } },
     spec: { selector: { matchLabels: { a: "b" } } },
@@ -184,9 +187,12 @@ test.each([
   ["unescaped by Flux", "$${A}", "${A}", true, ["A"]],
   ["left alone by Flux", "echo ${A}", "print ${A}", true, []],
   ["on an object without Flux", "${A}", "1", false, []],
-])("finds the unfilled variables of an expression %s", (...[, written, live, isOfFlux, names]) => {
-  const labels = { [isOfFlux ? "kustomize.toolkit.fluxcd.io/name" : "app"]: "app" };
-  expect(
-    findUnfilledVariables({ data: { k: written } }, { metadata: { labels }, data: { k: live } }),
-  ).toEqual(names);
-});
+])(
+  "finds the unfilled variables of an expression %s",
+  (...[, template, live, isManagedByFlux, names]) => {
+    const labels = { [isManagedByFlux ? "kustomize.toolkit.fluxcd.io/name" : "app"]: "app" };
+    expect(
+      findUnfilledVariables({ data: { k: template } }, { metadata: { labels }, data: { k: live } }),
+    ).toEqual(names);
+  },
+);

@@ -10,7 +10,7 @@ describe("base64Of", () => {
     ["foob", "Zm9vYg=="],
     ["é€😀", "w6nigqzwn5iA"],
     ["\u{D800}", "77+9"],
-  ])("encodes %j as %s", (text, want) => {
-    expect(base64Of(text)).toBe(want);
+  ])("encodes %j as %s", (text, expected) => {
+    expect(base64Of(text)).toBe(expected);
   });
 });

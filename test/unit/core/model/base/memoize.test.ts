@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   Memos,
-  memoizeByText,
+  memoizeByString,
   memoizeLast,
   memoizeScan,
 } from "../../../../../src/core/model/base/memoize.ts";
@@ -17,8 +17,8 @@ test("a memoized scan equals a plain one after any replacements, insertions and 
     fc.property(fc.array(edit), (edits) => {
       const scan = memoizeScan((slice) => slice.map(({ value }) => value));
       let items = makeItems(768);
-      for (const [start, removed, added] of edits) {
-        items = items.toSpliced(start, removed, ...makeItems(added));
+      for (const [start, removedCount, addedCount] of edits) {
+        items = items.toSpliced(start, removedCount, ...makeItems(addedCount));
         expect(scan(items).join()).toBe(items.map(({ value }) => value).join());
       }
     }),
@@ -26,15 +26,15 @@ test("a memoized scan equals a plain one after any replacements, insertions and 
 });
 
 test("replacing one item scans only its slice again", () => {
-  let scanned = 0;
+  let scannedCount = 0;
   const scan = memoizeScan((slice) => {
-    scanned += slice.length;
+    scannedCount += slice.length;
     return [];
   });
   const items = makeItems(10_000);
   scan(items);
   scan(items.with(5_000, { value: -1 }));
-  expect(scanned).toBe(10_256);
+  expect(scannedCount).toBe(10_256);
 });
 
 function extend(subject: object, extra: number) {
@@ -60,7 +60,7 @@ test("memoizeLast keeps the result for the latest argument only", () => {
 });
 
 test("memoizeByText keeps neither long texts nor more results than its limit", () => {
-  const wrap = memoizeByText((text) => ({ text }), { countMax: 2, lengthMax: 3 });
+  const wrap = memoizeByString((text) => ({ text }), { countMax: 2, lengthMax: 3 });
   expect(wrap("long")).not.toBe(wrap("long"));
   const first = wrap("one");
   wrap("two");

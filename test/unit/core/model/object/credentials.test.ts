@@ -3,11 +3,11 @@ import { isCredentialName } from "../../../../../src/core/model/base/credential-
 import { maskCredentials } from "../../../../../src/core/model/base/masking.ts";
 import { holdsCredential, maskValue } from "../../../../../src/core/model/object/credentials.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
-import { showPath } from "../../../../../src/core/report/documents/redaction.ts";
+import { redactPath } from "../../../../../src/core/report/documents/redaction.ts";
 
 const CONTAINER = "/spec/template/spec/containers/[name=web]";
 const FILE = "/data/app.conf";
-const X = "hunter2";
+const SECRET = "hunter2";
 
 test.each(
   `DB_PASSWORD PGPASSWORD db.passwd adminPassword DB_PASSWORD_PROD SMTP_PASS MYSQL_PWD GITHUB_TOKEN accessToken clientSecret
@@ -26,42 +26,42 @@ test.each(
 });
 
 test.each<[string, Json]>([
-  ["/data/password", X],
-  ["/data/key", X],
-  ["/data", { colour: "red", apiToken: X }],
-  ["/spec/values", { stripe: { name: "live", key: `sk_51_${X}` } }],
-  ["/spec/passwords", { anna: X }],
-  ["/spec/tokens", [X]],
-  ["/spec/auth", { password: { value: X } }],
-  ["/spec/object", { kind: "Secret", stringData: { a: X } }],
-  [`${CONTAINER}/env/[name=DB_PASSWORD]/value`, X],
-  [`${CONTAINER}/env/[name=DB_PASSWORD]`, { name: "DB_PASSWORD", value: X }],
-  [CONTAINER, { name: "web", env: [{ name: "TOKEN", value: X }] }],
-  [`${CONTAINER}/livenessProbe/httpGet/httpHeaders`, [{ name: "X-Auth-Token", value: X }]],
-  [`${CONTAINER}/args`, [`--password=${X}`]],
-  [`${CONTAINER}/args`, ["--db-password", X]],
-  [`${CONTAINER}/command`, ["sh", "-c", `run --token ${X} && PGPASSWORD='a ${X}' psql`]],
-  [`${CONTAINER}/env/[name=JAVA_OPTS]/value`, `-Xmx1g -Ddb.password=${X}`],
-  ["/data/db", `Server=db;User Id=app;Password=${X};`],
-  ["/data/db", `app:${X}@tcp(db:3306)/shop`],
-  ["/data/db", `redis://:${X}@cache`],
-  [FILE, `[db]\nhost = db\npassword = two words ${X}\n`],
-  [FILE, `export API_KEY="${X}"\r\nA=b\r\n`],
-  [FILE, `# password: ${X}\n`],
-  [FILE, `db:\n  password: |\n    ${X}==\n    ${X}\n`],
-  [FILE, `tokens:\n- ${X}\n`],
-  [FILE, `env:\n- name: DB_PASSWORD\n  value: ${X}\n`],
-  [FILE, `db: { user: a, password: ${X} }\n`],
-  [FILE, `port 6379\nrequirepass ${X}\n`],
-  [FILE, `<db><password>${X}</password></db>`],
-  [FILE, `<property name="db.password" value="${X}"/>`],
-  [FILE, `define('DB_PASSWORD', '${X}');`],
-  [FILE, `{"auths":{"registry.example":{"auth":"${X}"}}}`],
-  ["/metadata/annotations/copy", JSON.stringify({ env: [{ name: "TOKEN", value: X }] })],
-  ["/metadata/annotations/copy", `{"env":[{"name":"TOKEN","value":"${X}… (cut, 2000 bytes)`],
+  ["/data/password", SECRET],
+  ["/data/key", SECRET],
+  ["/data", { colour: "red", apiToken: SECRET }],
+  ["/spec/values", { stripe: { name: "live", key: `sk_51_${SECRET}` } }],
+  ["/spec/passwords", { anna: SECRET }],
+  ["/spec/tokens", [SECRET]],
+  ["/spec/auth", { password: { value: SECRET } }],
+  ["/spec/object", { kind: "Secret", stringData: { a: SECRET } }],
+  [`${CONTAINER}/env/[name=DB_PASSWORD]/value`, SECRET],
+  [`${CONTAINER}/env/[name=DB_PASSWORD]`, { name: "DB_PASSWORD", value: SECRET }],
+  [CONTAINER, { name: "web", env: [{ name: "TOKEN", value: SECRET }] }],
+  [`${CONTAINER}/livenessProbe/httpGet/httpHeaders`, [{ name: "X-Auth-Token", value: SECRET }]],
+  [`${CONTAINER}/args`, [`--password=${SECRET}`]],
+  [`${CONTAINER}/args`, ["--db-password", SECRET]],
+  [`${CONTAINER}/command`, ["sh", "-c", `run --token ${SECRET} && PGPASSWORD='a ${SECRET}' psql`]],
+  [`${CONTAINER}/env/[name=JAVA_OPTS]/value`, `-Xmx1g -Ddb.password=${SECRET}`],
+  ["/data/db", `Server=db;User Id=app;Password=${SECRET};`],
+  ["/data/db", `app:${SECRET}@tcp(db:3306)/shop`],
+  ["/data/db", `redis://:${SECRET}@cache`],
+  [FILE, `[db]\nhost = db\npassword = two words ${SECRET}\n`],
+  [FILE, `export API_KEY="${SECRET}"\r\nA=b\r\n`],
+  [FILE, `# password: ${SECRET}\n`],
+  [FILE, `db:\n  password: |\n    ${SECRET}==\n    ${SECRET}\n`],
+  [FILE, `tokens:\n- ${SECRET}\n`],
+  [FILE, `env:\n- name: DB_PASSWORD\n  value: ${SECRET}\n`],
+  [FILE, `db: { user: a, password: ${SECRET} }\n`],
+  [FILE, `port 6379\nrequirepass ${SECRET}\n`],
+  [FILE, `<db><password>${SECRET}</password></db>`],
+  [FILE, `<property name="db.password" value="${SECRET}"/>`],
+  [FILE, `define('DB_PASSWORD', '${SECRET}');`],
+  [FILE, `{"auths":{"registry.example":{"auth":"${SECRET}"}}}`],
+  ["/metadata/annotations/copy", JSON.stringify({ env: [{ name: "TOKEN", value: SECRET }] })],
+  ["/metadata/annotations/copy", `{"env":[{"name":"TOKEN","value":"${SECRET}… (cut, 2000 bytes)`],
 ])("the credential at %s in %j is masked, and masking again changes nothing", (path, value) => {
   const masked = maskValue(path, value);
-  expect(JSON.stringify(masked)).not.toContain(X);
+  expect(JSON.stringify(masked)).not.toContain(SECRET);
   expect(maskValue(path, masked)).toEqual(masked);
 });
 
@@ -91,7 +91,7 @@ test.each<[string, Json]>([
 });
 
 test("masking a configuration file keeps its other lines", () => {
-  expect(maskValue(FILE, `db:\n  password: ${X}\n  host: db\nlevel: info\n`)).toBe(
+  expect(maskValue(FILE, `db:\n  password: ${SECRET}\n  host: db\nlevel: info\n`)).toBe(
     "db:\n  password: (secret)\n  host: db\nlevel: info\n",
   );
 });
@@ -101,26 +101,26 @@ test("a number can be a credential", () => {
 });
 
 test.each([
-  [`denied: --password=${X} is weak`, "denied: --password=(secret) is weak"],
-  [`EnvVar{Name:"TOKEN", Value:"${X}"}`, 'EnvVar{Name:"TOKEN", Value:"(secret)"}'],
+  [`denied: --password=${SECRET} is weak`, "denied: --password=(secret) is weak"],
+  [`EnvVar{Name:"TOKEN", Value:"${SECRET}"}`, 'EnvVar{Name:"TOKEN", Value:"(secret)"}'],
   ["cannot read the token: no such file", "cannot read the token: no such file"],
 ])("masks any credentials in the message %s", (message, expected) => {
   expect(maskCredentials(message)).toBe(expected);
 });
 
 test.each([
-  [`/spec/tokens/[="${X}"]`, '/spec/tokens/[="(secret)"]'],
-  [`/spec/flags/[="--token=${X}"]`, '/spec/flags/[="--token=(secret)"]'],
+  [`/spec/tokens/[="${SECRET}"]`, '/spec/tokens/[="(secret)"]'],
+  [`/spec/flags/[="--token=${SECRET}"]`, '/spec/flags/[="--token=(secret)"]'],
   ["/spec/env/[name=TOKEN]/value", "/spec/env/[name=TOKEN]/value"],
   ["/spec/spread/[topologyKey=zone]", "/spec/spread/[topologyKey=zone]"],
 ])("masks any credentials in the path %s", (path, expected) => {
-  expect(showPath(path)).toBe(expected);
+  expect(redactPath(path)).toBe(expected);
 });
 
 test.each(["password=(secret)", "key ", "token", "<key ", '"key":"', " "])(
   "a megabyte of %j does not hide a credential after it",
-  (unit) => {
-    const text = `${unit.repeat(1_000_000 / unit.length)}\npassword: ${X}`;
-    expect(JSON.stringify(maskValue(FILE, text)).includes(X)).toBe(false);
+  (fragment) => {
+    const text = `${fragment.repeat(1_000_000 / fragment.length)}\npassword: ${SECRET}`;
+    expect(JSON.stringify(maskValue(FILE, text)).includes(SECRET)).toBe(false);
   },
 );

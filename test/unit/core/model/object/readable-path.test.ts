@@ -32,6 +32,6 @@ test.each([
   ["/metadata/annotations/lockstep.dev~1stack", false],
   ["/spec/template/metadata/labels/lockstep.dev~1stack", false],
   ["/metadata/labels", false],
-])("%s is set by the agent: %s", (pointer, isOurs) => {
-  expect(isSetByAgent(pointer)).toBe(isOurs);
+])("%s is set by the agent: %s", (pointer, expected) => {
+  expect(isSetByAgent(pointer)).toBe(expected);
 });

@@ -11,35 +11,35 @@ import {
   NEW,
   NOW_MS,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
-const c = manifest("ConfigMap/shop/c", { rest: "data: {x: '1'}" });
+const c = manifest("ConfigMap/shop/c", { extraFields: "data: {x: '1'}" });
 const shop = manifest("Namespace/shop");
-const shopIsThere = withStatus(appliedAt(shop, NEW), { phase: "Active" });
-const JUDGE = "ValidatingWebhookConfiguration.admissionregistration.k8s.io/judge";
-const judge = manifest(JUDGE);
-const BOATS = "CustomResourceDefinition.apiextensions.k8s.io/boats.sea.example";
-const boats = manifest(BOATS, {
+const liveNamespace = withStatus(appliedAt(shop, NEW), { phase: "Active" });
+const WEBHOOK_ID = "ValidatingWebhookConfiguration.admissionregistration.k8s.io/judge";
+const webhook = manifest(WEBHOOK_ID);
+const BOAT_CRD_ID = "CustomResourceDefinition.apiextensions.k8s.io/boats.sea.example";
+const boatCrd = manifest(BOAT_CRD_ID, {
   spec: "{group: sea.example, names: {kind: Boat}, versions: [{name: v1, served: true}]}",
 });
 const boat = manifest("Boat.sea.example/shop/b");
 /** A ConfigMap that waits for an object outside the stack. */
-const late = manifest("ConfigMap/shop/late", { after: "ConfigMap/shop/other@exists" });
-const OTHER = { "ConfigMap/shop/other": { kind: "absent" } } as const;
-const on = { isPreflighted: true } as const;
+const heldObject = manifest("ConfigMap/shop/late", { after: "ConfigMap/shop/other@exists" });
+const MISSING_TARGET = { "ConfigMap/shop/other": { kind: "absent" } } as const;
+const WITH_PREFLIGHT = { isPreflighted: true } as const;
 
 /** The drift check of the converged Namespace, which has no history yet. */
-const seen = ["ask dry-run Namespace/shop"];
+const namespaceDryRun = ["ask dry-run Namespace/shop"];
 
 /** A snapshot with its expected queries and plan lines, in the format of `planLines`. */
 interface Row {
   readonly title: string;
-  readonly snapshot: WrittenSnapshot;
-  readonly answers?: QueryResults;
-  readonly asked: readonly string[];
+  readonly snapshot: SnapshotOptions;
+  readonly queryResults?: QueryResults;
+  readonly queries: readonly string[];
   readonly lines: readonly string[];
 }
 
@@ -60,7 +60,7 @@ describe("objects that do not exist yet", () => {
         git: [b, a, shop],
         absent: ["ConfigMap/shop/a", "ConfigMap/shop/b", "Namespace/shop"],
       },
-      asked: [],
+      queries: [],
       lines: [
         "apply Namespace/shop create [Pending]",
         "apply ConfigMap/shop/a create after Namespace/shop [Pending]",
@@ -70,8 +70,12 @@ describe("objects that do not exist yet", () => {
     {
       title:
         "with preflight, an object in a new Namespace follows it in the same plan, without a dry run",
-      snapshot: { git: [a, shop], rules: on, absent: ["ConfigMap/shop/a", "Namespace/shop"] },
-      asked: ["ask preflight Namespace/shop"],
+      snapshot: {
+        git: [a, shop],
+        rules: WITH_PREFLIGHT,
+        absent: ["ConfigMap/shop/a", "Namespace/shop"],
+      },
+      queries: ["ask preflight Namespace/shop"],
       lines: [
         "apply Namespace/shop create [Pending]",
         "apply ConfigMap/shop/a create after Namespace/shop [Pending]",
@@ -79,50 +83,64 @@ describe("objects that do not exist yet", () => {
     },
     {
       title: "once the Namespace exists, its objects are dry-run and then written",
-      snapshot: { git: [a, shop], rules: on, live: [shopIsThere], absent: ["ConfigMap/shop/a"] },
-      asked: [...seen, "ask rollout Namespace/shop", "ask preflight ConfigMap/shop/a"],
+      snapshot: {
+        git: [a, shop],
+        rules: WITH_PREFLIGHT,
+        live: [liveNamespace],
+        absent: ["ConfigMap/shop/a"],
+      },
+      queries: [...namespaceDryRun, "ask rollout Namespace/shop", "ask preflight ConfigMap/shop/a"],
       lines: ["keep Namespace/shop [Ready]", "apply ConfigMap/shop/a create [Pending]"],
     },
     {
       title: "an object whose kind is not served yet is held while its CRD is applied",
       snapshot: {
-        git: [boat, boats],
-        rules: on,
-        absent: [BOATS],
-        seen: { "Boat.sea.example/shop/b": { kind: "not-served" } },
+        git: [boat, boatCrd],
+        rules: WITH_PREFLIGHT,
+        absent: [BOAT_CRD_ID],
+        observations: { "Boat.sea.example/shop/b": { kind: "not-served" } },
       },
-      asked: [`ask preflight ${BOATS}`],
+      queries: [`ask preflight ${BOAT_CRD_ID}`],
       lines: [
-        `apply ${BOATS} create [Pending]`,
-        `hold Boat.sea.example/shop/b: ${BOATS} NotServed the cluster does not serve this kind yet<sea.example/v1 [DelayingChanges]`,
+        `apply ${BOAT_CRD_ID} create [Pending]`,
+        `hold Boat.sea.example/shop/b: ${BOAT_CRD_ID} NotServed the cluster does not serve this kind yet<sea.example/v1 [DelayingChanges]`,
       ],
     },
     {
       title: "an object waits for its CRD to be established even where the kind is served already",
-      snapshot: { git: [boat, boats], rules: on, absent: [BOATS, "Boat.sea.example/shop/b"] },
-      asked: [`ask preflight ${BOATS}`],
+      snapshot: {
+        git: [boat, boatCrd],
+        rules: WITH_PREFLIGHT,
+        absent: [BOAT_CRD_ID, "Boat.sea.example/shop/b"],
+      },
+      queries: [`ask preflight ${BOAT_CRD_ID}`],
       lines: [
-        `apply ${BOATS} create [Pending]`,
-        `hold Boat.sea.example/shop/b: ${BOATS} RollingOut applied just now; not observed yet<ready [DelayingChanges]`,
+        `apply ${BOAT_CRD_ID} create [Pending]`,
+        `hold Boat.sea.example/shop/b: ${BOAT_CRD_ID} RollingOut applied just now; not observed yet<ready [DelayingChanges]`,
       ],
     },
     {
       title: "a cached absence is confirmed by a GET before a create",
-      snapshot: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
-      asked: ["ask object ConfigMap/shop/c"],
+      snapshot: { git: [c], observations: { "ConfigMap/shop/c": { kind: "absent" } } },
+      queries: ["ask object ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c create [Pending]"],
     },
     {
       title: "an unlabelled object that the GET finds is taken over, not created",
-      snapshot: { git: [c], seen: { "ConfigMap/shop/c": { kind: "absent" } } },
-      answers: { live: [applyObject(undefined, c.body, "kubectl")] },
-      asked: ["ask object ConfigMap/shop/c", "ask rollout ConfigMap/shop/c"],
+      snapshot: { git: [c], observations: { "ConfigMap/shop/c": { kind: "absent" } } },
+      queryResults: { live: [applyObject(undefined, c.body, "kubectl")] },
+      queries: ["ask object ConfigMap/shop/c", "ask rollout ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c change: takes over from kubectl [ApplyingChanges]"],
     },
     {
       title: "a held object is dry-run before the first write",
-      snapshot: { git: [late], rules: on, absent: ["ConfigMap/shop/late"], seen: OTHER },
-      asked: ["ask preflight ConfigMap/shop/late"],
+      snapshot: {
+        git: [heldObject],
+        rules: WITH_PREFLIGHT,
+        absent: ["ConfigMap/shop/late"],
+        observations: MISSING_TARGET,
+      },
+      queries: ["ask preflight ConfigMap/shop/late"],
       lines: [
         "hold ConfigMap/shop/late: ConfigMap/shop/other TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
       ],
@@ -130,21 +148,21 @@ describe("objects that do not exist yet", () => {
     {
       title: "while a webhook configuration changes, a held object is dry-run later",
       snapshot: {
-        git: [late, judge],
-        rules: on,
-        absent: ["ConfigMap/shop/late", JUDGE],
-        seen: OTHER,
+        git: [heldObject, webhook],
+        rules: WITH_PREFLIGHT,
+        absent: ["ConfigMap/shop/late", WEBHOOK_ID],
+        observations: MISSING_TARGET,
       },
-      asked: [`ask preflight ${JUDGE}`],
+      queries: [`ask preflight ${WEBHOOK_ID}`],
       lines: [
         "hold ConfigMap/shop/late: ConfigMap/shop/other TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
-        `apply ${JUDGE} create [Pending]`,
+        `apply ${WEBHOOK_ID} create [Pending]`,
       ],
     },
-  ])("$title", ({ snapshot, answers, asked, lines }) => {
-    const decided = decide(snapshotOf(snapshot), answers);
-    expect({ asked: decided.asked, lines: decided.lines }).toEqual({
-      asked: asked.toSorted(),
+  ])("$title", ({ snapshot, queryResults, queries, lines }) => {
+    const result = decide(snapshotOf(snapshot), queryResults);
+    expect({ queries: result.queries, lines: result.lines }).toEqual({
+      queries: queries.toSorted(),
       lines,
     });
   });
@@ -152,14 +170,14 @@ describe("objects that do not exist yet", () => {
 
 describe("dry runs before a change", () => {
   const absent = ["ConfigMap/shop/a", "ConfigMap/shop/b", "ConfigMap/shop/c"];
-  const all = ["a", "c"].map((name) => `ask preflight ConfigMap/shop/${name}`);
+  const preflights = ["a", "c"].map((name) => `ask preflight ConfigMap/shop/${name}`);
 
   test.each<Row>([
     {
       title: "a rejection holds only the object and its dependents",
-      snapshot: { git: [a, b, c], rules: on, absent },
-      answers: { refuse: { "ask preflight ConfigMap/shop/a": "invalid" } },
-      asked: [...all, "ask preflight ConfigMap/shop/b"],
+      snapshot: { git: [a, b, c], rules: WITH_PREFLIGHT, absent },
+      queryResults: { rejections: { "ask preflight ConfigMap/shop/a": "invalid" } },
+      queries: [...preflights, "ask preflight ConfigMap/shop/b"],
       lines: [
         "hold ConfigMap/shop/a: refused invalid [Stalled]",
         "apply ConfigMap/shop/c create [Pending]",
@@ -168,49 +186,49 @@ describe("dry runs before a change", () => {
     },
     {
       title: "a webhook that does not answer dry runs holds nothing",
-      snapshot: { git: [a], rules: on, absent },
-      answers: { refuse: { "ask preflight ConfigMap/shop/a": "webhook-failed" } },
-      asked: ["ask preflight ConfigMap/shop/a"],
+      snapshot: { git: [a], rules: WITH_PREFLIGHT, absent },
+      queryResults: { rejections: { "ask preflight ConfigMap/shop/a": "webhook-failed" } },
+      queries: ["ask preflight ConfigMap/shop/a"],
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
     {
       title: "a dry run that passed is not repeated",
       snapshot: {
         git: [a],
-        rules: on,
+        rules: WITH_PREFLIGHT,
         absent,
         history: historyOf({
           "ConfigMap/shop/a": { preflight: { desiredHash: hashOf(a), outcome: "passed" } },
         }),
       },
-      asked: [],
+      queries: [],
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
     {
       title: "a changed manifest is dry-run again",
       snapshot: {
         git: [a],
-        rules: on,
+        rules: WITH_PREFLIGHT,
         absent,
         history: historyOf({
           "ConfigMap/shop/a": { preflight: { desiredHash: hashOf(c), outcome: "passed" } },
         }),
       },
-      asked: ["ask preflight ConfigMap/shop/a"],
+      queries: ["ask preflight ConfigMap/shop/a"],
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
-  ])("$title", ({ snapshot, answers, asked, lines }) => {
-    const decided = decide(snapshotOf(snapshot), answers);
-    expect({ asked: decided.asked, lines: decided.lines }).toEqual({
-      asked: asked.toSorted(),
+  ])("$title", ({ snapshot, queryResults, queries, lines }) => {
+    const result = decide(snapshotOf(snapshot), queryResults);
+    expect({ queries: result.queries, lines: result.lines }).toEqual({
+      queries: queries.toSorted(),
       lines,
     });
   });
 });
 
 describe("backoff after a rejected write", () => {
-  const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
-  const refused = { desiredHash: hashOf(a), error: refusal, attempts: 3, retryAtMs: NOW_MS + 1 };
+  const writeError = { code: "forbidden", message: "no", retry: "after-change" } as const;
+  const refused = { desiredHash: hashOf(a), error: writeError, attempts: 3, retryAtMs: NOW_MS + 1 };
 
   test.each([
     {
@@ -220,7 +238,7 @@ describe("backoff after a rejected write", () => {
     },
     {
       title: "a temporary error is not reported as a stall",
-      refused: { ...refused, error: { ...refusal, retry: "after-wait" } as const },
+      refused: { ...refused, error: { ...writeError, retry: "after-wait" } as const },
       line: "hold ConfigMap/shop/a: refused forbidden [Pending]",
     },
     {
@@ -233,10 +251,13 @@ describe("backoff after a rejected write", () => {
       refused: { ...refused, desiredHash: hashOf(c) },
       line: "apply ConfigMap/shop/a create [Pending]",
     },
-  ])("$title", ({ refused: known, line }) => {
-    const history = historyOf({ "ConfigMap/shop/a": { refused: known } });
+  ])("$title", ({ refused: rejection, line }) => {
+    const history = historyOf({ "ConfigMap/shop/a": { refused: rejection } });
     const snapshot = snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], history });
-    const decided = decide(snapshot);
-    expect({ asked: decided.asked, lines: decided.lines }).toEqual({ asked: [], lines: [line] });
+    const result = decide(snapshot);
+    expect({ queries: result.queries, lines: result.lines }).toEqual({
+      queries: [],
+      lines: [line],
+    });
   });
 });

@@ -6,8 +6,8 @@ import type {
   Snapshot,
 } from "../../../../../src/core/plan/model/snapshot.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { type Decided, decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
+import { type PlanningResult, decide } from "../../../../support/plan/decide.ts";
+import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -21,7 +21,7 @@ import {
 
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
 const SERVICE = "Service/shop/web";
-const REFUSES = { [`ask preflight ${SERVICE}`]: "immutable" };
+const IMMUTABLE_REJECTION = { [`ask preflight ${SERVICE}`]: "immutable" };
 
 function service(tag: string): ReturnType<typeof manifest> {
   return manifest(SERVICE, { annotations: RECREATE, spec: `{tag: '${tag}'}` });
@@ -31,12 +31,14 @@ describe("the dependent of an object that is recreated", () => {
   const before = [service("1"), manifest("ConfigMap/shop/user", { after: `${SERVICE}@exists` })];
   const after = [
     service("2"),
-    manifest("ConfigMap/shop/user", { after: `${SERVICE}@exists`, rest: "data: {x: '2'}" }),
+    manifest("ConfigMap/shop/user", { after: `${SERVICE}@exists`, extraFields: "data: {x: '2'}" }),
   ];
   const live = before.map((each) => appliedAt(each, OLD));
 
   test("is held in the pass that only deletes its target", () => {
-    const { lines } = decide(snapshotOf({ git: after, before, live }), { refuse: REFUSES });
+    const { lines } = decide(snapshotOf({ git: after, before, live }), {
+      rejections: IMMUTABLE_REJECTION,
+    });
     expect(lines).toEqual([
       `apply ${SERVICE} recreate [ApplyingChanges]`,
       `hold ConfigMap/shop/user: ${SERVICE} TargetTerminating it is about to be recreated<exists [DelayingChanges]`,
@@ -63,57 +65,67 @@ function snapshot(history?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_M
 }
 
 /** Plans a pass at the retry time in the history. */
-function next(history?: ReadonlyMap<ObjectKey, ObjectHistory>, probe?: ProbeResult): Decided {
+function planAtRetryTime(
+  history?: ReadonlyMap<ObjectKey, ObjectHistory>,
+  probe?: ProbeResult,
+): PlanningResult {
   const nowMs = history?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
-  return decide(snapshot(history, nowMs), { refuse: REFUSES, ...(probe && { probe }) });
+  return decide(snapshot(history, nowMs), {
+    rejections: IMMUTABLE_REJECTION,
+    ...(probe && { probe }),
+  });
 }
 
 describe("an object that cannot be recreated yet", () => {
-  const REFUSED = { kind: "impossible", retry: "after-change", message: "no, policy" } as const;
+  const REJECTED_PROBE = {
+    kind: "impossible",
+    retry: "after-change",
+    message: "no, policy",
+  } as const;
 
   test("sends no dry run before its retry time, and keeps its error", () => {
-    const first = next(undefined, REFUSED);
-    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
-    const again = decide(snapshot(history, NOW_MS + 1), { refuse: REFUSES });
-    expect(again.asked.filter((line) => /preflight|probe/.test(line))).toEqual([]);
-    expect(again.plan.objects[0]?.error).toEqual(first.plan.objects[0]?.error);
-    expect(again.plan.objects[0]?.phase).toBe("Stalled");
+    const first = planAtRetryTime(undefined, REJECTED_PROBE);
+    const history = historyAfterPass(first.plan, new Map(), first.snapshot);
+    const second = decide(snapshot(history, NOW_MS + 1), { rejections: IMMUTABLE_REJECTION });
+    expect(second.queries.filter((line) => /preflight|probe/.test(line))).toEqual([]);
+    expect(second.plan.objects[0]?.error).toEqual(first.plan.objects[0]?.error);
+    expect(second.plan.objects[0]?.phase).toBe("Stalled");
   });
 
   test("is recreated at its retry time if the replacement is accepted", () => {
-    const first = next(undefined, REFUSED);
-    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
-    expect(next(history).plan.objects[0]?.step?.why).toBe("recreate");
+    const first = planAtRetryTime(undefined, REJECTED_PROBE);
+    const history = historyAfterPass(first.plan, new Map(), first.snapshot);
+    expect(planAtRetryTime(history).plan.objects[0]?.step?.why).toBe("recreate");
   });
 
   test("is dry-run only once while a gate would hold its replacement", () => {
     const target = manifest("Elasticsearch/shop/es", { spec: "version: 9.1.0" });
-    const [old, lower] = ["9.0.0", "8.19.2"].map((version) =>
+    const [old, downgraded] = ["9.0.0", "8.19.2"].map((version) =>
       manifest("Kibana/shop/kb", {
         annotations: RECREATE,
         spec: `{version: ${version}, elasticsearchRef: {name: es}}`,
       }),
     );
-    if (old === undefined || lower === undefined) throw new Error("two are written");
-    const hanging = withStatus(appliedAt(target, NEW), {
+    if (old === undefined || downgraded === undefined) throw new Error("two are written");
+    const stalledTarget = withStatus(appliedAt(target, NEW), {
       observedGeneration: 1,
       health: "red",
       version: "9.0.0",
     });
     const git = {
-      git: [target, lower],
+      git: [target, downgraded],
       before: [old],
-      live: [hanging, runningAt(old, OLD, "9.0.0")],
+      live: [stalledTarget, runningAt(old, OLD, "9.0.0")],
     };
-    const answers = { refuse: { "ask preflight Kibana/shop/kb": "immutable" } };
-    const first = decide(snapshotOf(git), answers);
-    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
-    const again = decide(snapshotOf({ ...git, history }), answers);
-    const asked = [first, again].map((each) =>
-      each.asked.filter((line) => line.includes("preflight")),
+    const queryResults = { rejections: { "ask preflight Kibana/shop/kb": "immutable" } };
+    const first = decide(snapshotOf(git), queryResults);
+    const history = historyAfterPass(first.plan, new Map(), first.snapshot);
+    const second = decide(snapshotOf({ ...git, history }), queryResults);
+    const queries = [first, second].map((each) =>
+      each.queries.filter((line) => line.includes("preflight")),
     );
-    expect(asked).toEqual([["ask preflight Kibana/shop/kb"], []]);
-    const held = again.plan.objects.find(({ ref }) => ref.id.kind === "Kibana");
+    expect(queries).toEqual([["ask preflight Kibana/shop/kb"], []]);
+    const held = second.plan.objects.find(({ ref }) => ref.id.kind === "Kibana");
     expect([held?.action, held?.phase]).toEqual(["hold", "DelayingChanges"]);
   });
 });

@@ -3,7 +3,7 @@ import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/int
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { ProbeResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { type Decided, decide } from "../../../../support/plan/decide.ts";
+import { type PlanningResult, decide } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
@@ -21,26 +21,30 @@ const after = manifest(ID, { annotations: RECREATE, spec: "{tag: '2'}" });
 const PREFLIGHT = `ask preflight ${ID}`;
 
 /** Plans a change of the Job whose dry run fails on an immutable field. */
-function change(probe?: ProbeResult): Decided {
+function planImmutableChange(probe?: ProbeResult): PlanningResult {
   const snapshot = snapshotOf({
     git: [after],
     before: [before],
     live: [appliedAt(before, OLD)],
     rules: { isPreflighted: true },
   });
-  const answers = { refuse: { [PREFLIGHT]: "immutable" } };
-  return decide(snapshot, probe === undefined ? answers : { ...answers, probe });
+  const queryResults = { rejections: { [PREFLIGHT]: "immutable" } };
+  return decide(snapshot, probe === undefined ? queryResults : { ...queryResults, probe });
 }
 
 describe("a Job that may be recreated", () => {
   test("is deleted once a dry run accepts its replacement", () => {
-    const { asked, plan } = change();
-    expect(asked).toEqual([`ask dry-run ${ID}`, `ask preflight ${ID}`, `ask probe ${ID}`]);
+    const { queries, plan } = planImmutableChange();
+    expect(queries).toEqual([`ask dry-run ${ID}`, `ask preflight ${ID}`, `ask probe ${ID}`]);
     expect(plan.objects[0]?.step?.why).toBe("recreate");
   });
 
   test("is kept, with the reason, if its replacement would be rejected", () => {
-    const { plan } = change({ kind: "impossible", retry: "after-change", message: "no, policy" });
+    const { plan } = planImmutableChange({
+      kind: "impossible",
+      retry: "after-change",
+      message: "no, policy",
+    });
     const [object] = plan.objects;
     expect([object?.step, object?.error?.code]).toEqual([undefined, "immutable"]);
     expect(object?.error?.message).toContain(
@@ -49,14 +53,14 @@ describe("a Job that may be recreated", () => {
   });
 
   test("is not deleted on the result of a drift probe", () => {
-    const { snapshot } = change();
+    const { snapshot } = planImmutableChange();
     const [key = ""] = snapshot.probes.keys();
     expect(key).toMatch(/^recreation\n/);
     const plan = planPass({
       ...snapshot,
       probes: new Map([[key.replace("recreation\n", ""), { kind: "clean", object: {} }]]),
     });
-    expect([plan.queries.map(({ type: ask }) => ask), plan.objects[0]?.step]).toEqual([
+    expect([plan.queries.map(({ type }) => type), plan.objects[0]?.step]).toEqual([
       ["probe"],
       undefined,
     ]);
@@ -66,20 +70,20 @@ describe("a Job that may be recreated", () => {
     const live = editObject(appliedAt(before, NEW), "kubectl-edit", yaml("spec: {tag: '9'}"));
     const first = decide(snapshotOf({ git: [before], live: [live] }));
     const desiredHash = first.plan.objects[0]?.step?.desiredHash ?? "";
-    const refusal = { code: "immutable", message: "is immutable", retry: "never" } as const;
+    const writeError = { code: "immutable", message: "is immutable", retry: "never" } as const;
     const refused = {
       desiredHash,
-      error: refusal,
+      error: writeError,
       attempts: 1,
       retryAtMs: Number.MAX_SAFE_INTEGER,
     };
     const history = historyOf({ [ID]: { refused } });
-    const { plan, asked } = decide(snapshotOf({ git: [before], live: [live], history }));
+    const { plan, queries } = decide(snapshotOf({ git: [before], live: [live], history }));
     expect([first.plan.objects[0]?.step?.why, plan.objects[0]?.step]).toEqual([
       "revert",
       undefined,
     ]);
-    expect(asked).not.toContain(`ask probe ${ID}`);
+    expect(queries).not.toContain(`ask probe ${ID}`);
   });
 });
 
@@ -87,36 +91,45 @@ interface Row {
   readonly title: string;
   readonly id?: string;
   /** More fields of the spec, both before and after. */
-  readonly more?: string;
+  readonly extraSpec?: string;
   readonly annotations?: Readonly<Record<string, string>>;
   /** Fields that only the live object has. */
   readonly live?: JsonObject;
   readonly code?: string;
   readonly neverRecreate?: readonly RecreateEntry[];
   /** The expected action, phase and error code, separated by spaces. */
-  readonly is: string;
-  readonly says?: string;
+  readonly expected: string;
+  readonly expectedMessage?: string;
 }
 
-const HELP =
+const RECREATE_HINT =
   'this Service field is immutable; set lockstep.dev/recreate: "allowed" in Git to delete';
-const NEVER = "Lockstep will not recreate it: ";
+const NO_RECREATE_PREFIX = "Lockstep will not recreate it: ";
 
 /** Defaults for a row. */
-const SERVICE = { id: "Service/shop/x", annotations: {}, more: "", code: "immutable", live: {} };
+const ROW_DEFAULTS = {
+  id: "Service/shop/x",
+  annotations: {},
+  extraSpec: "",
+  code: "immutable",
+  live: {},
+};
 
 /** The plan for the row's object, after Git changed its spec and the dry run was rejected. */
-function refusedChange(row: Row): { readonly brief: string; readonly says: string } {
-  const { id, annotations, more, code, live: edit } = { ...SERVICE, ...row };
-  const old = manifest(id, { annotations, spec: `{tag: '1'${more}}` });
-  const next = manifest(id, { annotations, spec: `{tag: '2'${more}}` });
+function planRejectedChange(row: Row): {
+  readonly summary: string;
+  readonly expectedMessage: string;
+} {
+  const { id, annotations, extraSpec, code, live: edit } = { ...ROW_DEFAULTS, ...row };
+  const old = manifest(id, { annotations, spec: `{tag: '1'${extraSpec}}` });
+  const next = manifest(id, { annotations, spec: `{tag: '2'${extraSpec}}` });
   const live = editObject(appliedAt(old, OLD), "kubectl-edit", edit);
   const rules = { isPreflighted: true, neverRecreate: row.neverRecreate };
   const snapshot = snapshotOf({ git: [next], before: [old], live: [live], rules });
-  const [object] = decide(snapshot, { refuse: { [`ask preflight ${id}`]: code } }).plan.objects;
+  const [object] = decide(snapshot, { rejections: { [`ask preflight ${id}`]: code } }).plan.objects;
   const parts = [object?.action, object?.phase, object?.error?.code];
-  const brief = parts.filter((part) => part !== undefined).join(" ");
-  return { brief, says: object?.cause?.message ?? "" };
+  const summary = parts.filter((part) => part !== undefined).join(" ");
+  return { summary, expectedMessage: object?.cause?.message ?? "" };
 }
 
 describe("a change that the API server rejects", () => {
@@ -124,88 +137,93 @@ describe("a change that the API server rejects", () => {
     {
       title: "leads to a recreate with the recreate annotation",
       annotations: RECREATE,
-      is: "recreate ApplyingChanges",
+      expected: "recreate ApplyingChanges",
     },
-    { title: "is held without the recreate annotation", is: "hold Stalled immutable", says: HELP },
+    {
+      title: "is held without the recreate annotation",
+      expected: "hold Stalled immutable",
+      expectedMessage: RECREATE_HINT,
+    },
     {
       title: "is held with an invalid recreate annotation",
       annotations: { "lockstep.dev/recreate": "true" },
-      is: "hold Stalled refused-component",
-      says: 'metadata.annotations["lockstep.dev/recreate"] is "true"; expected allowed, or none',
+      expected: "hold Stalled refused-component",
+      expectedMessage:
+        'metadata.annotations["lockstep.dev/recreate"] is "true"; expected allowed, or none',
     },
     {
       title: "is held despite the annotation if it is rejected as invalid",
       annotations: RECREATE,
       code: "invalid",
-      is: "hold Stalled invalid",
+      expected: "hold Stalled invalid",
     },
     {
       title: "is held despite the annotation if it is rejected as forbidden",
       annotations: RECREATE,
       code: "forbidden",
-      is: "hold Stalled forbidden",
+      expected: "hold Stalled forbidden",
     },
     ...["PersistentVolumeClaim/shop/x", "PersistentVolume/x", "Namespace/x"].map((id) => ({
       title: `is held despite the annotation for ${id}`,
       id,
       annotations: RECREATE,
-      is: "hold Stalled immutable",
-      says: `${NEVER}deleting a ${id.split("/")[0]} also deletes other objects or data`,
+      expected: "hold Stalled immutable",
+      expectedMessage: `${NO_RECREATE_PREFIX}deleting a ${id.split("/")[0]} also deletes other objects or data`,
     })),
     {
       title: "is held despite the annotation for a CRD",
       id: "CustomResourceDefinition.apiextensions.k8s.io/things.example.com",
       annotations: RECREATE,
-      is: "hold Stalled immutable",
-      says: `${NEVER}deleting a CustomResourceDefinition also deletes other objects or data`,
+      expected: "hold Stalled immutable",
+      expectedMessage: `${NO_RECREATE_PREFIX}deleting a CustomResourceDefinition also deletes other objects or data`,
     },
     {
       title: "is held despite the annotation for an object that Git protects",
       annotations: { ...RECREATE, "lockstep.dev/prune": "disabled" },
-      is: "hold Stalled immutable",
-      says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
+      expected: "hold Stalled immutable",
+      expectedMessage: `${NO_RECREATE_PREFIX}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
       title: "is held despite the annotation for an object with a live protection",
       annotations: RECREATE,
       live: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
-      is: "hold Stalled immutable",
-      says: `${NEVER}annotation lockstep.dev/prune protects it from deletion`,
+      expected: "hold Stalled immutable",
+      expectedMessage: `${NO_RECREATE_PREFIX}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
       title: "is held despite the annotation for a StatefulSet that deletes its claims",
       id: "StatefulSet.apps/shop/x",
       annotations: RECREATE,
-      more: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}",
-      is: "hold Stalled immutable",
-      says: `${NEVER}its PersistentVolumeClaims would be deleted too`,
+      extraSpec: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}",
+      expected: "hold Stalled immutable",
+      expectedMessage: `${NO_RECREATE_PREFIX}its PersistentVolumeClaims would be deleted too`,
     },
     {
       title:
         "is held despite the annotation for an Elasticsearch that deletes its claims by default",
       id: "Elasticsearch/shop/x",
       annotations: RECREATE,
-      is: "hold Stalled immutable",
-      says: `${NEVER}its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
+      expected: "hold Stalled immutable",
+      expectedMessage: `${NO_RECREATE_PREFIX}its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
     },
     {
       title: "leads to a recreate for an Elasticsearch that keeps its claims",
       id: "Elasticsearch/shop/x",
       annotations: RECREATE,
-      more: ", volumeClaimDeletePolicy: DeleteOnScaledownOnly",
-      is: "recreate ApplyingChanges",
+      extraSpec: ", volumeClaimDeletePolicy: DeleteOnScaledownOnly",
+      expected: "recreate ApplyingChanges",
     },
     {
       title: "leads to a recreate for a StatefulSet that keeps its claims",
       id: "StatefulSet.apps/shop/x",
       annotations: RECREATE,
-      more: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}",
-      is: "recreate ApplyingChanges",
+      extraSpec: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}",
+      expected: "recreate ApplyingChanges",
     },
   ])("$title", (row) => {
-    const { brief, says } = refusedChange(row);
-    expect(brief).toBe(row.is);
-    expect(says).toContain(row.says ?? "");
+    const { summary, expectedMessage } = planRejectedChange(row);
+    expect(summary).toBe(row.expected);
+    expect(expectedMessage).toContain(row.expectedMessage ?? "");
   });
 
   test("an immutable-field error on a create is reported as an invalid manifest", () => {
@@ -215,29 +233,37 @@ describe("a change that the API server rejects", () => {
       absent: ["Service/shop/x"],
       rules: { isPreflighted: true },
     });
-    const { plan } = decide(snapshot, { refuse: { "ask preflight Service/shop/x": "immutable" } });
+    const { plan } = decide(snapshot, {
+      rejections: { "ask preflight Service/shop/x": "immutable" },
+    });
     expect(plan.objects[0]?.error?.code).toBe("invalid");
   });
 
   test("a dry run precedes each recreate, even with preflight off", () => {
     const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before, OLD)] });
-    const { asked } = decide(snapshot, { refuse: { [PREFLIGHT]: "immutable" } });
-    expect(asked).toContain(PREFLIGHT);
+    const { queries } = decide(snapshot, { rejections: { [PREFLIGHT]: "immutable" } });
+    expect(queries).toContain(PREFLIGHT);
     const { plan } = decide(snapshot);
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
   test("an earlier rejection causes no recreate if the update is accepted now", () => {
-    const refusal = { code: "immutable", message: "is immutable", retry: "after-change" } as const;
-    const { plan: first } = change();
+    const writeError = {
+      code: "immutable",
+      message: "is immutable",
+      retry: "after-change",
+    } as const;
+    const { plan: first } = planImmutableChange();
     const desiredHash = first.objects[0]?.step?.desiredHash ?? "";
     const refused = {
       desiredHash,
-      error: refusal,
+      error: writeError,
       attempts: 1,
       retryAtMs: Number.MAX_SAFE_INTEGER,
     };
-    const history = historyOf({ [ID]: { refused, preflight: { desiredHash, outcome: refusal } } });
+    const history = historyOf({
+      [ID]: { refused, preflight: { desiredHash, outcome: writeError } },
+    });
     const live = [appliedAt(before, OLD)];
     const { plan } = decide(snapshotOf({ git: [after], before: [before], live, history }));
     expect(plan.objects[0]?.step?.why).toBe("change");
@@ -250,16 +276,16 @@ describe("a change that the API server rejects", () => {
     const live = [appliedAt(before, OLD), appliedAt(target, NEW)];
     const rules = { isPreflighted: true };
     const snapshot = snapshotOf({ git: [held, target], before: [before], live, rules });
-    const { plan, asked } = decide(snapshot, { refuse: { [PREFLIGHT]: "immutable" } });
+    const { plan, queries } = decide(snapshot, { rejections: { [PREFLIGHT]: "immutable" } });
     const object = plan.objects.find(({ ref }) => ref.id.kind === "Job");
     expect([object?.phase, object?.error, object?.step]).toEqual([
       "DelayingChanges",
       undefined,
       undefined,
     ]);
-    expect(asked).toContain(PREFLIGHT);
+    expect(queries).toContain(PREFLIGHT);
     const history = historyOf({ [ID]: object?.nextHistory ?? {} });
-    expect(decide({ ...snapshot, history }).asked).not.toContain(PREFLIGHT);
+    expect(decide({ ...snapshot, history }).queries).not.toContain(PREFLIGHT);
   });
 });
 
@@ -276,11 +302,11 @@ test.each<[string, boolean, Partial<Row>]>([
     { neverRecreate: [{ kind: "Disk.example.org", unless: "spec.missing", reason: "data" }] },
   ],
   ["StatefulSet.apps", true, {}],
-  ["KafkaNodePool.kafka.strimzi.io", true, { more: ", storage: {volumes: [{id: 0}]}" }],
+  ["KafkaNodePool.kafka.strimzi.io", true, { extraSpec: ", storage: {volumes: [{id: 0}]}" }],
   [
     "KafkaNodePool.kafka.strimzi.io",
     false,
-    { more: ", storage: {volumes: [{id: 0}, {deleteClaim: true}]}" },
+    { extraSpec: ", storage: {volumes: [{id: 0}, {deleteClaim: true}]}" },
   ],
   ["PerconaXtraDBCluster.pxc.percona.com", true, {}],
   [
@@ -289,8 +315,14 @@ test.each<[string, boolean, Partial<Row>]>([
     { live: { metadata: { finalizers: ["percona.com/delete-pxc-pvc"] } } },
   ],
 ])("whether a %s may be recreated is %s with %j", (kind, isAllowed, row) => {
-  const is = isAllowed ? "recreate ApplyingChanges" : "hold Stalled immutable";
+  const expected = isAllowed ? "recreate ApplyingChanges" : "hold Stalled immutable";
   expect(
-    refusedChange({ ...row, title: kind, id: `${kind}/shop/x`, annotations: RECREATE, is }).brief,
-  ).toBe(is);
+    planRejectedChange({
+      ...row,
+      title: kind,
+      id: `${kind}/shop/x`,
+      annotations: RECREATE,
+      expected,
+    }).summary,
+  ).toBe(expected);
 });

@@ -5,7 +5,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
-const gone = manifest("ConfigMap/shop/gone");
+const orphan = manifest("ConfigMap/shop/gone");
 
 test.each([
   ["argocd.argoproj.io/sync-wave", "soon"],
@@ -14,8 +14,11 @@ test.each([
   ["lockstep.dev/after", "nothing"],
 ])("%s, set on an orphan by another client, does not hold its prune", (key, value) => {
   const annotations = { annotations: { [key]: value } };
-  const live = [appliedAt(kept), editObject(appliedAt(gone), "kubectl", { metadata: annotations })];
-  const { plan } = decide(snapshotOf({ git: [kept], before: [kept, gone], live }));
+  const live = [
+    appliedAt(kept),
+    editObject(appliedAt(orphan), "kubectl", { metadata: annotations }),
+  ];
+  const { plan } = decide(snapshotOf({ git: [kept], before: [kept, orphan], live }));
   expect(plan.orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
     "prune: removed from Git",
   ]);

@@ -13,7 +13,7 @@ const LIVE = service({
   healthCheckNodePort: 31000,
 });
 
-test.each<{ title: string; desired: JsonObject; trial: JsonObject }>([
+test.each<{ title: string; desired: JsonObject; expected: JsonObject }>([
   {
     title: "the live Service's address and ports are omitted",
     desired: {
@@ -23,21 +23,25 @@ test.each<{ title: string; desired: JsonObject; trial: JsonObject }>([
       healthCheckNodePort: 31000,
       type: "NodePort",
     },
-    trial: { ports: [{ port: 80 }], type: "NodePort" },
+    expected: { ports: [{ port: 80 }], type: "NodePort" },
   },
   {
     title: "another address and port are kept",
     desired: { clusterIP: "10.0.0.8", ports: [{ port: 80, nodePort: 30081 }] },
-    trial: { clusterIP: "10.0.0.8", ports: [{ port: 80, nodePort: 30081 }] },
+    expected: { clusterIP: "10.0.0.8", ports: [{ port: 80, nodePort: 30081 }] },
   },
   {
     title: "clusterIP: None is kept",
     desired: { clusterIP: "None", ports: [{ port: 80 }] },
-    trial: { clusterIP: "None", ports: [{ port: 80 }] },
+    expected: { clusterIP: "None", ports: [{ port: 80 }] },
   },
-  { title: "nothing is added", desired: { externalName: "a.b" }, trial: { externalName: "a.b" } },
-])("$title", ({ desired, trial }) => {
-  expect(withoutAllocatedAddresses(service(desired), LIVE)).toEqual(service(trial));
+  {
+    title: "nothing is added",
+    desired: { externalName: "a.b" },
+    expected: { externalName: "a.b" },
+  },
+])("$title", ({ desired, expected }) => {
+  expect(withoutAllocatedAddresses(service(desired), LIVE)).toEqual(service(expected));
 });
 
 test("a headless Service has no allocated address to omit", () => {
@@ -46,6 +50,11 @@ test("a headless Service has no allocated address to omit", () => {
 });
 
 test("other kinds are unchanged", () => {
-  const map = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, spec: { ports: [] } };
-  expect(withoutAllocatedAddresses(map, map)).toBe(map);
+  const configMap = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "a" },
+    spec: { ports: [] },
+  };
+  expect(withoutAllocatedAddresses(configMap, configMap)).toBe(configMap);
 });

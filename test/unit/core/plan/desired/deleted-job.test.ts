@@ -18,35 +18,45 @@ describe("a Job that was deleted before a pass saw it finish", () => {
   const live = appliedAt(job, NEW);
   const history = historyOf({ [ID]: { uid: uidOf(live), appliedRevision: NEW } });
 
-  function ended(type: string): JsonObject {
+  function finishedJob(type: string): JsonObject {
     return { ...live, status: { conditions: [{ type, status: "True" }] } };
   }
 
   test.each([
     {
       title: "is not run again if it completed",
-      gone: [ended("Complete")],
+      deletedJobs: [finishedJob("Complete")],
       step: undefined,
-      is: "complete",
+      outcome: "complete",
     },
     {
       title: "is not run again if it failed",
-      gone: [ended("Failed")],
+      deletedJobs: [finishedJob("Failed")],
       step: undefined,
-      is: "failed",
+      outcome: "failed",
     },
-    { title: "runs again if it was still running", gone: [live], step: "create", is: undefined },
-    { title: "runs again if its last state is unknown", gone: [], step: "create", is: undefined },
+    {
+      title: "runs again if it was still running",
+      deletedJobs: [live],
+      step: "create",
+      outcome: undefined,
+    },
+    {
+      title: "runs again if its last state is unknown",
+      deletedJobs: [],
+      step: "create",
+      outcome: undefined,
+    },
     {
       title: "runs again if the last state is of another Job with the same name",
-      gone: [{ ...ended("Complete"), metadata: { name: "migrate", uid: "other" } }],
+      deletedJobs: [{ ...finishedJob("Complete"), metadata: { name: "migrate", uid: "other" } }],
       step: "create",
-      is: undefined,
+      outcome: undefined,
     },
-  ])("$title", ({ gone, step, is }) => {
-    const { plan } = decide(snapshotOf({ git: [job], absent: [ID], gone, history }));
+  ])("$title", ({ deletedJobs, step, outcome }) => {
+    const { plan } = decide(snapshotOf({ git: [job], absent: [ID], deletedJobs, history }));
     const [object] = plan.objects;
-    expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([step, is]);
+    expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([step, outcome]);
   });
 
   test("runs again if its manifest changed", () => {
@@ -56,7 +66,7 @@ describe("a Job that was deleted before a pass saw it finish", () => {
         git: [changed],
         before: [job],
         absent: [ID],
-        gone: [ended("Complete")],
+        deletedJobs: [finishedJob("Complete")],
         history: historyOf({ [ID]: { uid: uidOf(live), appliedRevision: OLD } }),
       }),
     );

@@ -4,16 +4,28 @@ import { buildDesiredObject } from "../../../../../src/core/plan/desired/desired
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { digest, rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
-const stamp = { rules: rulesOf(), revision: "c0ffee", digest, memos: new Memos() };
+const buildOptions = { rules: rulesOf(), revision: "c0ffee", digest, memos: new Memos() };
 
-function hashAt(written: Parameters<typeof manifest>[1], more: Partial<typeof stamp> = {}): string {
-  return buildDesiredObject(manifest("ConfigMap/shop/a", written), { ...stamp, ...more }).hash;
+function hashWith(
+  manifestOptions: Parameters<typeof manifest>[1],
+  overrides: Partial<typeof buildOptions> = {},
+): string {
+  return buildDesiredObject(manifest("ConfigMap/shop/a", manifestOptions), {
+    ...buildOptions,
+    ...overrides,
+  }).hash;
 }
 
 describe("building the desired object", () => {
   test("the body is the manifest with our labels and the commit", () => {
-    const written = { labels: { app: "a" }, annotations: { note: "n" }, rest: "data: {x: '1'}" };
-    expect(buildDesiredObject(manifest("ConfigMap/shop/a", written), stamp)).toMatchObject({
+    const manifestOptions = {
+      labels: { app: "a" },
+      annotations: { note: "n" },
+      extraFields: "data: {x: '1'}",
+    };
+    expect(
+      buildDesiredObject(manifest("ConfigMap/shop/a", manifestOptions), buildOptions),
+    ).toMatchObject({
       revision: "c0ffee",
       body: {
         apiVersion: "v1",
@@ -34,39 +46,39 @@ describe("building the desired object", () => {
   });
 
   test("a manifest without labels and annotations gets them", () => {
-    const { body, ...bare } = manifest("Namespace/shop");
-    const { metadata: _, ...rest } = body;
+    const { body, ...manifestWithoutBody } = manifest("Namespace/shop");
+    const { metadata: _, ...bodyWithoutMetadata } = body;
     const desired = buildDesiredObject(
-      { ...bare, body: { ...rest, metadata: { name: "shop" } } },
-      stamp,
+      { ...manifestWithoutBody, body: { ...bodyWithoutMetadata, metadata: { name: "shop" } } },
+      buildOptions,
     );
     expect(Object.keys(desired.body["metadata"] ?? {})).toEqual(["name", "labels", "annotations"]);
   });
 
   test.each([
-    { title: "another commit", same: true, hash: hashAt({}, { revision: "facade" }) },
-    { title: "the same manifest parsed again", same: true, hash: hashAt({}) },
-    { title: "a label", same: false, hash: hashAt({ labels: { app: "a" } }) },
-    { title: "an annotation", same: false, hash: hashAt({ annotations: { note: "n" } }) },
-    { title: "a field", same: false, hash: hashAt({ rest: "data: {x: '1'}" }) },
+    { title: "another commit", same: true, hash: hashWith({}, { revision: "facade" }) },
+    { title: "the same manifest parsed again", same: true, hash: hashWith({}) },
+    { title: "a label", same: false, hash: hashWith({ labels: { app: "a" } }) },
+    { title: "an annotation", same: false, hash: hashWith({ annotations: { note: "n" } }) },
+    { title: "a field", same: false, hash: hashWith({ extraFields: "data: {x: '1'}" }) },
     {
       title: "another stack",
       same: false,
-      hash: hashAt({}, { rules: rulesOf({ name: "other" }) }),
+      hash: hashWith({}, { rules: rulesOf({ name: "other" }) }),
     },
     {
       title: "another apply set",
       same: false,
-      hash: hashAt({}, { rules: rulesOf({ applySetId: "applyset-x-v1" }) }),
+      hash: hashWith({}, { rules: rulesOf({ applySetId: "applyset-x-v1" }) }),
     },
   ])("with $title, the hash is unchanged: $same", ({ same, hash }) => {
-    expect(hash === hashAt({})).toBe(same);
+    expect(hash === hashWith({})).toBe(same);
   });
 
   test("the same manifest has another hash in another stack", () => {
-    const one = manifest("ConfigMap/shop/a");
+    const configMap = manifest("ConfigMap/shop/a");
     const hashes = ["shop", "other"].map(
-      (name) => buildDesiredObject(one, { ...stamp, rules: rulesOf({ name }) }).hash,
+      (name) => buildDesiredObject(configMap, { ...buildOptions, rules: rulesOf({ name }) }).hash,
     );
     expect(new Set(hashes).size).toBe(2);
   });

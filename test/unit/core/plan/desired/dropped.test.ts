@@ -10,83 +10,91 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '2'}" });
-const after = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
+const before = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '2'}" });
+const after = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const live = appliedAt(before, OLD);
 
 /**
  * The object with `managedFields` replaced by the result of `change`, which receives Lockstep's
  * entry.
  */
-function withEntries(
-  change: (own: JsonObject) => readonly JsonObject[],
+function withManagedFields(
+  change: (ourEntry: JsonObject) => readonly JsonObject[],
   object: JsonObject = live,
 ): JsonObject {
   const metadata = objectAt(object, "metadata") ?? {};
-  const [own = {}] = listAt(metadata, "managedFields").filter(isJsonObject);
-  return { ...object, metadata: { ...metadata, managedFields: change(own) } };
+  const [ourEntry = {}] = listAt(metadata, "managedFields").filter(isJsonObject);
+  return { ...object, metadata: { ...metadata, managedFields: change(ourEntry) } };
 }
 
 /** The object's data after the planned transfer and apply. */
-function dataAfter(object: JsonObject, answers: Parameters<typeof decide>[1] = {}): unknown {
+function dataAfter(object: JsonObject, queryResults: Parameters<typeof decide>[1] = {}): unknown {
   const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
-  const [plan] = decide(snapshot, answers).plan.objects;
+  const [plan] = decide(snapshot, queryResults).plan.objects;
   const transfer = plan?.step?.transfer ?? [];
-  const moved = transfer.length === 0 ? object : patchOwners(object, transfer);
-  return applyObject(moved, plan?.step?.desired ?? {})["data"];
+  const transferred = transfer.length === 0 ? object : patchOwners(object, transfer);
+  return applyObject(transferred, plan?.step?.desired ?? {})["data"];
 }
 
-const bystander = { fieldsV1: { "f:data": { "f:z": {} } } };
+const UNRELATED_FIELDS = { fieldsV1: { "f:data": { "f:z": {} } } };
 
 describe("a field that Git drops is removed", () => {
   test.each([
     {
       what: "although another manager applied the whole object",
-      entries: (own: JsonObject) => [own, { ...own, manager: "peer" }],
+      entries: (ourEntry: JsonObject) => [ourEntry, { ...ourEntry, manager: "peer" }],
     },
     {
       what: "although our entry is lost and the field has no owner",
-      entries: (own: JsonObject) => [{ ...own, ...bystander, manager: "peer" }],
+      entries: (ourEntry: JsonObject) => [{ ...ourEntry, ...UNRELATED_FIELDS, manager: "peer" }],
     },
     {
       what: "although our entry is lost and another manager owns the field",
-      entries: (own: JsonObject) => [{ ...own, manager: "peer" }],
+      entries: (ourEntry: JsonObject) => [{ ...ourEntry, manager: "peer" }],
     },
     {
       what: "although an Update under our manager name owns the whole object",
-      entries: (own: JsonObject) => [own, { ...own, operation: "Update" }],
+      entries: (ourEntry: JsonObject) => [ourEntry, { ...ourEntry, operation: "Update" }],
     },
     {
       what: "although ancient-changes owns it",
-      entries: (own: JsonObject) => [
-        own,
-        { ...own, manager: "ancient-changes", operation: "Update" },
+      entries: (ourEntry: JsonObject) => [
+        ourEntry,
+        { ...ourEntry, manager: "ancient-changes", operation: "Update" },
       ],
     },
   ])("$what", ({ entries }) => {
-    expect(dataAfter(withEntries(entries))).toEqual({ x: "1" });
+    expect(dataAfter(withManagedFields(entries))).toEqual({ x: "1" });
   });
 
   test("if its co-owner uses another API version at which the path means the same", () => {
-    const object = withEntries((own) => [own, { ...own, manager: "peer", apiVersion: "v0" }]);
+    const object = withManagedFields((ourEntry) => [
+      ourEntry,
+      { ...ourEntry, manager: "peer", apiVersion: "v0" },
+    ]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const atVersion = { kind: "present", object: { ...object, apiVersion: "v0" } } as const;
-    expect(decide(snapshot, { atVersion }).asked).toContain("ask at-version ConfigMap/shop/a");
+    expect(decide(snapshot, { atVersion }).queries).toContain("ask at-version ConfigMap/shop/a");
     expect(dataAfter(object, { atVersion })).toEqual({ x: "1" });
     expect(dataAfter(object, { atVersion: { kind: "not-served" } })).toEqual({ x: "1", y: "2" });
   });
 
   test("although the dry run is rejected while co-owners keep the field", () => {
-    const object = withEntries((own) => [own, { ...own, manager: "peer" }]);
+    const object = withManagedFields((ourEntry) => [ourEntry, { ...ourEntry, manager: "peer" }]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
-    const refuse = { "ask dry-run ConfigMap/shop/a": "invalid" } as const;
-    const [plan] = decide(snapshot, { refuse }).plan.objects;
+    const rejections = { "ask dry-run ConfigMap/shop/a": "invalid" } as const;
+    const [plan] = decide(snapshot, { rejections }).plan.objects;
     expect([plan?.step?.why, plan?.step?.transfer.length]).toEqual(["change", 2]);
   });
 
   test("without reading other API versions in a converged pass", () => {
-    const object = withEntries((own) => [own, { ...own, manager: "peer", apiVersion: "v0" }]);
+    const object = withManagedFields((ourEntry) => [
+      ourEntry,
+      { ...ourEntry, manager: "peer", apiVersion: "v0" },
+    ]);
     const snapshot = snapshotOf({ git: [before], before: [before], live: [object] });
-    expect(decide(snapshot).asked.filter((asked) => asked.includes("at-version"))).toEqual([]);
+    expect(decide(snapshot).queries.filter((queries) => queries.includes("at-version"))).toEqual(
+      [],
+    );
   });
 });

@@ -20,6 +20,6 @@ test.each([
   ["spec: { template: { spec: { containers: [{ name: web, image: web:1 }] } } }", true],
   ["spec: { template: { spec: { containers: [{ name: web, image: web:2 }] } } }", false],
   ["spec: { template: { spec: { containers: [] } } }", false],
-])("the manifest %j matches the live object: %s", (manifest, isCarried) => {
-  expect(matchesManifest(yaml(LIVE), yaml(manifest))).toBe(isCarried);
+])("the manifest %j matches the live object: %s", (manifest, isMatch) => {
+  expect(matchesManifest(yaml(LIVE), yaml(manifest))).toBe(isMatch);
 });

@@ -4,7 +4,7 @@ import { valueAt } from "../../../../../src/core/model/object/json.ts";
 import { kindKey } from "../../../../../src/core/model/object/object-id.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
+import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -13,7 +13,7 @@ import {
   OLD,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
-import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
+import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
 const IGNORE: IgnoreRule = {
   kinds: [],
@@ -22,13 +22,13 @@ const IGNORE: IgnoreRule = {
   manager: undefined,
   untilMs: undefined,
 };
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '1'}" });
-const a2 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2', y: '1'}" });
-const a3 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2', y: '2'}" });
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" });
+const withNewX = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: '1'}" });
+const withNewXAndY = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: '2'}" });
 const rules = { ignore: [IGNORE] };
-const owning = appliedAt(a, NEW);
+const liveOwningPath = appliedAt(a, NEW);
 /** The object after Lockstep released the path and another client changed it. */
-const changed = editObject(appliedAt(a, OLD), "tool", yaml("data: {x: '9'}"));
+const editedByTool = editObject(appliedAt(a, OLD), "tool", yaml("data: {x: '9'}"));
 
 describe("unmanaged paths", () => {
   test("a create includes them", () => {
@@ -38,7 +38,7 @@ describe("unmanaged paths", () => {
   });
 
   test("our ownership is given up in a step that changes no value", () => {
-    const { plan, lines } = decide(snapshotOf({ git: [a], live: [owning], rules }));
+    const { plan, lines } = decide(snapshotOf({ git: [a], live: [liveOwningPath], rules }));
     const step = plan.objects[0]?.step;
     expect([step?.why, lines]).toEqual([
       "release",
@@ -52,14 +52,16 @@ describe("unmanaged paths", () => {
   });
 
   test("a commit that changes only such a path applies nothing, and the difference is reported against Git", () => {
-    const snapshot = snapshotOf({ git: [a2], before: [a], live: [changed], rules });
+    const snapshot = snapshotOf({ git: [withNewX], before: [a], live: [editedByTool], rules });
     const { plan, lines } = decide(snapshot);
     expect(lines).toEqual(["keep ConfigMap/shop/a: changed /data/x by tool ignored [Ready]"]);
     expect(plan.objects[0]?.drifts[0]?.drift.desired).toBe("2");
   });
 
   test("a change of another path is applied without them", () => {
-    const { plan } = decide(snapshotOf({ git: [a3], before: [a], live: [changed], rules }));
+    const { plan } = decide(
+      snapshotOf({ git: [withNewXAndY], before: [a], live: [editedByTool], rules }),
+    );
     const step = plan.objects[0]?.step;
     expect([step?.why, valueAt(step?.desired, "data"), valueAt(step?.expected, "data")]).toEqual([
       "change",
@@ -69,14 +71,19 @@ describe("unmanaged paths", () => {
   });
 
   test("an ignore rule that expires requeues the stack, and then no longer applies", () => {
-    const ending = { ignore: [{ ...IGNORE, untilMs: NOW_MS + 10 }] };
-    const before = snapshotOf({ git: [a], before: [a], live: [changed], rules: ending });
+    const expiringRules = { ignore: [{ ...IGNORE, untilMs: NOW_MS + 10 }] };
+    const before = snapshotOf({
+      git: [a],
+      before: [a],
+      live: [editedByTool],
+      rules: expiringRules,
+    });
     expect(decide(before).plan.requeueAtMs).toBe(NOW_MS + 10);
     const after = snapshotOf({
       git: [a],
       before: [a],
-      live: [changed],
-      rules: ending,
+      live: [editedByTool],
+      rules: expiringRules,
       nowMs: NOW_MS + 10,
     });
     expect(decide(after).lines).toEqual([
@@ -88,29 +95,35 @@ describe("unmanaged paths", () => {
     const ignore = [{ ...IGNORE, kinds: [kindKey(es("1.0.0").id)], path: "/spec/version" }];
     const git = [es("8.19.2"), kb("9.1.0")];
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
-    const seen = {
+    const upgrade = {
       git,
       before: [es("8.19.2"), kb("8.19.2")],
-      live: running("9.1.0", "8.19.2"),
+      live: runningPair("9.1.0", "8.19.2"),
       fresh,
     };
-    expect(decide(snapshotOf({ ...seen, rules: { ignore } })).lines).toEqual([
+    expect(decide(snapshotOf({ ...upgrade, rules: { ignore } })).lines).toEqual([
       "apply Elasticsearch/shop/es release with transfer: changed /spec/version ignored [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
     ]);
-    expect(decide(snapshotOf(seen)).lines[1]).toContain("VersionUnsatisfiable");
+    expect(decide(snapshotOf(upgrade)).lines[1]).toContain("VersionUnsatisfiable");
   });
 
   test("a Job that ended and was deleted is not run again, whichever paths were unmanaged", () => {
     const id = "Job.batch/shop/migrate";
     const job = manifest(id, { spec: "{tag: '1', note: a}" });
     const manager = { kind: "exact", text: "tool" } as const;
-    const tooled = { ignore: [{ ...IGNORE, path: "/spec/note", manager }] };
-    const done = { status: { conditions: [{ type: "Complete", status: "True" }] } };
-    const noted = editObject(appliedAt(job, NEW), "tool", yaml("spec: {note: b}"));
-    const first = decide(snapshotOf({ git: [job], live: [{ ...noted, ...done }], rules: tooled }));
-    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
-    const gone = snapshotOf({ git: [job], absent: [id], rules: tooled, history });
-    expect(decide(gone).lines).toEqual([`keep ${id} [Done]`]);
+    const ignoreToolRules = { ignore: [{ ...IGNORE, path: "/spec/note", manager }] };
+    const completeStatus = { status: { conditions: [{ type: "Complete", status: "True" }] } };
+    const editedJob = editObject(appliedAt(job, NEW), "tool", yaml("spec: {note: b}"));
+    const first = decide(
+      snapshotOf({
+        git: [job],
+        live: [{ ...editedJob, ...completeStatus }],
+        rules: ignoreToolRules,
+      }),
+    );
+    const history = historyAfterPass(first.plan, new Map(), first.snapshot);
+    const afterDeletion = snapshotOf({ git: [job], absent: [id], rules: ignoreToolRules, history });
+    expect(decide(afterDeletion).lines).toEqual([`keep ${id} [Done]`]);
   });
 });

@@ -22,7 +22,7 @@ spec:
 /**
  * Parses a path: `spec` is a field, `name=web` a list item by key, and `=b` a set item by value.
  */
-function placeOf(text: string): FieldPath {
+function parsePath(text: string): FieldPath {
   return text.split("/").map((step): PathElement => {
     const [name = "", value] = step.split("=");
     if (value === undefined) return { kind: "field", name };
@@ -41,7 +41,7 @@ test.each([
   ["spec/template/spec/args/=b", ["[a, b, a]", "[a, a]"]],
   ["spec/nothing/here", ["", ""]],
   [`${CONTAINERS}/name=none/image`, ["", ""]],
-])("removes %s and nothing else", (place, [before = "", after = ""]) => {
+])("removes %s and nothing else", (path, [before = "", after = ""]) => {
   const text = `
 kind: Deployment
 spec:
@@ -54,10 +54,10 @@ spec:
         - { name: proxy, image: proxy:1 }
       args: [a, b, a]
 `.replace(before, after);
-  expect(withoutPaths(BODY, [placeOf(place)])).toEqual(yaml(text));
+  expect(withoutPaths(BODY, [parsePath(path)])).toEqual(yaml(text));
 });
 
 test("a map that becomes empty is removed", () => {
-  const places = ["spec/replicas", "spec/revisionHistoryLimit", "spec/template"].map(placeOf);
-  expect(withoutPaths(BODY, places)).toEqual({ kind: "Deployment" });
+  const paths = ["spec/replicas", "spec/revisionHistoryLimit", "spec/template"].map(parsePath);
+  expect(withoutPaths(BODY, paths)).toEqual({ kind: "Deployment" });
 });

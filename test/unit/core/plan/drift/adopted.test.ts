@@ -10,17 +10,17 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 function settings(x: string): ReturnType<typeof manifest> {
-  return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}', y: '1'}` });
+  return manifest("ConfigMap/shop/a", { extraFields: `data: {x: '${x}', y: '1'}` });
 }
 
-function observed(x: string): ReturnType<typeof manifest> {
+function settingsInObserveMode(x: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", {
     annotations: { "lockstep.dev/mode": "observe" },
-    rest: `data: {x: '${x}', y: '1'}`,
+    extraFields: `data: {x: '${x}', y: '1'}`,
   });
 }
 
-function pair(version: string): readonly ReturnType<typeof manifest>[] {
+function elasticPair(version: string): readonly ReturnType<typeof manifest>[] {
   return [
     manifest("Elasticsearch/shop/es", { spec: `version: ${version}` }),
     manifest("Kibana/shop/kb", { spec: `{version: ${version}, elasticsearchRef: {name: es}}` }),
@@ -38,18 +38,24 @@ describe("a commit that adopts a live edit", () => {
   });
 
   test("reverts the edits that it does not adopt", () => {
-    const more = live.map((each) => editObject(each, "kubectl-edit", { data: { y: "3" } }));
-    const { plan } = decide(snapshotOf({ git: [settings("2")], before, live: more }));
+    const withSecondEdit = live.map((each) =>
+      editObject(each, "kubectl-edit", { data: { y: "3" } }),
+    );
+    const { plan } = decide(snapshotOf({ git: [settings("2")], before, live: withSecondEdit }));
     expect(plan.objects[0]?.drifts.map(({ drift, action }) => `${drift.path} ${action}`)).toEqual([
       "/data/y reverted",
     ]);
   });
 
   test("does not prevent the revert of the edit while the commit's change is held", () => {
-    const earlier = pair("8.19.2");
-    const [es, kb] = earlier.map((each) => runningAt(each, OLD, "8.19.2"));
-    const raised = editObject(kb ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
-    const snapshot = snapshotOf({ git: pair("9.1.0"), before: earlier, live: [es ?? {}, raised] });
+    const oldManifests = elasticPair("8.19.2");
+    const [es, kb] = oldManifests.map((each) => runningAt(each, OLD, "8.19.2"));
+    const upgradedByHand = editObject(kb ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
+    const snapshot = snapshotOf({
+      git: elasticPair("9.1.0"),
+      before: oldManifests,
+      live: [es ?? {}, upgradedByHand],
+    });
     const kibana = decide(snapshot).plan.objects.find(({ ref }) => ref.id.kind === "Kibana");
     expect(kibana?.drifts.map(({ drift, action }) => `${drift.path} ${action}`)).toEqual([
       "/spec/version reverted",
@@ -58,21 +64,25 @@ describe("a commit that adopts a live edit", () => {
 
   test("is the baseline for later drift in mode observe", () => {
     const [edited] = live;
-    const again = editObject(edited ?? {}, "kubectl-edit", { data: { x: "3" } });
+    const editedAgain = editObject(edited ?? {}, "kubectl-edit", { data: { x: "3" } });
     const { plan } = decide(
-      snapshotOf({ git: [observed("2")], before: [observed("1")], live: [again] }),
+      snapshotOf({
+        git: [settingsInObserveMode("2")],
+        before: [settingsInObserveMode("1")],
+        live: [editedAgain],
+      }),
     );
     expect(plan.objects[0]?.drifts.map(({ drift }) => drift)).toMatchObject([
       { path: "/data/x", class: "changed", desired: "2", live: "3", manager: "kubectl-edit" },
     ]);
-    const dropped = manifest("ConfigMap/shop/a", {
+    const withoutX = manifest("ConfigMap/shop/a", {
       annotations: { "lockstep.dev/mode": "observe" },
-      rest: "data: {y: '1'}",
+      extraFields: "data: {y: '1'}",
     });
-    const added = decide(
-      snapshotOf({ git: [dropped], before: [observed("1")], live: [again] }),
+    const planWithoutX = decide(
+      snapshotOf({ git: [withoutX], before: [settingsInObserveMode("1")], live: [editedAgain] }),
     ).plan;
-    expect(added.objects[0]?.drifts.map(({ drift }) => drift)).toMatchObject([
+    expect(planWithoutX.objects[0]?.drifts.map(({ drift }) => drift)).toMatchObject([
       { path: "/data/x", class: "added", live: "3" },
     ]);
   });

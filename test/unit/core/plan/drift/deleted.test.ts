@@ -4,14 +4,14 @@ import type { StepResult } from "../../../../../src/core/report/status/summary.t
 import { decide } from "../../../../support/plan/decide.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { passRecord, resultsOf } from "../../../../support/plan/plan-builder.ts";
+import { passResultOf, resultsOf } from "../../../../support/plan/plan-builder.ts";
 import {
   appliedAt,
   historyOf,
   NEW,
   OLD,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const DB = "Deployment.apps/shop/db";
@@ -19,9 +19,9 @@ const API = "Deployment.apps/shop/api";
 const WEB = "Deployment.apps/shop/web";
 
 function deployment(id: string, version: string, after?: string): Manifest {
-  const written = `template: {metadata: {labels: {app.kubernetes.io/version: ${version}}}}`;
+  const spec = `template: {metadata: {labels: {app.kubernetes.io/version: ${version}}}}`;
   const order = after === undefined ? {} : { after: `${after}@lockstep` };
-  return manifest(id, { ...order, spec: written });
+  return manifest(id, { ...order, spec });
 }
 
 /** A lockstep chain: `web` must not run a higher version than `api`, nor `api` than `db`. */
@@ -33,7 +33,7 @@ const git = chain("1.4.0");
 const [db, api] = git;
 
 /** A history in which all three were applied at this commit. */
-function appliedOnce(appliedRevision: string): ReturnType<typeof historyOf> {
+function historyAppliedAt(appliedRevision: string): ReturnType<typeof historyOf> {
   return historyOf({
     [DB]: { appliedRevision },
     [API]: { appliedRevision },
@@ -41,17 +41,17 @@ function appliedOnce(appliedRevision: string): ReturnType<typeof historyOf> {
   });
 }
 
-const allGone: WrittenSnapshot = { git, absent: [DB, API, WEB], history: appliedOnce(NEW) };
+const allDeleted: SnapshotOptions = { git, absent: [DB, API, WEB], history: historyAppliedAt(NEW) };
 
 describe("restoring deleted objects that depend on each other", () => {
   test.each<{
     readonly title: string;
-    readonly snapshot: WrittenSnapshot;
+    readonly snapshot: SnapshotOptions;
     readonly lines: readonly string[];
   }>([
     {
       title: "the first is restored, and the others only wait for the next pass",
-      snapshot: allGone,
+      snapshot: allDeleted,
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,
         `would revert ${API}: missing reverted [Pending]`,
@@ -61,7 +61,7 @@ describe("restoring deleted objects that depend on each other", () => {
     {
       title:
         "once the first is observed, the next is restored without waiting for its target's pods",
-      snapshot: { ...allGone, live: [appliedAt(db, NEW)], absent: [API, WEB] },
+      snapshot: { ...allDeleted, live: [appliedAt(db, NEW)], absent: [API, WEB] },
       lines: [
         `keep ${DB} [ApplyingChanges]`,
         `apply ${API} create: missing reverted [Pending]`,
@@ -71,7 +71,7 @@ describe("restoring deleted objects that depend on each other", () => {
     {
       title: "an existing target with too low a version holds its deleted dependent",
       snapshot: {
-        ...allGone,
+        ...allDeleted,
         before: chain("1.4.0"),
         live: [appliedAt(deployment(DB, "1.3.0"), NEW), appliedAt(api, NEW)],
         absent: [WEB],
@@ -85,7 +85,7 @@ describe("restoring deleted objects that depend on each other", () => {
     },
     {
       title: "in mode observe nothing is restored, so the dependents are held",
-      snapshot: { ...allGone, rules: { mode: "observe" } },
+      snapshot: { ...allDeleted, rules: { mode: "observe" } },
       lines: [
         `would apply ${DB}: missing observed [Pending]`,
         `hold ${API}: ${DB} TargetNotApplied it is in Git and not in the cluster yet<1.4.0 + missing observed [DelayingChanges]`,
@@ -95,10 +95,10 @@ describe("restoring deleted objects that depend on each other", () => {
     {
       title: "a change from Git stays held, regardless of the revert",
       snapshot: {
-        ...allGone,
+        ...allDeleted,
         git: chain("1.5.0"),
         before: chain("1.4.0"),
-        history: appliedOnce(OLD),
+        history: historyAppliedAt(OLD),
       },
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,
@@ -111,9 +111,9 @@ describe("restoring deleted objects that depend on each other", () => {
   });
 
   test("a pass reports the object that it restored, and leaves the dependents to the next", () => {
-    const { plan } = decide(snapshotOf(allGone));
+    const { plan } = decide(snapshotOf(allDeleted));
     const results = resultsOf<StepResult>({ [DB]: { kind: "written" } });
-    const { status, drift } = summarizePass(passRecord(plan, { results }));
+    const { status, drift } = summarizePass(passResultOf(plan, { results }));
     expect(status.drift.map(({ id, action }) => `${id} ${action}`)).toEqual([
       `${API} open`,
       `${WEB} open`,

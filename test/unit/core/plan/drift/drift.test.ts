@@ -5,7 +5,7 @@ import {
   patchOwners,
 } from "../../../../support/agent/server-side-apply.ts";
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
-import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
+import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
@@ -15,23 +15,23 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
-const a2 = manifest("ConfigMap/shop/a", { rest: "data: {x: '2'}" });
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
+const changedA = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2'}" });
 const live = appliedAt(a, NEW);
-const old = appliedAt(a, OLD);
+const liveAtOldCommit = appliedAt(a, OLD);
 
-function byKubectl(object = live, patch = "data: {x: '9'}"): typeof live {
+function editWithKubectl(object = live, patch = "data: {x: '9'}"): typeof live {
   return editObject(object, "kubectl-edit", yaml(patch));
 }
 
 interface Row {
   readonly title: string;
-  readonly snapshot: WrittenSnapshot;
-  readonly answers?: QueryResults;
-  readonly asked: readonly string[];
+  readonly snapshot: SnapshotOptions;
+  readonly queryResults?: QueryResults;
+  readonly queries: readonly string[];
   readonly lines: readonly string[];
 }
 
@@ -43,34 +43,34 @@ describe("drift of one object", () => {
     {
       title: "a matching object is kept, after one dry run",
       snapshot: { git: [a], live: [live] },
-      asked: dryRun,
+      queries: dryRun,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a changed value is reverted by the plain apply",
-      snapshot: { git: [a], live: [byKubectl()] },
-      asked: dryRun,
+      snapshot: { git: [a], live: [editWithKubectl()] },
+      queries: dryRun,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
     {
       title: "an added value is transferred first",
-      snapshot: { git: [a], live: [byKubectl(live, "data: {y: '2'}")] },
-      asked: dryRunAndProbe,
+      snapshot: { git: [a], live: [editWithKubectl(live, "data: {y: '2'}")] },
+      queries: dryRunAndProbe,
       lines: [
         "revert ConfigMap/shop/a with transfer: added /data/y by kubectl-edit reverted [Ready]",
       ],
     },
     {
       title: "an added value that a new object also has is a default",
-      snapshot: { git: [a], live: [byKubectl(live, "data: {y: '2'}")] },
-      answers: { probe: { kind: "clean", object: yaml("data: {x: '1', y: '2'}") } },
-      asked: dryRunAndProbe,
+      snapshot: { git: [a], live: [editWithKubectl(live, "data: {y: '2'}")] },
+      queryResults: { probe: { kind: "clean", object: yaml("data: {x: '1', y: '2'}") } },
+      queries: dryRunAndProbe,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a removed value is restored, without attribution",
-      snapshot: { git: [a], live: [byKubectl(live, "{data: {x: null, y: '2'}}")] },
-      asked: dryRunAndProbe,
+      snapshot: { git: [a], live: [editWithKubectl(live, "{data: {x: null, y: '2'}}")] },
+      queries: dryRunAndProbe,
       lines: [
         "revert ConfigMap/shop/a with transfer: removed /data/x reverted + added /data/y by kubectl-edit reverted [Ready]",
       ],
@@ -79,60 +79,67 @@ describe("drift of one object", () => {
       title: "a removed revision annotation is restored from the history",
       snapshot: {
         git: [a],
-        live: [byKubectl(live, "metadata: {annotations: {lockstep.dev/revision: null}}")],
+        live: [editWithKubectl(live, "metadata: {annotations: {lockstep.dev/revision: null}}")],
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
       },
-      asked: dryRun,
+      queries: dryRun,
       lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
       title: "if the dry run conflicts even after a fresh read, the drift is unknown",
-      snapshot: { git: [a], live: [byKubectl()] },
-      answers: { live: [byKubectl()], refuse: { "ask dry-run ConfigMap/shop/a": "conflict" } },
-      asked: [...dryRun, "ask object ConfigMap/shop/a", ...dryRun],
+      snapshot: { git: [a], live: [editWithKubectl()] },
+      queryResults: {
+        live: [editWithKubectl()],
+        rejections: { "ask dry-run ConfigMap/shop/a": "conflict" },
+      },
+      queries: [...dryRun, "ask object ConfigMap/shop/a", ...dryRun],
       lines: ["keep ConfigMap/shop/a, unsettled [Ready]"],
     },
     {
       title:
         "if the dry run is rejected, a field of ours that another manager owns counts as changed",
-      snapshot: { git: [a], live: [byKubectl()] },
-      answers: { refuse: { "ask dry-run ConfigMap/shop/a": "invalid" } },
-      asked: dryRun,
+      snapshot: { git: [a], live: [editWithKubectl()] },
+      queryResults: { rejections: { "ask dry-run ConfigMap/shop/a": "invalid" } },
+      queries: dryRun,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
     {
       title: "one apply makes Git's change and reverts the drift",
-      snapshot: { git: [a2], before: [a], live: [byKubectl(old, "data: {x: '9', y: '2'}")] },
-      asked: dryRunAndProbe,
+      snapshot: {
+        git: [changedA],
+        before: [a],
+        live: [editWithKubectl(liveAtOldCommit, "data: {x: '9', y: '2'}")],
+      },
+      queries: dryRunAndProbe,
       lines: [
         "apply ConfigMap/shop/a change with transfer: changed /data/x by kubectl-edit reverted + added /data/y by kubectl-edit reverted [ApplyingChanges]",
       ],
     },
     {
       title: "a commit that does not change the object writes nothing",
-      snapshot: { git: [a], before: [a], live: [old] },
-      asked: dryRun,
+      snapshot: { git: [a], before: [a], live: [liveAtOldCommit] },
+      queries: dryRun,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a rejected dry run of the last applied state is reported as the object's error",
       snapshot: { git: [a], live: [live] },
-      answers: { refuse: { "ask dry-run ConfigMap/shop/a": "invalid" } },
-      asked: dryRun,
+      queryResults: { rejections: { "ask dry-run ConfigMap/shop/a": "invalid" } },
+      queries: dryRun,
       lines: ["hold ConfigMap/shop/a: refused invalid [Stalled]"],
     },
     {
       title: "nothing is written while the last applied commit is unreachable",
-      snapshot: { git: [a], before: "unreachable", live: [byKubectl(old)] },
-      asked: [],
+      snapshot: { git: [a], before: "unreachable", live: [editWithKubectl(liveAtOldCommit)] },
+      queries: [],
       lines: [
         "hold ConfigMap/shop/a: ConfigMap/shop/a Unreadable it was last applied from commit 1111111111, which cannot be read because the repository is unreachable<a known commit [DelayingChanges]",
       ],
     },
     {
       title: "a lost commit makes the object pending, and foreign fields are reported",
-      snapshot: { git: [a], before: "lost", live: [byKubectl(old)] },
-      asked: [],
+      snapshot: { git: [a], before: "lost", live: [editWithKubectl(liveAtOldCommit)] },
+      queries: [],
       lines: [
         "apply ConfigMap/shop/a change: changed /data/x by kubectl-edit reverted [ApplyingChanges]",
       ],
@@ -141,10 +148,10 @@ describe("drift of one object", () => {
       title: "an unreadable object does not count as deleted",
       snapshot: {
         git: [a],
-        seen: { "ConfigMap/shop/a": { kind: "unreadable", reason: "no list" } },
+        observations: { "ConfigMap/shop/a": { kind: "unreadable", reason: "no list" } },
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
       },
-      asked: [],
+      queries: [],
       lines: [
         "hold ConfigMap/shop/a: ConfigMap/shop/a Unreadable no list<readable [DelayingChanges]",
       ],
@@ -152,7 +159,7 @@ describe("drift of one object", () => {
     {
       title: "an addition that cannot be transferred is reported, and no write is planned",
       snapshot: { git: [a], live: [editObject(live, "ancient-changes", yaml("data: {y: '2'}"))] },
-      asked: dryRunAndProbe,
+      queries: dryRunAndProbe,
       lines: ["keep ConfigMap/shop/a: added /data/y by ancient-changes observed [Ready]"],
     },
     {
@@ -162,32 +169,32 @@ describe("drift of one object", () => {
         absent: ["ConfigMap/shop/a"],
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
       },
-      asked: [],
+      queries: [],
       lines: ["apply ConfigMap/shop/a create: missing reverted [Pending]"],
     },
-  ])("$title", ({ snapshot, answers, asked, lines }) => {
-    const decided = decide(snapshotOf(snapshot), answers);
-    expect({ asked: decided.asked, lines: decided.lines }).toEqual({
-      asked: asked.toSorted(),
+  ])("$title", ({ snapshot, queryResults, queries, lines }) => {
+    const result = decide(snapshotOf(snapshot), queryResults);
+    expect({ queries: result.queries, lines: result.lines }).toEqual({
+      queries: queries.toSorted(),
       lines,
     });
   });
 
   test("the manifest at the last applied commit is queried once for each object", () => {
-    expect(planLines(planPass(snapshotOf({ git: [a2], live: [old] })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ git: [changedA], live: [liveAtOldCommit] })))).toEqual([
       "ask manifest-at ConfigMap/shop/a 1111111",
     ]);
   });
 });
 
 test("if the apply after an ownership transfer fails, the next pass removes the field", () => {
-  const edited = byKubectl(live, "data: {y: '2'}");
+  const edited = editWithKubectl(live, "data: {y: '2'}");
   const [first] = decide(snapshotOf({ git: [a], live: [edited] })).plan.objects;
-  const moved = patchOwners(edited, first?.step?.transfer ?? []);
-  const { lines, plan } = decide(snapshotOf({ git: [a], live: [moved] }));
+  const transferred = patchOwners(edited, first?.step?.transfer ?? []);
+  const { lines, plan } = decide(snapshotOf({ git: [a], live: [transferred] }));
   expect(lines).toEqual(["revert ConfigMap/shop/a: added /data/y reverted [Ready]"]);
   const desired = plan.objects[0]?.step?.desired ?? {};
-  expect(applyObject(moved, desired)["data"]).toEqual({ x: "1" });
+  expect(applyObject(transferred, desired)["data"]).toEqual({ x: "1" });
 });
 
 describe("a converged stack", () => {
@@ -195,15 +202,15 @@ describe("a converged stack", () => {
   const kb = manifest("Kibana/shop/kb", {
     spec: "{version: 9.1.0, elasticsearchRef: {name: es}}",
   });
-  const written: WrittenSnapshot = {
+  const converged: SnapshotOptions = {
     git: [a, es, kb],
     live: [live, runningAt(es, NEW, "9.1.0"), runningAt(kb, NEW, "9.1.0")],
   };
 
   test("the second pass sends no query and changes nothing", () => {
-    const first = decide(snapshotOf(written));
-    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
-    expect(planLines(planPass(snapshotOf({ ...written, history })))).toEqual([
+    const first = decide(snapshotOf(converged));
+    const history = historyAfterPass(first.plan, new Map(), first.snapshot);
+    expect(planLines(planPass(snapshotOf({ ...converged, history })))).toEqual([
       "keep ConfigMap/shop/a [Ready]",
       "keep Elasticsearch/shop/es [Ready]",
       "keep Kibana/shop/kb [Ready]",
@@ -211,10 +218,10 @@ describe("a converged stack", () => {
   });
 
   test("an edit of a value that we own causes a dry run of only that object", () => {
-    const first = decide(snapshotOf(written));
-    const history = learnOutcomes(first.plan, new Map(), first.snapshot);
-    const [, ...others] = written.live ?? [];
-    const edited = snapshotOf({ ...written, live: [byKubectl(), ...others], history });
+    const first = decide(snapshotOf(converged));
+    const history = historyAfterPass(first.plan, new Map(), first.snapshot);
+    const [, ...others] = converged.live ?? [];
+    const edited = snapshotOf({ ...converged, live: [editWithKubectl(), ...others], history });
     expect(planLines(planPass(edited))).toEqual(dryRun);
   });
 });

@@ -3,13 +3,13 @@ import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fig
 import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import {
-  every,
+  changesEvery,
   FIGHT_RULES,
   MINUTE_MS,
   simulateFight,
 } from "../../../../support/drift/fight-simulation.ts";
 import { decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
+import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -18,35 +18,35 @@ import {
   NEW,
   OLD,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const a = manifest(ID, { rest: "data: {x: '1'}" });
-const a2 = manifest(ID, { rest: "data: {x: '2'}" });
+const a = manifest(ID, { extraFields: "data: {x: '1'}" });
+const changedA = manifest(ID, { extraFields: "data: {x: '2'}" });
 const live = appliedAt(a, NEW);
-const taken = editObject(live, "rival", yaml("data: {x: '9'}"));
-const takenToo = editObject(taken, "person", yaml("metadata: {labels: {team: red}}"));
+const editedByRival = editObject(live, "rival", yaml("data: {x: '9'}"));
+const editedByBoth = editObject(editedByRival, "person", yaml("metadata: {labels: {team: red}}"));
 
 /** A fight with five reverts of `/data/x`, the last one at minute 1. */
-const { fights } = simulateFight(every(15_000, 75_000), 2 * MINUTE_MS);
-const LAST_MS = 60_000;
+const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
+const LAST_REVERT_MS = 60_000;
 
-function lookAt(
+function snapshotAt(
   nowMs: number,
-  written: Partial<WrittenSnapshot> = {},
+  overrides: Partial<SnapshotOptions> = {},
 ): ReturnType<typeof snapshotOf> {
   return snapshotOf({
     git: [a],
-    live: [taken],
+    live: [editedByRival],
     history: historyOf({ [ID]: { fights, appliedRevision: NEW } }),
     nowMs,
-    ...written,
+    ...overrides,
   });
 }
 
-function rulesWith(more: Partial<FightRules>): { readonly fights: FightRules } {
-  return { fights: { ...FIGHT_RULES, ...more } };
+function rulesWith(overrides: Partial<FightRules>): { readonly fights: FightRules } {
+  return { fights: { ...FIGHT_RULES, ...overrides } };
 }
 
 const CONTESTED = "changed /data/x by rival contested";
@@ -55,41 +55,41 @@ describe("a fight over a field", () => {
   test.each<{
     readonly title: string;
     readonly nowMs: number;
-    readonly written?: Partial<WrittenSnapshot>;
+    readonly overrides?: Partial<SnapshotOptions>;
     readonly lines: readonly string[];
     readonly requeueAtMs: number | undefined;
   }>([
     {
       title: "before the revert is due, nothing is written and the stack is requeued",
-      nowMs: LAST_MS + 59_000,
+      nowMs: LAST_REVERT_MS + 59_000,
       lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
-      requeueAtMs: LAST_MS + MINUTE_MS,
+      requeueAtMs: LAST_REVERT_MS + MINUTE_MS,
     },
     {
       title: "a due revert is applied, and the field stays contested",
-      nowMs: LAST_MS + MINUTE_MS,
+      nowMs: LAST_REVERT_MS + MINUTE_MS,
       lines: [`revert ${ID}: Contested + ${CONTESTED} [Ready]`],
       requeueAtMs: undefined,
     },
     {
       title:
         "the warning stays until a window has passed without edits, even if the field matches Git",
-      nowMs: LAST_MS + 9 * MINUTE_MS,
-      written: { live: [live] },
+      nowMs: LAST_REVERT_MS + 9 * MINUTE_MS,
+      overrides: { live: [live] },
       lines: [`keep ${ID}: Contested [Ready]`],
-      requeueAtMs: LAST_MS + 10 * MINUTE_MS,
+      requeueAtMs: LAST_REVERT_MS + 10 * MINUTE_MS,
     },
     {
       title: "the fight ends after a window without edits",
-      nowMs: LAST_MS + 10 * MINUTE_MS,
-      written: { live: [live] },
+      nowMs: LAST_REVERT_MS + 10 * MINUTE_MS,
+      overrides: { live: [live] },
       lines: [`keep ${ID} [Ready]`],
       requeueAtMs: undefined,
     },
     {
       title: "drift of another field is reverted at once, together with the contested one",
-      nowMs: LAST_MS + 1_000,
-      written: { live: [takenToo] },
+      nowMs: LAST_REVERT_MS + 1_000,
+      overrides: { live: [editedByBoth] },
       lines: [
         `revert ${ID} with transfer: Contested + ${CONTESTED} + added /metadata/labels/team by person reverted [Ready]`,
       ],
@@ -97,9 +97,9 @@ describe("a fight over a field", () => {
     },
     {
       title: "a change from Git does not wait for a fight",
-      nowMs: LAST_MS + 1_000,
-      written: {
-        git: [a2],
+      nowMs: LAST_REVERT_MS + 1_000,
+      overrides: {
+        git: [changedA],
         before: [a],
         live: [editObject(appliedAt(a, OLD), "rival", yaml("data: {x: '9'}"))],
         history: historyOf({ [ID]: { fights, appliedRevision: OLD } }),
@@ -109,30 +109,30 @@ describe("a fight over a field", () => {
     },
     {
       title: "with onBudget: stop, the field is not reverted and the stack is not requeued",
-      nowMs: LAST_MS + 60 * MINUTE_MS,
-      written: {
+      nowMs: LAST_REVERT_MS + 60 * MINUTE_MS,
+      overrides: {
         rules: rulesWith({ onBudget: "stop" }),
-        history: historyOf({ [ID]: { fights: held(fights), appliedRevision: NEW } }),
+        history: historyOf({ [ID]: { fights: withAllPathsDrifted(fights), appliedRevision: NEW } }),
       },
       lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
       requeueAtMs: undefined,
     },
     {
       title: "there is no fight where nothing is reverted",
-      nowMs: LAST_MS + 11 * MINUTE_MS,
-      written: { rules: { mode: "observe" } },
+      nowMs: LAST_REVERT_MS + 11 * MINUTE_MS,
+      overrides: { rules: { mode: "observe" } },
       lines: [`would revert ${ID}: changed /data/x by rival observed [Ready]`],
       requeueAtMs: undefined,
     },
-  ])("$title", ({ nowMs, written, lines, requeueAtMs }) => {
-    const decided = decide(lookAt(nowMs, written));
-    expect(decided.lines).toEqual(lines);
-    expect(decided.plan.requeueAtMs).toBe(requeueAtMs);
+  ])("$title", ({ nowMs, overrides, lines, requeueAtMs }) => {
+    const result = decide(snapshotAt(nowMs, overrides));
+    expect(result.lines).toEqual(lines);
+    expect(result.plan.requeueAtMs).toBe(requeueAtMs);
   });
 
   test("one Contested condition reports both a fight and repeated conflicts", () => {
     const history = historyOf({ [ID]: { fights, appliedRevision: NEW, conflictCount: 3 } });
-    const { plan } = decide(lookAt(LAST_MS + 1_000, { history }));
+    const { plan } = decide(snapshotAt(LAST_REVERT_MS + 1_000, { history }));
     const contested = plan.objects[0]?.conditions.filter(({ type }) => type === "Contested");
     expect(contested?.map(({ message }) => message)).toEqual([
       "k9s and rival changed data.x 5 times: further reverts are rate-limited; another client updates it faster than Lockstep can revert; retrying",
@@ -161,16 +161,20 @@ describe("which outcomes count as a revert", () => {
       count: 5,
     },
   ])("$what", ({ result, count }) => {
-    const { plan, snapshot } = decide(lookAt(LAST_MS + MINUTE_MS));
-    const learned = learnOutcomes(plan, new Map([[keyFrom(ID), { ...result, object }]]), snapshot);
-    expect(learned.get(keyFrom(ID))?.fights.paths.get("/data/x")?.count).toBe(count);
+    const { plan, snapshot } = decide(snapshotAt(LAST_REVERT_MS + MINUTE_MS));
+    const history = historyAfterPass(
+      plan,
+      new Map([[keyFrom(ID), { ...result, object }]]),
+      snapshot,
+    );
+    expect(history.get(keyFrom(ID))?.fights.paths.get("/data/x")?.count).toBe(count);
   });
 });
 
 /** The same fights, with each path marked as still drifted. */
-function held(known: ObjectFights): ObjectFights {
-  const paths = [...known.paths].map(
-    ([path, fight]) => [path, { ...fight, isTaken: true }] as const,
+function withAllPathsDrifted(objectFights: ObjectFights): ObjectFights {
+  const paths = [...objectFights.paths].map(
+    ([path, fight]) => [path, { ...fight, isDrifted: true }] as const,
   );
-  return { whole: known.whole, paths: new Map(paths) };
+  return { whole: objectFights.whole, paths: new Map(paths) };
 }

@@ -4,39 +4,53 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, hashOf, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
-const old = appliedAt(a, OLD);
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
+const liveAtOldCommit = appliedAt(a, OLD);
 
-function byKubectl(object = old, patch = "data: {x: '9'}"): typeof old {
+function editWithKubectl(
+  object = liveAtOldCommit,
+  patch = "data: {x: '9'}",
+): typeof liveAtOldCommit {
   return editObject(object, "kubectl-edit", yaml(patch));
 }
 
 describe("an object whose change is held is still protected from drift", () => {
   const held = manifest("ConfigMap/shop/a", {
     after: "ConfigMap/shop/none@exists",
-    rest: "data: {x: '2'}",
+    extraFields: "data: {x: '2'}",
   });
-  const none = { "ConfigMap/shop/none": { kind: "absent" } } as const;
+  const missingTarget = { "ConfigMap/shop/none": { kind: "absent" } } as const;
   const blocker =
     "ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists";
 
   test("it is not compared with a manifest that was applied in another API version", () => {
     const beta = { ...a, apiVersion: "v1beta1", body: { ...a.body, apiVersion: "v1beta1" } };
-    const { asked, lines } = decide(
-      snapshotOf({ git: [held], before: [beta], live: [byKubectl(old)], seen: none }),
+    const { queries, lines } = decide(
+      snapshotOf({
+        git: [held],
+        before: [beta],
+        live: [editWithKubectl(liveAtOldCommit)],
+        observations: missingTarget,
+      }),
     );
-    const told = "Unprotected + changed /data/x by kubectl-edit open";
-    expect({ asked, lines }).toEqual({
-      asked: [],
-      lines: [`hold ConfigMap/shop/a: ${blocker} + ${told} [DelayingChanges]`],
+    const driftText = "Unprotected + changed /data/x by kubectl-edit open";
+    expect({ queries, lines }).toEqual({
+      queries: [],
+      lines: [`hold ConfigMap/shop/a: ${blocker} + ${driftText} [DelayingChanges]`],
     });
   });
 
   test("it is reported as Unprotected if its last applied commit is lost", () => {
-    const [whileHeld, whenFree] = [held, a].map(
+    const [whileHeld, whenNotHeld] = [held, a].map(
       (each) =>
-        decide(snapshotOf({ git: [each], before: "lost", live: [old], seen: none })).plan.objects[0]
-          ?.conditions,
+        decide(
+          snapshotOf({
+            git: [each],
+            before: "lost",
+            live: [liveAtOldCommit],
+            observations: missingTarget,
+          }),
+        ).plan.objects[0]?.conditions,
     );
     expect(whileHeld).toEqual([
       {
@@ -44,33 +58,33 @@ describe("an object whose change is held is still protected from drift", () => {
         message: expect.stringMatching(/edits are not reverted.*commit 1111111/),
       },
     ]);
-    expect(whenFree).toEqual([]);
+    expect(whenNotHeld).toEqual([]);
   });
 
   test.each([
     {
       title: "without drift, nothing is written",
-      object: old,
+      object: liveAtOldCommit,
       line: `hold ConfigMap/shop/a: ${blocker} [DelayingChanges]`,
     },
     {
       title: "drift is reverted to what was last applied",
-      object: byKubectl(old),
+      object: editWithKubectl(liveAtOldCommit),
       line: `revert ConfigMap/shop/a: ${blocker} + changed /data/x by kubectl-edit reverted [DelayingChanges]`,
     },
     {
       title: "an edit to the pending value is drift until the gate opens",
-      object: byKubectl(old, "data: {x: '2'}"),
+      object: editWithKubectl(liveAtOldCommit, "data: {x: '2'}"),
       line: `revert ConfigMap/shop/a: ${blocker} + changed /data/x by kubectl-edit reverted [DelayingChanges]`,
     },
   ])("$title", ({ object, line }) => {
     const { lines, plan } = decide(
-      snapshotOf({ git: [held], before: [a], live: [object], seen: none }),
+      snapshotOf({ git: [held], before: [a], live: [object], observations: missingTarget }),
     );
     expect(lines).toEqual([line]);
     const steps = plan.objects.flatMap(({ step }) => step ?? []);
-    const written = steps.map(({ desiredHash, revision }) => ({ desiredHash, revision }));
+    const plannedWrites = steps.map(({ desiredHash, revision }) => ({ desiredHash, revision }));
     const reverts = line.startsWith("revert") ? [{ desiredHash: hashOf(a), revision: OLD }] : [];
-    expect(written).toEqual(reverts);
+    expect(plannedWrites).toEqual(reverts);
   });
 });

@@ -3,15 +3,15 @@ import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { editObject, patchOwners } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
+import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const a = manifest(ID, { rest: "data: {x: '1'}" });
+const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const edited = editObject(appliedAt(a, NEW), "kubectl-edit", yaml("data: {y: '2'}"));
 
-const REFUSED: StepResult = {
+const REJECTED_APPLY: StepResult = {
   kind: "refused",
   isHalfDone: true,
   error: { code: "webhook-failed", message: "no", retry: "after-wait" },
@@ -23,12 +23,12 @@ const REFUSED: StepResult = {
  */
 function linesAfter(
   result: StepResult,
-  meanwhile: (live: JsonObject) => JsonObject = (live) => live,
+  editBetweenPasses: (live: JsonObject) => JsonObject = (live) => live,
 ): readonly string[] {
   const { plan, snapshot } = decide(snapshotOf({ git: [a], live: [edited] }));
   const transfer = plan.objects[0]?.step?.transfer ?? [];
-  const history = learnOutcomes(plan, new Map([[keyFrom(ID), result]]), snapshot);
-  const live = meanwhile(patchOwners(edited, transfer));
+  const history = historyAfterPass(plan, new Map([[keyFrom(ID), result]]), snapshot);
+  const live = editBetweenPasses(patchOwners(edited, transfer));
   const next = snapshotOf({ git: [a], live: [live], history, nowMs: snapshot.nowMs + 120_000 });
   return decide(next).lines;
 }
@@ -39,7 +39,7 @@ function writeAsAnna(live: JsonObject): JsonObject {
 
 test.each<[string, StepResult]>([
   ["another client wrote between transfer and apply", { kind: "conflict", isHalfDone: true }],
-  ["the apply after the transfer was rejected", REFUSED],
+  ["the apply after the transfer was rejected", REJECTED_APPLY],
 ])("%s: the transferred field is still attributed to its previous manager", (_, result) => {
   expect(linesAfter(result)).toEqual([
     `revert ${ID}: added /data/y by kubectl-edit reverted [Ready]`,

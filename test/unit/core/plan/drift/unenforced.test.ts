@@ -17,7 +17,7 @@ import {
 
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   const annotations = mode === undefined ? {} : { "lockstep.dev/mode": mode };
-  return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}'}`, annotations });
+  return manifest("ConfigMap/shop/a", { extraFields: `data: {x: '${x}'}`, annotations });
 }
 
 function labelled(object: JsonObject, labels: JsonObject, until?: string): JsonObject {
@@ -31,12 +31,12 @@ const SKIP = { "lockstep.dev/skip-reconciliation": "true" };
  * An Elasticsearch and a Kibana that refers to it. `mode` is set on the Elasticsearch. `note`
  * changes both objects without changing a version.
  */
-function pair(
+function elasticPair(
   version: string,
-  more: { readonly mode?: string; readonly note?: string } = {},
+  options: { readonly mode?: string; readonly note?: string } = {},
 ): readonly ReturnType<typeof manifest>[] {
-  const mode = more.mode === undefined ? {} : { "lockstep.dev/mode": more.mode };
-  const note = more.note === undefined ? {} : { note: more.note };
+  const mode = options.mode === undefined ? {} : { "lockstep.dev/mode": options.mode };
+  const note = options.note === undefined ? {} : { note: options.note };
   return [
     manifest("Elasticsearch/shop/es", {
       spec: `version: ${version}`,
@@ -49,14 +49,14 @@ function pair(
   ];
 }
 /** The Kibana's blockers, one line each, with their notes. */
-function heldBy(snapshot: Parameters<typeof snapshotOf>[0]): readonly string[] {
+function kibanaBlockers(snapshot: Parameters<typeof snapshotOf>[0]): readonly string[] {
   const { plan } = decide(snapshotOf(snapshot));
   const [kibana] = plan.objects.filter(({ ref }) => ref.id.kind === "Kibana");
   return (kibana?.blockers ?? []).map(({ reason, have, note }) => `${reason} ${have}; ${note}`);
 }
 
 describe("the dependent of an object that is not enforced", () => {
-  const before = pair("8.19.2");
+  const before = elasticPair("8.19.2");
   const running = before.map((each) => runningAt(each, OLD, "8.19.2"));
 
   test.each([
@@ -67,13 +67,15 @@ describe("the dependent of an object that is not enforced", () => {
     ],
     ["off", "VersionBehind 8.19.2; its mode is off (set by annotation)"],
   ])("is held, with a note, by a target in mode %s that needs an upgrade", (mode, held) => {
-    expect(heldBy({ git: pair("9.1.0", { mode }), before, live: running })).toEqual([held]);
+    expect(kibanaBlockers({ git: elasticPair("9.1.0", { mode }), before, live: running })).toEqual([
+      held,
+    ]);
   });
 
   test("names the manager that skipped a target that needs an upgrade", () => {
     const [es, kb] = running;
     const live = [labelled(es ?? {}, SKIP), kb ?? {}];
-    expect(heldBy({ git: pair("9.1.0"), before, live })).toEqual([
+    expect(kibanaBlockers({ git: elasticPair("9.1.0"), before, live })).toEqual([
       "VersionBehind 8.19.2; no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
     ]);
   });
@@ -86,9 +88,9 @@ describe("the dependent of an object that is not enforced", () => {
         annotations: { "lockstep.dev/mode": "observe" },
       }),
     ];
-    const earlier = pair("9.1.0");
-    const live = earlier.map((each) => runningAt(each, OLD, "9.1.0"));
-    const { plan } = decide(snapshotOf({ git, before: earlier, live }));
+    const oldManifests = elasticPair("9.1.0");
+    const live = oldManifests.map((each) => runningAt(each, OLD, "9.1.0"));
+    const { plan } = decide(snapshotOf({ git, before: oldManifests, live }));
     const [es] = plan.objects;
     expect(es?.blockers).toMatchObject([
       {
@@ -103,19 +105,19 @@ describe("the dependent of an object that is not enforced", () => {
   test.each(["create-only", "off"])(
     "does not wait for a change that mode %s never applies, if the running version suffices",
     (mode) => {
-      const git = pair("8.19.2", { mode, note: "n" });
+      const git = elasticPair("8.19.2", { mode, note: "n" });
       const { lines } = decide(snapshotOf({ git, before, live: running }));
       expect(lines.at(-1)).toBe("apply Kibana/shop/kb change [ApplyingChanges]");
     },
   );
 
   test("proceeds once another client has made an observed target match Git", () => {
-    const git = pair("9.1.0", { mode: "observe" });
+    const git = elasticPair("9.1.0", { mode: "observe" });
     const [es, kb] = running;
-    const raised = editObject(es ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
-    const status = { ...objectAt(raised, "status"), observedGeneration: 2, version: "9.1.0" };
-    const live = [withStatus(raised, status), kb ?? {}];
-    expect(heldBy({ git, before, live })).toEqual([]);
+    const upgraded = editObject(es ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
+    const status = { ...objectAt(upgraded, "status"), observedGeneration: 2, version: "9.1.0" };
+    const live = [withStatus(upgraded, status), kb ?? {}];
+    expect(kibanaBlockers({ git, before, live })).toEqual([]);
     expect(decide(snapshotOf({ git, before, live })).lines).toEqual([
       "would apply Elasticsearch/shop/es [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
@@ -124,7 +126,11 @@ describe("the dependent of an object that is not enforced", () => {
 
   test("waits for the pending change of an observed target, with a note", () => {
     expect(
-      heldBy({ git: pair("8.19.2", { mode: "observe", note: "n" }), before, live: running }),
+      kibanaBlockers({
+        git: elasticPair("8.19.2", { mode: "observe", note: "n" }),
+        before,
+        live: running,
+      }),
     ).toEqual([
       "TargetNotApplied its own change is not applied yet; it is not updated in mode observe (set by annotation)",
     ]);
@@ -132,12 +138,12 @@ describe("the dependent of an object that is not enforced", () => {
 });
 
 /** The YAML spec of a Deployment whose pods use the named ConfigMap. */
-function using(name: string): string {
+function specUsingConfigMap(name: string): string {
   return `spec: {template: {spec: {containers: [{name: a, image: 'a:1', envFrom: [{configMapRef: {name: ${name}}}]}]}}}`;
 }
 
 describe("orphans that are not enforced", () => {
-  const other = manifest("ConfigMap/shop/b", { rest: "data: {x: '1'}" });
+  const other = manifest("ConfigMap/shop/b", { extraFields: "data: {x: '1'}" });
   const orphan = appliedAt(settings("1", "create-only"), OLD);
   const kept = appliedAt(other, NEW);
 
@@ -194,31 +200,41 @@ describe("orphans that are not enforced", () => {
     const unreachable = new Map([
       [`${keyFrom("ConfigMap/shop/a")}\n${OLD}`, "unreachable" as const],
     ]);
-    const made = snapshotOf({ git: [other], live: [orphan, kept], ...snapshot });
-    const seen = snapshot.before === "unreachable" ? { ...made, earlier: unreachable } : made;
-    expect(decide(seen).lines.at(-1)).toBe(line);
+    const baseSnapshot = snapshotOf({ git: [other], live: [orphan, kept], ...snapshot });
+    const finalSnapshot =
+      snapshot.before === "unreachable"
+        ? { ...baseSnapshot, earlierManifests: unreachable }
+        : baseSnapshot;
+    expect(decide(finalSnapshot).lines.at(-1)).toBe(line);
   });
 
   test("a prune does not wait for an observed change, but does wait for the live object's references", () => {
     const annotations = { "lockstep.dev/mode": "observe" };
-    const used = manifest("Kibana/shop/u", { rest: "spec: {version: 9.1.0, secureSettings: []}" });
-    const raised = manifest("Kibana/shop/u", { spec: "version: 9.2.0", annotations });
-    const free = decide(
+    const oldKibana = manifest("Kibana/shop/u", {
+      extraFields: "spec: {version: 9.1.0, secureSettings: []}",
+    });
+    const upgraded = manifest("Kibana/shop/u", { spec: "version: 9.2.0", annotations });
+    const unusedResult = decide(
       snapshotOf({
-        git: [raised],
-        before: [used, settings("1")],
-        live: [runningAt(used, OLD, "9.1.0"), appliedAt(settings("1"), OLD)],
+        git: [upgraded],
+        before: [oldKibana, settings("1")],
+        live: [runningAt(oldKibana, OLD, "9.1.0"), appliedAt(settings("1"), OLD)],
       }),
     );
-    expect(free.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
-    const user = manifest("Deployment.apps/shop/user", { rest: using("a") });
-    const freed = manifest("Deployment.apps/shop/user", { rest: using("other"), annotations });
+    expect(unusedResult.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
+    const consumer = manifest("Deployment.apps/shop/user", {
+      extraFields: specUsingConfigMap("a"),
+    });
+    const formerConsumer = manifest("Deployment.apps/shop/user", {
+      extraFields: specUsingConfigMap("other"),
+      annotations,
+    });
     const status = { observedGeneration: 1, replicas: 0, updatedReplicas: 0 };
     const held = decide(
       snapshotOf({
-        git: [freed],
-        before: [user, settings("1")],
-        live: [withStatus(appliedAt(user, OLD), status), appliedAt(settings("1"), OLD)],
+        git: [formerConsumer],
+        before: [consumer, settings("1")],
+        live: [withStatus(appliedAt(consumer, OLD), status), appliedAt(settings("1"), OLD)],
       }),
     );
     expect(held.lines.at(-1)).toMatch(/^hold orphan ConfigMap\/shop\/a: waits for Deployment/);
@@ -232,7 +248,7 @@ describe("orphans that are not enforced", () => {
     expect(plan.requeueAtMs).toBe(3_600_000);
     const later = decide(snapshotOf({ ...snapshot, nowMs: NOW_MS + 3_600_000 }));
     expect(later.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
-    const denied = decide(snapshotOf({ ...snapshot, rules: { allowSkip: false } }));
-    expect(denied.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
+    const withoutAllowSkip = decide(snapshotOf({ ...snapshot, rules: { allowSkip: false } }));
+    expect(withoutAllowSkip.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
   });
 });

@@ -12,12 +12,12 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1', y: '1'}" });
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" });
 const live = editObject(appliedAt(a, NEW), "anna", yaml("data: {x: null}"));
 
-function decideAfter(resourceVersion: string): ReturnType<typeof decide> {
+function planWithEditAt(resourceVersion: string): ReturnType<typeof decide> {
   const writer = { manager: "ben", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
-  const seen: WatchedHistory = {
+  const watchedEdits: WatchedHistory = {
     resourceVersion,
     edits: [{ path: "/data/x", before: "1", after: undefined, writer }],
   };
@@ -26,26 +26,28 @@ function decideAfter(resourceVersion: string): ReturnType<typeof decide> {
     live: [live],
     history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
   });
-  return decide({ ...snapshot, edits: new Map([[keyOf(live), seen]]) });
+  return decide({ ...snapshot, edits: new Map([[keyOf(live), watchedEdits]]) });
 }
 
-function namedAfter(resourceVersion: string): readonly string[] {
-  return decideAfter(resourceVersion).lines;
+function linesWithEditAt(resourceVersion: string): readonly string[] {
+  return planWithEditAt(resourceVersion).lines;
 }
 
 test("a revert is attributed to the manager that removed the field, according to the watch", () => {
-  const { plan } = decideAfter(resourceVersionOf(live));
+  const { plan } = planWithEditAt(resourceVersionOf(live));
   expect(
-    plan.objects.map(({ revertedChanges: takesBack }) => takesBack.map(({ managers }) => managers)),
+    plan.objects.map(({ revertedChanges }) => revertedChanges.map(({ managers }) => managers)),
   ).toEqual([[["ben"]]]);
 });
 
 test("the manager that removed a field is named for the watched resourceVersion", () => {
-  expect(namedAfter(resourceVersionOf(live))).toEqual([
+  expect(linesWithEditAt(resourceVersionOf(live))).toEqual([
     "revert ConfigMap/shop/a: removed /data/x by ben reverted [Ready]",
   ]);
 });
 
 test("no manager is named for a newer resourceVersion, because another may have removed the field again", () => {
-  expect(namedAfter("1")).toEqual(["revert ConfigMap/shop/a: removed /data/x reverted [Ready]"]);
+  expect(linesWithEditAt("1")).toEqual([
+    "revert ConfigMap/shop/a: removed /data/x reverted [Ready]",
+  ]);
 });

@@ -1,75 +1,78 @@
 import { describe, expect, test } from "vitest";
 import {
-  beside,
-  circle,
+  withSecondDowngrade,
+  deadlockSnapshot,
   ES,
   KB,
-  NEW_ONE,
-  RANGE,
+  NEW_CONFIG_MAP,
+  AFTER_ES_IN_RANGE,
   RUNNING,
   RUNNING_KB,
-  rising,
+  withSecondUpgrade,
   settings,
-  told,
+  deadlockMessages,
 } from "../../../../support/plan/deadlock-snapshots.ts";
-import { long } from "../../../../support/plan/graph-builders.ts";
+import { withElasticGroup } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   OLD,
   runningAt,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-const CIRCLE = [NEW_ONE, ES, KB];
+const CYCLE_IDS = [NEW_CONFIG_MAP, ES, KB];
 
 describe("a deadlock is reported on each of its objects", () => {
   test.each<{
     readonly title: string;
-    readonly snapshot: WrittenSnapshot;
+    readonly snapshot: SnapshotOptions;
     readonly ids?: readonly string[];
     readonly message: string;
   }>([
     {
       title: "with every gate and origin, and the edge to relax",
-      snapshot: circle(),
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
+      snapshot: deadlockSnapshot(),
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
     },
     {
       title: "with advice to relax the edge of an object that has no other blocker",
-      snapshot: circle(
+      snapshot: deadlockSnapshot(
         {
-          isNew: { after: `${RANGE}, ConfigMap/shop/none@exists` },
+          newConfigMap: { after: `${AFTER_ES_IN_RANGE}, ConfigMap/shop/none@exists` },
         },
-        { seen: { "ConfigMap/shop/none": { kind: "absent" } } },
+        { observations: { "ConfigMap/shop/none": { kind: "absent" } } },
       ),
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${NEW_ONE} in lockstep.dev/after of ${KB}, at least until all of them are applied`,
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${NEW_CONFIG_MAP} in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "in a longer cycle, through a change of an existing object",
-      snapshot: circle(
-        { kb: { after: "ConfigMap/shop/old" }, more: [settings("old", { after: NEW_ONE })] },
+      snapshot: deadlockSnapshot(
+        {
+          kb: { after: "ConfigMap/shop/old" },
+          extraManifests: [settings("old", { after: NEW_CONFIG_MAP })],
+        },
         { live: [...RUNNING, appliedAt(settings("old"))] },
       ),
-      ids: [...CIRCLE, "ConfigMap/shop/old"],
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, annotation:lockstep.dev/after) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
+      ids: [...CYCLE_IDS, "ConfigMap/shop/old"],
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ConfigMap/shop/old (rolled-out, annotation:lockstep.dev/after) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
     },
     {
       title: "but not on an object that only waits behind the cycle",
-      snapshot: circle(
-        { more: [settings("behind", { after: NEW_ONE })] },
-        { absent: [NEW_ONE, "ConfigMap/shop/behind"] },
+      snapshot: deadlockSnapshot(
+        { extraManifests: [settings("behind", { after: NEW_CONFIG_MAP })] },
+        { absent: [NEW_CONFIG_MAP, "ConfigMap/shop/behind"] },
       ),
-      message: `${NEW_ONE} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_ONE} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_ONE}, at least until all of them are applied`,
+      message: `${NEW_CONFIG_MAP} → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after) → ${KB} (lockstep, association:spec.elasticsearchRef) → ${NEW_CONFIG_MAP} (rolled-out, annotation:lockstep.dev/after); in Git, remove or relax ${ES} in lockstep.dev/after of ${NEW_CONFIG_MAP}, at least until all of them are applied`,
     },
     {
       title: "through an orphan that a live object still uses",
-      snapshot: circle(
+      snapshot: deadlockSnapshot(
         {},
         {
-          git: [es("9.1.0"), settings("user", { after: RANGE })],
-          before: [es("9.4.0"), kb("9.4.0"), settings("user", { after: long(KB) })],
-          live: [...RUNNING, appliedAt(settings("user", { after: long(KB) }))],
+          git: [es("9.1.0"), settings("user", { after: AFTER_ES_IN_RANGE })],
+          before: [es("9.4.0"), kb("9.4.0"), settings("user", { after: withElasticGroup(KB) })],
+          live: [...RUNNING, appliedAt(settings("user", { after: withElasticGroup(KB) }))],
           absent: [],
         },
       ),
@@ -78,32 +81,32 @@ describe("a deadlock is reported on each of its objects", () => {
     },
     {
       title: "through a target whose other dependents cannot change",
-      snapshot: beside("9.0.0"),
+      snapshot: withSecondDowngrade("9.0.0"),
       ids: ["Elasticsearch/shop/es2", ES, KB],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Elasticsearch/shop/es2 (rolled-out, annotation:lockstep.dev/after) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Elasticsearch/shop/es2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "through an upgrade that waits for its own target",
-      snapshot: rising(),
+      snapshot: withSecondUpgrade(),
       ids: ["Elasticsearch/shop/es2", ES, KB, "Kibana/shop/kb2"],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → Kibana/shop/kb2 (rolled-out, annotation:lockstep.dev/after) → Elasticsearch/shop/es2 (lockstep, association:spec.elasticsearchRef) → ${ES} (9.1 - 9.3, annotation:lockstep.dev/after); in Git, remove or relax Kibana/shop/kb2 in lockstep.dev/after of ${KB}, at least until all of them are applied`,
     },
     {
       title: "between a target and an orphan, with no edge in Git to relax",
-      snapshot: circle(
+      snapshot: deadlockSnapshot(
         {},
         {
           git: [es("9.1.0")],
-          before: [es("9.4.0", { after: long(KB) }), kb("9.4.0")],
-          live: [runningAt(es("9.4.0", { after: long(KB) }), OLD, "9.4.0"), RUNNING_KB],
+          before: [es("9.4.0", { after: withElasticGroup(KB) }), kb("9.4.0")],
+          live: [runningAt(es("9.4.0", { after: withElasticGroup(KB) }), OLD, "9.4.0"), RUNNING_KB],
           absent: [],
         },
       ),
       ids: [ES, KB],
       message: `${ES} → ${KB} (lockstep, association:spec.elasticsearchRef) → ${ES} (its deletion); in Git, keep ${ES} at its running version, and downgrade it in a later commit`,
     },
-  ])("$title", ({ snapshot, ids = CIRCLE, message }) => {
+  ])("$title", ({ snapshot, ids = CYCLE_IDS, message }) => {
     const text = `these objects block each other: ${message}`;
-    expect(told(snapshot)).toEqual(new Map(ids.toSorted().map((id) => [id, text])));
+    expect(deadlockMessages(snapshot)).toEqual(new Map(ids.toSorted().map((id) => [id, text])));
   });
 });

@@ -16,7 +16,7 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const KIND = "Elasticsearch.elasticsearch.k8s.elastic.co";
@@ -25,9 +25,9 @@ const SECRET = yaml(
   `{apiVersion: v1, kind: Secret, metadata: {name: cloud, namespace: shop, uid: u, resourceVersion: "7"}}`,
 );
 const UNPOLLED = { kind: "unpolled" } as const;
-const ASK = "ask external Secret/shop/cloud";
+const EXTERNAL_QUERY = "ask external Secret/shop/cloud";
 const APPLIED = "apply Kibana/shop/kb change [ApplyingChanges]";
-const UNREACHABLE = EXTERNAL_ERRORS.unauthorized;
+const UNAUTHORIZED_MESSAGE = EXTERNAL_ERRORS.unauthorized;
 
 function kibana(version: string): ReturnType<typeof manifest> {
   const spec = `{version: ${version}, elasticsearchRef: {secretName: cloud}}`;
@@ -38,80 +38,102 @@ function kibana(version: string): ReturnType<typeof manifest> {
  * An upgrade of Kibana. `cached` is the external target's previous result, for resourceVersion 7 of
  * the Secret.
  */
-function upgrade(cached?: ExternalResult, more: Partial<WrittenSnapshot> = {}): WrittenSnapshot {
-  const reading = { result: cached ?? UNPOLLED, secretVersion: "7", freshness: "cache" } as const;
+function upgrade(
+  cached?: ExternalResult,
+  overrides: Partial<SnapshotOptions> = {},
+): SnapshotOptions {
+  const externalStatus = {
+    result: cached ?? UNPOLLED,
+    secretVersion: "7",
+    freshness: "cache",
+  } as const;
   return {
     git: [kibana("9.1.0")],
     before: [kibana("8.19.2")],
     live: [SECRET, runningAt(kibana("8.19.2"), OLD, "8.19.2")],
-    external: new Map(cached === undefined ? [] : [[KEY, reading]]),
-    ...more,
+    external: new Map(cached === undefined ? [] : [[KEY, externalStatus]]),
+    ...overrides,
   };
 }
 
-function decided(written: WrittenSnapshot, answer: ExternalResult): ReturnType<typeof decide> {
-  const answers: QueryResults = { external: { result: answer, secretVersion: "7" } };
-  return decide(snapshotOf(written), answers);
+function planWithResult(
+  options: SnapshotOptions,
+  queryResult: ExternalResult,
+): ReturnType<typeof decide> {
+  const queryResults: QueryResults = { external: { result: queryResult, secretVersion: "7" } };
+  return decide(snapshotOf(options), queryResults);
 }
 
-function held(reason: string, have: string): string {
+function heldLine(reason: string, have: string): string {
   return `hold Kibana/shop/kb: Secret/shop/cloud ${reason} ${have}<9.1.0 [DelayingChanges]`;
 }
 
-const AT_NEW = { kind: "version", version: "9.1.0" } as const;
-const AT_OLD = { kind: "version", version: "8.19.2" } as const;
-const REFUSED = { kind: "unreachable", error: "unauthorized" } as const;
+const NEW_VERSION = { kind: "version", version: "9.1.0" } as const;
+const OLD_VERSION = { kind: "version", version: "8.19.2" } as const;
+const UNAUTHORIZED = { kind: "unreachable", error: "unauthorized" } as const;
 
 describe("a target outside the cluster", () => {
   // Columns: title, cached result, result of a query, whether it is queried, plan line.
   test.each<readonly [string, ExternalResult | undefined, ExternalResult, boolean, string]>([
-    ["without a cached result, a new version opens the gate", undefined, AT_NEW, true, APPLIED],
+    [
+      "without a cached result, a new version opens the gate",
+      undefined,
+      NEW_VERSION,
+      true,
+      APPLIED,
+    ],
     [
       "without a cached result, an old version holds the upgrade",
       undefined,
-      AT_OLD,
+      OLD_VERSION,
       true,
-      held("VersionBehind", "8.19.2"),
+      heldLine("VersionBehind", "8.19.2"),
     ],
     [
       "without a cached result, a failed query holds the upgrade",
       undefined,
-      REFUSED,
+      UNAUTHORIZED,
       true,
-      held("ExternalUnreachable", UNREACHABLE),
+      heldLine("ExternalUnreachable", UNAUTHORIZED_MESSAGE),
     ],
     [
       "a cached old version holds the upgrade without a query",
-      AT_OLD,
-      AT_NEW,
+      OLD_VERSION,
+      NEW_VERSION,
       false,
-      held("VersionBehind", "8.19.2"),
+      heldLine("VersionBehind", "8.19.2"),
     ],
-    ["a cached new version opens the gate if a query confirms it", AT_NEW, AT_NEW, true, APPLIED],
+    [
+      "a cached new version opens the gate if a query confirms it",
+      NEW_VERSION,
+      NEW_VERSION,
+      true,
+      APPLIED,
+    ],
     [
       "a cached new version does not count if a query returns an old one",
-      AT_NEW,
-      AT_OLD,
+      NEW_VERSION,
+      OLD_VERSION,
       true,
-      held("VersionBehind", "8.19.2"),
+      heldLine("VersionBehind", "8.19.2"),
     ],
     [
       "a cached new version does not count if the query fails",
-      AT_NEW,
-      REFUSED,
+      NEW_VERSION,
+      UNAUTHORIZED,
       true,
-      held("ExternalUnreachable", UNREACHABLE),
+      heldLine("ExternalUnreachable", UNAUTHORIZED_MESSAGE),
     ],
     [
       "a cached failure holds the upgrade without a query",
-      REFUSED,
-      AT_NEW,
+      UNAUTHORIZED,
+      NEW_VERSION,
       false,
-      held("ExternalUnreachable", UNREACHABLE),
+      heldLine("ExternalUnreachable", UNAUTHORIZED_MESSAGE),
     ],
-  ])("%s", (_name, ...[cached, answer, asks, line]) => {
-    const { asked, lines, plan } = decided(upgrade(cached), answer);
-    expect(asked.filter((each) => each === ASK)).toHaveLength(asks ? 1 : 0);
+  ])("%s", (_name, ...[cached, queryResult, isQueried, line]) => {
+    const { queries, lines, plan } = planWithResult(upgrade(cached), queryResult);
+    expect(queries.filter((each) => each === EXTERNAL_QUERY)).toHaveLength(isQueried ? 1 : 0);
     expect(lines).toEqual([line]);
     expect(plan.externalTargets).toEqual([
       { ref: { id: idFrom("Secret/shop/cloud"), apiVersion: "v1" }, kind: KIND },
@@ -124,41 +146,50 @@ describe("a target outside the cluster", () => {
       metadata: { ...yaml(`{name: cloud, namespace: shop, resourceVersion: "8"}`) },
     };
     const live = [changed, runningAt(kibana("8.19.2"), OLD, "8.19.2")];
-    expect(decided(upgrade(REFUSED, { live }), AT_NEW).lines).toEqual([APPLIED]);
+    expect(planWithResult(upgrade(UNAUTHORIZED, { live }), NEW_VERSION).lines).toEqual([APPLIED]);
   });
 
   test.each<readonly [Observation, ExternalResult, string]>([
-    [{ kind: "absent" }, AT_NEW, held("TargetNotFound", "it is neither in the cluster nor in Git")],
-    [{ kind: "unreadable", reason: "forbidden" }, AT_NEW, APPLIED],
+    [
+      { kind: "absent" },
+      NEW_VERSION,
+      heldLine("TargetNotFound", "it is neither in the cluster nor in Git"),
+    ],
+    [{ kind: "unreadable", reason: "forbidden" }, NEW_VERSION, APPLIED],
     [{ kind: "unreadable", reason: "forbidden" }, { kind: "unpolled" }, "Unreadable"],
   ])(
     "is planned correctly with its Secret cached as %j and the query result %j",
-    (observation, answer, line) => {
+    (observation, queryResult, line) => {
       const live = [runningAt(kibana("8.19.2"), OLD, "8.19.2")];
-      const seen = { "Secret/shop/cloud": observation };
-      expect(decided(upgrade(undefined, { live, seen }), answer).lines[0]).toContain(line);
+      const observations = { "Secret/shop/cloud": observation };
+      expect(
+        planWithResult(upgrade(undefined, { live, observations }), queryResult).lines[0],
+      ).toContain(line);
     },
   );
 
   test("is not queried until a change of its Secret is applied", () => {
-    const before = manifest("Secret/shop/cloud", { rest: "{data: {url: b2xk}}" });
-    const after = manifest("Secret/shop/cloud", { rest: "{data: {url: bmV3}}" });
-    const both: WrittenSnapshot = {
+    const before = manifest("Secret/shop/cloud", { extraFields: "{data: {url: b2xk}}" });
+    const after = manifest("Secret/shop/cloud", { extraFields: "{data: {url: bmV3}}" });
+    const bothChanged: SnapshotOptions = {
       git: [after, kibana("9.1.0")],
       before: [before, kibana("8.19.2")],
       live: [appliedAt(before, OLD), runningAt(kibana("8.19.2"), OLD, "8.19.2")],
     };
-    const { asked, lines } = decided(both, AT_NEW);
-    expect(asked).not.toContain(ASK);
+    const { queries, lines } = planWithResult(bothChanged, NEW_VERSION);
+    expect(queries).not.toContain(EXTERNAL_QUERY);
     expect(lines).toEqual([
       "apply Secret/shop/cloud change [ApplyingChanges]",
-      held("TargetNotApplied", "its Secret is being changed"),
+      heldLine("TargetNotApplied", "its Secret is being changed"),
     ]);
   });
 
   test("is not queried for a downgrade", () => {
-    const { asked, lines } = decided(upgrade(undefined, { git: [kibana("8.18.0")] }), REFUSED);
-    expect(asked).not.toContain(ASK);
+    const { queries, lines } = planWithResult(
+      upgrade(undefined, { git: [kibana("8.18.0")] }),
+      UNAUTHORIZED,
+    );
+    expect(queries).not.toContain(EXTERNAL_QUERY);
     expect(lines).toEqual([APPLIED]);
   });
 
@@ -170,23 +201,26 @@ describe("a target outside the cluster", () => {
       yaml("spec: {version: 8.19.2, elasticsearchRef: {secretName: other}}"),
     );
     const drifted = upgrade(undefined, { git: [kibana("8.19.2")], live: [SECRET, edited] });
-    const { asked, lines } = decided(drifted, REFUSED);
-    expect(asked).not.toContain(ASK);
+    const { queries, lines } = planWithResult(drifted, UNAUTHORIZED);
+    expect(queries).not.toContain(EXTERNAL_QUERY);
     expect(lines[0]).toContain("revert");
   });
 
   test("is not queried for a converged object", () => {
-    const rest = upgrade(undefined, {
+    const converged = upgrade(undefined, {
       git: [kibana("9.1.0")],
       live: [SECRET, runningAt(kibana("9.1.0"), NEW, "9.1.0")],
     });
-    const { asked, plan } = decided(rest, AT_NEW);
-    expect([asked.filter((each) => each === ASK), plan.externalTargets]).toEqual([[], []]);
+    const { queries, plan } = planWithResult(converged, NEW_VERSION);
+    expect([queries.filter((each) => each === EXTERNAL_QUERY), plan.externalTargets]).toEqual([
+      [],
+      [],
+    ]);
   });
 
   test("opens the gate without another query if its result is fresh", () => {
-    const fresh = { result: AT_NEW, secretVersion: "6", freshness: "fresh" } as const;
+    const fresh = { result: NEW_VERSION, secretVersion: "6", freshness: "fresh" } as const;
     const snapshot = snapshotOf(upgrade(undefined, { external: new Map([[KEY, fresh]]) }));
-    expect(planLines(planPass(snapshot))).not.toContain(ASK);
+    expect(planLines(planPass(snapshot))).not.toContain(EXTERNAL_QUERY);
   });
 });

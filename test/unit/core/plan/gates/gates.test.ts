@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
 import { decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes, planPass } from "../../../../support/plan/full-pass.ts";
+import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
 import {
@@ -10,20 +10,20 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
-import { es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
+import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
 describe("only a fresh read opens a gate", () => {
-  const written: WrittenSnapshot = {
+  const options: SnapshotOptions = {
     git: [es("9.1.0"), kb("9.1.0")],
     before: [es("9.1.0"), kb("8.19.2")],
-    live: running("9.1.0", "8.19.2"),
+    live: runningPair("9.1.0", "8.19.2"),
   };
-  const history = remembered(written);
+  const history = historyAfterFirstPass(options);
 
   test("if the cache shows it open, both ends are read once and nothing is written yet", () => {
-    expect(planLines(planPass(snapshotOf({ ...written, history })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...options, history })))).toEqual([
       "ask rollout Elasticsearch/shop/es",
       "ask rollout Kibana/shop/kb",
     ]);
@@ -31,46 +31,52 @@ describe("only a fresh read opens a gate", () => {
 
   test("if fresh reads show it open, the write needs no further query", () => {
     const fresh = ["Elasticsearch/shop/es", "Kibana/shop/kb"];
-    expect(planLines(planPass(snapshotOf({ ...written, history, fresh })))).toEqual([
+    expect(planLines(planPass(snapshotOf({ ...options, history, fresh })))).toEqual([
       "keep Elasticsearch/shop/es [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
     ]);
   });
 
   test("if the cache shows it closed, nothing is read", () => {
-    const shut: WrittenSnapshot = {
-      ...written,
+    const closedGate: SnapshotOptions = {
+      ...options,
       live: [runningAt(es("9.1.0"), OLD, "8.19.2"), runningAt(kb("8.19.2"), OLD, "8.19.2")],
     };
-    expect(planLines(planPass(snapshotOf({ ...shut, history: remembered(shut) })))).toEqual([
+    expect(
+      planLines(
+        planPass(snapshotOf({ ...closedGate, history: historyAfterFirstPass(closedGate) })),
+      ),
+    ).toEqual([
       "keep Elasticsearch/shop/es [ApplyingChanges]",
       "hold Kibana/shop/kb: Elasticsearch/shop/es VersionBehind 8.19.2<9.1.0 [DelayingChanges]",
     ]);
   });
 
   test("a dependent that is cached as absent is read again before its target is downgraded", () => {
-    const down: WrittenSnapshot = {
+    const downgrade: SnapshotOptions = {
       git: [es("8.19.2"), kb("8.19.2")],
       before: [es("9.1.0"), kb("8.19.2")],
       live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
-      seen: { "Kibana/shop/kb": { kind: "absent" } },
+      observations: { "Kibana/shop/kb": { kind: "absent" } },
     };
-    const found = [runningAt(kb("9.1.0"), OLD, "9.1.0")];
-    const { asked, lines } = decide(snapshotOf(down), { live: found });
-    expect(asked).toContain("ask object Kibana/shop/kb");
+    const freshObjects = [runningAt(kb("9.1.0"), OLD, "9.1.0")];
+    const { queries, lines } = decide(snapshotOf(downgrade), { live: freshObjects });
+    expect(queries).toContain("ask object Kibana/shop/kb");
     expect(lines[0]).toBe(
       "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
     );
   });
 
   test("a target that this pass also writes is read for the version of its pods", () => {
-    const both = snapshotOf({
+    const bothChanged = snapshotOf({
       git: [target(2), web(2)],
       before: [target(1), web(1)],
       live: [runningAt(target(1), OLD, "9.1.0"), appliedAt(web(1))],
     });
-    const { asked, lines } = decide(both, { fresh: [runningAt(target(1), OLD, "8.19.2")] });
-    expect(asked).toContain("ask rollout Elasticsearch/shop/es");
+    const { queries, lines } = decide(bothChanged, {
+      freshReads: [runningAt(target(1), OLD, "8.19.2")],
+    });
+    expect(queries).toContain("ask rollout Elasticsearch/shop/es");
     expect(lines).toEqual([
       "apply Elasticsearch/shop/es change [ApplyingChanges]",
       "hold Deployment.apps/shop/web: Elasticsearch/shop/es VersionOutOfRange 8.19.2<>=9.1 [DelayingChanges]",
@@ -78,9 +84,9 @@ describe("only a fresh read opens a gate", () => {
   });
 
   test("a fresh read closes a gate that the cache shows open", () => {
-    const stale = snapshotOf({ ...written, history });
+    const stale = snapshotOf({ ...options, history });
     const { lines } = decide(stale, {
-      fresh: [runningAt(es("9.1.0"), OLD, "8.19.2")],
+      freshReads: [runningAt(es("9.1.0"), OLD, "8.19.2")],
     });
     expect(lines).toEqual([
       "keep Elasticsearch/shop/es [ApplyingChanges]",
@@ -99,7 +105,7 @@ function web(count: number): Manifest {
 }
 
 /** The history after a first pass over the same state, so that no drift query remains. */
-function remembered(written: WrittenSnapshot): Snapshot["history"] {
-  const { plan, snapshot } = decide(snapshotOf(written));
-  return learnOutcomes(plan, new Map(), snapshot);
+function historyAfterFirstPass(options: SnapshotOptions): Snapshot["history"] {
+  const { plan, snapshot } = decide(snapshotOf(options));
+  return historyAfterPass(plan, new Map(), snapshot);
 }

@@ -9,7 +9,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const thing = manifest("Thing.example.com/shop/t", { spec: "{image: {tag: 1.5.0}}" });
-const after = manifest("ConfigMap/shop/c", { after: "Thing.example.com/t" });
+const dependent = manifest("ConfigMap/shop/c", { after: "Thing.example.com/t" });
 
 function valueOf<Value>(checked: Checked<Value>): Value {
   if (!checked.ok) throw new Error(checked.what);
@@ -17,11 +17,16 @@ function valueOf<Value>(checked: Checked<Value>): Value {
 }
 
 /** The plan lines of both objects when the target has this status. */
-function linesWith(status: JsonObject, written: Partial<HealthConfig>): readonly string[] {
+function planWithStatus(
+  status: JsonObject,
+  healthConfig: Partial<HealthConfig>,
+): readonly string[] {
   const entry = { kind: "Thing.example.com", ready: undefined, failed: undefined };
-  const rules = compileHealth([{ ...entry, version: undefined, ...written }]);
+  const rules = compileHealth([{ ...entry, version: undefined, ...healthConfig }]);
   const live = { ...appliedAt(thing, NEW), status };
-  return decide(snapshotOf({ git: [thing, after], live: [live], rules }), { fresh: [live] }).lines;
+  return decide(snapshotOf({ git: [thing, dependent], live: [live], rules }), {
+    freshReads: [live],
+  }).lines;
 }
 
 describe("configured health rules", () => {
@@ -38,7 +43,7 @@ describe("configured health rules", () => {
     {
       title: "the ready expression is false",
       status: { phase: "Busy" },
-      written: rule,
+      healthConfig: rule,
       lines: [
         "keep Thing.example.com/shop/t [ApplyingChanges]",
         `hold ConfigMap/shop/c: Thing.example.com/shop/t NotReady the health rule's ready condition is not met: status.phase is "Busy"<ready [DelayingChanges]`,
@@ -47,7 +52,7 @@ describe("configured health rules", () => {
     {
       title: "the failed expression has just become true",
       status: { phase: "Down" },
-      written: rule,
+      healthConfig: rule,
       lines: [
         "keep Thing.example.com/shop/t [ApplyingChanges]",
         `hold ConfigMap/shop/c: Thing.example.com/shop/t NotReady the health rule reports a failure: status.phase is "Down"<ready [DelayingChanges]`,
@@ -56,13 +61,13 @@ describe("configured health rules", () => {
     {
       title: "the ready expression is true",
       status: { phase: "Up" },
-      written: rule,
+      healthConfig: rule,
       lines: ["keep Thing.example.com/shop/t [Ready]", "apply ConfigMap/shop/c create [Pending]"],
     },
     {
       title: "the version at a configured path is behind",
       status: { image: "1.4.0" },
-      written: { version },
+      healthConfig: { version },
       lines: [
         "keep Thing.example.com/shop/t [ApplyingChanges]",
         "hold ConfigMap/shop/c: Thing.example.com/shop/t VersionBehind 1.4.0<1.5.0 [DelayingChanges]",
@@ -71,16 +76,16 @@ describe("configured health rules", () => {
     {
       title: "the version at a configured path is reached",
       status: { image: "1.5.0" },
-      written: { version },
+      healthConfig: { version },
       lines: ["keep Thing.example.com/shop/t [Ready]", "apply ConfigMap/shop/c create [Pending]"],
     },
-  ])("$title", ({ status, written, lines }) => {
-    expect(new Set(linesWith(status, written))).toEqual(new Set(lines));
+  ])("$title", ({ status, healthConfig, lines }) => {
+    expect(new Set(planWithStatus(status, healthConfig))).toEqual(new Set(lines));
   });
 
   test("a rule for another kind does not apply", () => {
     const other = { ...rule, kind: "Thing.example.org" };
-    expect(linesWith({ phase: "Ready" }, other)).toContain(
+    expect(planWithStatus({ phase: "Ready" }, other)).toContain(
       "apply ConfigMap/shop/c create [Pending]",
     );
   });

@@ -14,11 +14,13 @@ describe("a long chain of exists gates is planned in one pass", () => {
     "when no object is cached (preflight: $isPreflighted)",
     (rules) => {
       const git = chain("x");
-      const seen = Object.fromEntries(git.map(({ id }) => [`ConfigMap/shop/${id.name}`, ABSENT]));
-      const { plan, asked } = decide(snapshotOf({ git, seen, rules }));
+      const observations = Object.fromEntries(
+        git.map(({ id }) => [`ConfigMap/shop/${id.name}`, ABSENT]),
+      );
+      const { plan, queries } = decide(snapshotOf({ git, observations, rules }));
       expect(plan.queries).toEqual([]);
       expect(plan.objects.filter(({ step }) => step?.why === "create")).toHaveLength(LENGTH);
-      expect(asked.filter((each) => each.startsWith("ask object"))).toHaveLength(LENGTH);
+      expect(queries.filter((each) => each.startsWith("ask object"))).toHaveLength(LENGTH);
     },
   );
 
@@ -39,7 +41,7 @@ function chain(text: string): readonly Manifest[] {
   return Array.from({ length: LENGTH }, (_, index) =>
     manifest(`ConfigMap/shop/${nameAt(index)}`, {
       ...(index === 0 ? {} : { after: `ConfigMap/shop/${nameAt(index - 1)}@exists` }),
-      rest: `data: {text: ${text}}`,
+      extraFields: `data: {text: ${text}}`,
     }),
   );
 }

@@ -8,14 +8,14 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
-import { beat, es, kb, running } from "../../../../support/rollout/elastic-pair.ts";
+import { beat, es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
 interface Row {
   readonly title: string;
-  readonly snapshot: WrittenSnapshot;
-  readonly answers?: QueryResults;
+  readonly snapshot: SnapshotOptions;
+  readonly queryResults?: QueryResults;
   readonly lines: readonly string[];
 }
 
@@ -26,7 +26,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("8.19.2"), kb("8.19.2")],
-        live: running("8.19.2", "8.19.2"),
+        live: runningPair("8.19.2", "8.19.2"),
       },
       lines: [
         "apply Elasticsearch/shop/es change [ApplyingChanges]",
@@ -38,7 +38,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       snapshot: {
         git: [es("8.19.2"), kb("8.19.2")],
         before: [es("9.1.0"), kb("9.1.0")],
-        live: running("9.1.0", "9.1.0"),
+        live: runningPair("9.1.0", "9.1.0"),
       },
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -61,7 +61,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       snapshot: {
         git: [es("8.19.2"), kb("9.1.0")],
         before: [es("8.19.2"), kb("8.19.2")],
-        live: running("8.19.2", "8.19.2"),
+        live: runningPair("8.19.2", "8.19.2"),
       },
       lines: [
         "keep Elasticsearch/shop/es [Ready]",
@@ -71,7 +71,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
     {
       title: "a planned downgrade of the target holds a revert that would raise the dependent",
       snapshot: {
-        git: [es("8.18.0"), kb("8.18.0", { rest: "nonsense: true" })],
+        git: [es("8.18.0"), kb("8.18.0", { extraFields: "nonsense: true" })],
         before: [es("8.19.2"), kb("8.19.2")],
         live: [
           runningAt(es("8.19.2"), OLD, "8.19.2"),
@@ -82,14 +82,14 @@ describe("one commit changes both ends of a lockstep edge", () => {
         ],
         rules: { isPreflighted: true },
       },
-      answers: { refuse: { "ask preflight Kibana/shop/kb": "invalid" } },
+      queryResults: { rejections: { "ask preflight Kibana/shop/kb": "invalid" } },
       lines: [
         "apply Elasticsearch/shop/es change [ApplyingChanges]",
         "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut applied just now; not observed yet<8.18.0 + refused invalid + changed /spec/version by kubectl-edit open [Stalled]",
       ],
     },
-  ])("$title", ({ snapshot, answers, lines }) => {
-    expect(decide(snapshotOf(snapshot), answers).lines).toEqual(lines);
+  ])("$title", ({ snapshot, queryResults, lines }) => {
+    expect(decide(snapshotOf(snapshot), queryResults).lines).toEqual(lines);
   });
 });
 
@@ -167,7 +167,7 @@ describe("reverts and live edges also respect version skew", () => {
           ),
         ],
         absent: ["Kibana/shop/kb"],
-        seen: { "ConfigMap/shop/none": { kind: "absent" } },
+        observations: { "ConfigMap/shop/none": { kind: "absent" } },
         history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD } }),
       },
       lines: [
@@ -180,7 +180,7 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("8.19.2")],
         before: [es("9.1.0")],
-        live: running("9.1.0", "9.1.0"),
+        live: runningPair("9.1.0", "9.1.0"),
       },
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -192,7 +192,7 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("8.19.2"), beat("new")],
         before: [es("9.1.0"), beat("old")],
-        live: [...running("9.1.0", "9.1.0"), runningAt(beat("old"), OLD, "8.19.2")],
+        live: [...runningPair("9.1.0", "9.1.0"), runningAt(beat("old"), OLD, "8.19.2")],
       },
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -205,7 +205,7 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("8.19.2"), manifest("Kibana/shop/kb", { spec: "{version: 9.1.0}" })],
         before: [es("9.1.0"), kb("9.1.0")],
-        live: running("9.1.0", "9.1.0"),
+        live: runningPair("9.1.0", "9.1.0"),
       },
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionUnsatisfiable 9.1.0<8.19.2 [DelayingChanges]",
@@ -224,7 +224,7 @@ describe("reverts and live edges also respect version skew", () => {
         "apply Kibana/shop/kb change [ApplyingChanges]",
       ],
     },
-  ])("$title", ({ snapshot, answers, lines }) => {
-    expect(decide(snapshotOf(snapshot), answers).lines).toEqual(lines);
+  ])("$title", ({ snapshot, queryResults, lines }) => {
+    expect(decide(snapshotOf(snapshot), queryResults).lines).toEqual(lines);
   });
 });

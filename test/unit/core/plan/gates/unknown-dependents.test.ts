@@ -13,31 +13,31 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-const DOWN: WrittenSnapshot = {
+const DOWNGRADE: SnapshotOptions = {
   git: [es("8.19.2")],
   before: [es("9.1.0")],
   live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
 };
 
-const ASK = "ask dependents Elasticsearch/shop/es";
-const GOES = "apply Elasticsearch/shop/es change [ApplyingChanges]";
+const DEPENDENTS_QUERY = "ask dependents Elasticsearch/shop/es";
+const APPLIED = "apply Elasticsearch/shop/es change [ApplyingChanges]";
 const HELD =
   "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]";
 
 const GROUP = "elasticsearch.k8s.elastic.co";
 
-function annotated(gate: string): JsonObject {
+function kibanaWithGate(gate: string): JsonObject {
   const after = `Elasticsearch.${GROUP}/shop/es@${gate}`;
   const spec = "{version: 9.1.0, elasticsearchRef: {name: es}}";
   return runningAt(manifest("Kibana/shop/kb", { after, spec }), OLD, "9.1.0");
 }
 
 /** A copy of the object whose field manager is another agent. */
-function byOther(object: JsonObject): JsonObject {
+function appliedByOtherAgent(object: JsonObject): JsonObject {
   const text = JSON.stringify(object).replaceAll('"manager":"lockstep"', '"manager":"other"');
   const copy: unknown = JSON.parse(text);
   if (!isJsonObject(copy)) throw new Error("no object");
@@ -45,59 +45,66 @@ function byOther(object: JsonObject): JsonObject {
 }
 
 /** A copy of the object without labels and field managers. */
-function byHand(object: JsonObject): JsonObject {
+function createdByHand(object: JsonObject): JsonObject {
   const { labels: _, managedFields: __, ...metadata } = objectAt(object, "metadata") ?? {};
   return { ...object, metadata };
 }
 
-const high = runningAt(kb("9.1.0"), OLD, "9.1.0");
-const low = runningAt(kb("8.19.2"), OLD, "8.19.2");
-const KIBANAS = { group: "kibana.k8s.elastic.co", kind: "Kibana", reason: "no" } as const;
+const newKibana = runningAt(kb("9.1.0"), OLD, "9.1.0");
+const oldKibana = runningAt(kb("8.19.2"), OLD, "8.19.2");
+const LIST_FAILURE = { group: "kibana.k8s.elastic.co", kind: "Kibana", reason: "no" } as const;
 
-function lowered(dependents: Partial<FoundDependents>): readonly string[] {
+function planDowngrade(dependents: Partial<FoundDependents>): readonly string[] {
   const found = { objects: [], listFailed: [], ...dependents };
-  const { asked, lines } = decide(snapshotOf(DOWN), { dependents: found, fresh: found.objects });
-  return [...asked.filter((line) => line === ASK || line.includes("kb")), ...lines];
+  const { queries, lines } = decide(snapshotOf(DOWNGRADE), {
+    dependents: found,
+    freshReads: found.objects,
+  });
+  return [...queries.filter((line) => line === DEPENDENTS_QUERY || line.includes("kb")), ...lines];
 }
 
 describe("before a downgrade, the cluster is searched for dependents", () => {
   test.each([
-    { title: "without a dependent, the downgrade is applied", found: {}, want: [ASK, GOES] },
+    {
+      title: "without a dependent, the downgrade is applied",
+      found: {},
+      expected: [DEPENDENTS_QUERY, APPLIED],
+    },
     {
       title: "another agent's object with a higher version holds the downgrade",
-      found: { objects: [byOther(high)] },
-      want: [ASK, "ask rollout Kibana/shop/kb", HELD],
+      found: { objects: [appliedByOtherAgent(newKibana)] },
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD],
     },
     {
       title: "an object that was created by hand holds the downgrade",
-      found: { objects: [byHand(high)] },
-      want: [ASK, "ask rollout Kibana/shop/kb", HELD],
+      found: { objects: [createdByHand(newKibana)] },
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD],
     },
     {
       title: "a dependent whose version is low enough does not hold the downgrade",
-      found: { objects: [byOther(low)] },
-      want: [ASK, "ask rollout Kibana/shop/kb", GOES],
+      found: { objects: [appliedByOtherAgent(oldKibana)] },
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", APPLIED],
     },
     {
       title: "@none in an annotation that another agent applied disables the reference",
-      found: { objects: [byOther(annotated("none"))] },
-      want: [ASK, GOES],
+      found: { objects: [appliedByOtherAgent(kibanaWithGate("none"))] },
+      expected: [DEPENDENTS_QUERY, APPLIED],
     },
     {
       title: "@none in an annotation that was set by hand is ignored",
-      found: { objects: [byHand(annotated("none"))] },
-      want: [ASK, "ask rollout Kibana/shop/kb", HELD],
+      found: { objects: [createdByHand(kibanaWithGate("none"))] },
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD],
     },
     {
       title: "a kind that may not be listed holds the downgrade",
-      found: { listFailed: [{ ...KIBANAS, isForbidden: true }] },
-      want: [
-        ASK,
+      found: { listFailed: [{ ...LIST_FAILURE, isForbidden: true }] },
+      expected: [
+        DEPENDENTS_QUERY,
         "hold Elasticsearch/shop/es: Kibana/* Unreadable its objects cannot be listed (no), so a dependent may still run a version above 8.19.2; grant the agent get, list and watch on this kind in all namespaces<8.19.2 [DelayingChanges]",
       ],
     },
-  ])("$title", ({ found, want }) => {
-    expect(lowered(found)).toEqual(want);
+  ])("$title", ({ found, expected }) => {
+    expect(planDowngrade(found)).toEqual(expected);
   });
 });
 
@@ -107,30 +114,32 @@ test.each([
 ])("the cluster is not searched for $title", ({ from, to }) => {
   const before = es(from, { annotations: { note: "old" } });
   const snapshot = { git: [es(to)], before: [before], live: [runningAt(before, OLD, from)] };
-  const { asked, lines } = decide(snapshotOf(snapshot));
-  expect(asked).not.toContain(ASK);
-  expect(lines).toEqual([GOES]);
+  const { queries, lines } = decide(snapshotOf(snapshot));
+  expect(queries).not.toContain(DEPENDENTS_QUERY);
+  expect(lines).toEqual([APPLIED]);
 });
 
 test("the cluster is not searched while a known dependent holds the downgrade, or for a create", () => {
-  const both = [runningAt(es("9.1.0"), OLD, "9.1.0"), runningAt(kb("9.1.0"), OLD, "9.1.0")];
+  const live = [runningAt(es("9.1.0"), OLD, "9.1.0"), runningAt(kb("9.1.0"), OLD, "9.1.0")];
   const held = snapshotOf({
     git: [es("8.19.2"), kb("9.1.0")],
     before: [es("9.1.0"), kb("9.1.0")],
-    live: both,
+    live,
   });
-  expect(decide(held).asked).not.toContain(ASK);
-  expect(decide(snapshotOf({ git: [es("8.19.2")] })).asked).not.toContain(ASK);
+  expect(decide(held).queries).not.toContain(DEPENDENTS_QUERY);
+  expect(decide(snapshotOf({ git: [es("8.19.2")] })).queries).not.toContain(DEPENDENTS_QUERY);
 });
 
 test("a failed list is retried after 30 s, and an unmanaged dependent that holds the downgrade is watched", () => {
-  const unseen = [{ ...KIBANAS, isForbidden: false }];
-  const blind = decide(snapshotOf(DOWN), { dependents: { objects: [], listFailed: unseen } });
-  expect(blind.plan.requeueAtMs).toBe(NOW_MS + 30_000);
-  const objects = [byOther(high)];
-  const { plan, snapshot } = decide(snapshotOf(DOWN), {
+  const listFailed = [{ ...LIST_FAILURE, isForbidden: false }];
+  const afterFailedList = decide(snapshotOf(DOWNGRADE), {
+    dependents: { objects: [], listFailed },
+  });
+  expect(afterFailedList.plan.requeueAtMs).toBe(NOW_MS + 30_000);
+  const objects = [appliedByOtherAgent(newKibana)];
+  const { plan, snapshot } = decide(snapshotOf(DOWNGRADE), {
     dependents: { objects, listFailed: [] },
-    fresh: objects,
+    freshReads: objects,
   });
   expect(
     findUnmanagedBlockers(plan, snapshot).map(({ id, apiVersion }) => [id.name, apiVersion]),

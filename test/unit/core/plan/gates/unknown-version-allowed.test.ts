@@ -13,12 +13,20 @@ const es = manifest("Elasticsearch/shop/es", { spec: "{version: 9.1.0}" });
 const kb = manifest("Kibana/shop/kb", {
   spec: "{version: 9.1.0, elasticsearchRef: {name: es}}",
 });
-const silent = withStatus(appliedAt(es, NEW), { observedGeneration: 1, health: "green" });
+const targetWithoutVersion = withStatus(appliedAt(es, NEW), {
+  observedGeneration: 1,
+  health: "green",
+});
 const OVERRIDDEN = "keep Kibana/shop/kb: VersionOverridden [Ready]";
 
 test.each([
-  { rule: "allow", target: silent, says: "no version", line: OVERRIDDEN },
-  { rule: "hold", target: silent, says: "no version", line: "keep Kibana/shop/kb [Ready]" },
+  { rule: "allow", target: targetWithoutVersion, says: "no version", line: OVERRIDDEN },
+  {
+    rule: "hold",
+    target: targetWithoutVersion,
+    says: "no version",
+    line: "keep Kibana/shop/kb [Ready]",
+  },
   {
     rule: "allow",
     target: runningAt(es, NEW, "9.1.0"),

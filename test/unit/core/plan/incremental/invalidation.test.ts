@@ -10,7 +10,7 @@ import {
   withStatus,
 } from "../../../../support/agent/server-side-apply.ts";
 import { checkedPlanner, decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes, planWith } from "../../../../support/plan/full-pass.ts";
+import { historyAfterPass, planWith } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -22,9 +22,9 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 /** The snapshot after a pass that wrote nothing. */
-function learn(snapshot: Snapshot): Snapshot {
-  const decided = decide(snapshot);
-  return { ...decided.snapshot, history: learnOutcomes(decided.plan, new Map(), decided.snapshot) };
+function afterIdlePass(snapshot: Snapshot): Snapshot {
+  const result = decide(snapshot);
+  return { ...result.snapshot, history: historyAfterPass(result.plan, new Map(), result.snapshot) };
 }
 
 test("a held downgrade notices a new live dependent that it has never read", () => {
@@ -36,7 +36,7 @@ test("a held downgrade notices a new live dependent that it has never read", () 
   const git = [manifest(es, { spec: "version: 9.0.0", after: "ConfigMap/shop/none" })];
   const live = [before, kibana].map((each) => runningAt(each, OLD, "9.1.0"));
   const replan = checkedPlanner();
-  const snapshot = learn(snapshotOf({ git, before: [before], live: live.slice(0, 1) }));
+  const snapshot = afterIdlePass(snapshotOf({ git, before: [before], live: live.slice(0, 1) }));
   replan(snapshot);
   const { observations, rollouts } = snapshotOf({ git, live });
   const plan = replan({ ...snapshot, observations, rollouts });
@@ -51,18 +51,26 @@ test("a restart is stamped with the active revision, although no commit changed 
   function withSecret(snapshot: Snapshot, pin: string, revision: string): Snapshot {
     const { id, body } = manifest("Secret/shop/db", {
       labels: { "lockstep.dev/watched-by": "lockstep" },
-      rest: `data: { pin: ${pin} }`,
+      extraFields: `data: { pin: ${pin} }`,
     });
-    const followed = new Map([[objectKey(id), body]]);
-    const sources = { keys, reason: "", followed, lists: new Map(), read: new Map(), leftOut: 0 };
+    const watched = new Map([[objectKey(id), body]]);
+    const sources = {
+      keys,
+      reason: "",
+      watched,
+      lists: new Map(),
+      read: new Map(),
+      unwatchedCount: 0,
+    };
     return { ...snapshot, isSinglePass: true, sources, desired: desiredOf([web], revision) };
   }
-  const created = decide(withSecret(snapshotOf({ git: [web] }), "aaaa", OLD)).plan.objects[0]?.step;
-  const live = withStatus(applyObject(undefined, created?.desired ?? {}), {
+  const createStep = decide(withSecret(snapshotOf({ git: [web] }), "aaaa", OLD)).plan.objects[0]
+    ?.step;
+  const live = withStatus(applyObject(undefined, createStep?.desired ?? {}), {
     observedGeneration: 1,
     conditions: [{ type: "Available", status: "True" }],
   });
-  const baseSnapshot = learn(
+  const baseSnapshot = afterIdlePass(
     withSecret(snapshotOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD),
   );
   const replan = checkedPlanner();
@@ -76,19 +84,21 @@ test("a restart is stamped with the active revision, although no commit changed 
 });
 
 test("a fight's last activity time advances while its next revert is not due", () => {
-  const settings = manifest("ConfigMap/shop/settings", { rest: "data: { x: '1' }" });
+  const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: { x: '1' }" });
   const live = editObject(appliedAt(settings, NEW), "tuner", { data: { x: "9" } });
   const fights = { budget: 1, windowMs: 600_000, onBudget: "slow" } as const;
   const first = decide(snapshotOf({ git: [settings], live: [live], rules: { fights } }));
-  const written = new Map([[objectKey(settings.id), { kind: "written" } as const]]);
-  const snapshot = learn({
+  const results = new Map([[objectKey(settings.id), { kind: "written" } as const]]);
+  const snapshot = afterIdlePass({
     ...first.snapshot,
-    history: learnOutcomes(first.plan, written, first.snapshot),
+    history: historyAfterPass(first.plan, results, first.snapshot),
   });
   const replan = checkedPlanner();
   replan(snapshot);
   const nowMs = snapshot.nowMs + 1_000;
-  expect(replan({ ...snapshot, nowMs }).objects[0]?.nextHistory.fights.whole?.seenMs).toBe(nowMs);
+  expect(replan({ ...snapshot, nowMs }).objects[0]?.nextHistory.fights.whole?.lastActivityMs).toBe(
+    nowMs,
+  );
 });
 
 test("an object that becomes a hook no longer counts as a change that triggers hooks", () => {
@@ -97,7 +107,7 @@ test("an object that becomes a hook no longer counts as a change that triggers h
     annotations: { "argocd.argoproj.io/hook": "PostSync" },
   });
   const hooks = readHooks(annotated.body).map((hook) => ({ hook, ...annotated }));
-  const snapshot = learn(snapshotOf({ git: [job], rules: { mode: "observe" } }));
+  const snapshot = afterIdlePass(snapshotOf({ git: [job], rules: { mode: "observe" } }));
   const replan = checkedPlanner();
   replan(snapshot);
   expect(replan({ ...snapshot, desired: desiredOf(hooks, OLD) }).objects[0]?.action).toBe("keep");
@@ -114,7 +124,7 @@ test("a held object with a timer is replanned when the timer ends, and not befor
     annotations: { "lockstep.dev/skip-until": until },
   };
   const live = [{ apiVersion: "v1", kind: "ConfigMap", metadata }];
-  const snapshot = learn(snapshotOf({ git, live }));
+  const snapshot = afterIdlePass(snapshotOf({ git, live }));
   const planner = new Planner();
   const endsAtMs = Date.parse(until);
   expect(planWith(planner, snapshot, "all").objects).toMatchObject([

@@ -5,7 +5,7 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const NOW = "2026-01-01T12:00:00Z";
 
-const parent = yaml(`
+const stateConfigMap = yaml(`
 metadata:
   managedFields:
   - {manager: other, operation: Apply, time: "2026-01-01T11:59:00Z", fieldsV1: {}}
@@ -58,14 +58,19 @@ test.each<readonly [string, Observation, string]>([
     lease("a-1", "soon"),
     "unwatched by  as of 2026-01-01T09:00:00Z",
   ],
-])("%s", (_, observation, told) => {
-  const signs = { lease: observation, parent, manager: "lockstep", nowMs: Date.parse(NOW) };
-  const { state, holder, asOf } = assessWatch(signs);
-  expect(`${state} by ${holder} as of ${asOf}`).toBe(told);
+])("%s", (_, observation, expected) => {
+  const inputs = {
+    lease: observation,
+    parent: stateConfigMap,
+    manager: "lockstep",
+    nowMs: Date.parse(NOW),
+  };
+  const { state, holder, asOf } = assessWatch(inputs);
+  expect(`${state} by ${holder} as of ${asOf}`).toBe(expected);
 });
 
 test("the time is unknown if the state ConfigMap is missing or has no entry of Lockstep's", () => {
-  const signs = { lease: { kind: "absent" }, manager: "lockstep", nowMs: 0 } as const;
-  expect(assessWatch({ ...signs, parent: {} }).asOf).toBe("");
-  expect(assessWatch({ ...signs, parent: undefined }).asOf).toBe("");
+  const inputs = { lease: { kind: "absent" }, manager: "lockstep", nowMs: 0 } as const;
+  expect(assessWatch({ ...inputs, parent: {} }).asOf).toBe("");
+  expect(assessWatch({ ...inputs, parent: undefined }).asOf).toBe("");
 });

@@ -32,7 +32,7 @@ describe("applySetId", () => {
     { parent: "Boat.sea.example/harbour/a", text: "a.harbour.Boat.sea.example" },
     { parent: "Namespace/shop", text: "shop..Namespace." },
   ])("$parent is hashed as $text", ({ parent, text }) => {
-    expect(applySetId(idFrom(parent), (digested) => digested)).toBe(`applyset-${text}-v1`);
+    expect(applySetId(idFrom(parent), (hashInput) => hashInput)).toBe(`applyset-${text}-v1`);
   });
 
   test("an id is a valid label value of 55 characters", () => {

@@ -9,66 +9,70 @@ import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW } from "../../../../support/plan/snapshot-builder.ts";
 
 const LABEL = "applyset.kubernetes.io/part-of";
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const labelled = { ...a.body, metadata: { name: "a", labels: { [LABEL]: "applyset-shop-v1" } } };
 
 test.each([
-  { title: "applied by Lockstep", live: appliedAt(a, NEW), is: true },
+  { title: "applied by Lockstep", live: appliedAt(a, NEW), expected: true },
   {
     title: "applied by Lockstep, then edited in another field",
     live: editObject(appliedAt(a, NEW), "kubectl-edit", yaml("data: {y: '2'}")),
-    is: true,
+    expected: true,
   },
   {
     title: "applied by Lockstep, but another manager took the label",
     live: editObject(appliedAt(a, NEW), "thief", yaml(`metadata: {labels: {${LABEL}: null}}`)),
-    is: false,
+    expected: false,
   },
   {
     title: "applied by Lockstep under an earlier name",
     live: applyObject(undefined, labelled, "kubectl-lockstep"),
-    is: true,
+    expected: true,
   },
   {
     title: "in another ApplySet",
     live: appliedAt(a, NEW, { rules: { applySetId: "applyset-other-v1" } }),
-    is: false,
+    expected: false,
   },
   {
     title: "a copy applied by another manager with the label",
     live: applyObject(undefined, labelled, "kubectl"),
-    is: false,
+    expected: false,
   },
   {
     title: "a copy created by another manager with the label",
     live: editObject(applyObject(undefined, a.body, "kubectl"), "kubectl-create", {
       metadata: { labels: { [LABEL]: "applyset-shop-v1" } },
     }),
-    is: false,
+    expected: false,
   },
   {
     title: "labelled by an Update under Lockstep's name",
     live: editObject(applyObject(undefined, a.body, "kubectl"), "lockstep", {
       metadata: { labels: { [LABEL]: "applyset-shop-v1" } },
     }),
-    is: false,
+    expected: false,
   },
   {
     title: "applied by Lockstep, but labelled by another manager",
     live: editObject(applyObject(undefined, a.body), "kubectl-label", {
       metadata: { labels: { [LABEL]: "applyset-shop-v1" } },
     }),
-    is: false,
+    expected: false,
   },
-  { title: "labelled, without any ownership", live: labelled, is: false },
-  { title: "with a status from its controller", live: withStatus(appliedAt(a, NEW), {}), is: true },
-])("membership of an object: $title", ({ live, is }) => {
+  { title: "labelled, without any ownership", live: labelled, expected: false },
+  {
+    title: "with a status from its controller",
+    live: withStatus(appliedAt(a, NEW), {}),
+    expected: true,
+  },
+])("membership of an object: $title", ({ live, expected }) => {
   expect(
     isMember(live, {
       applySetId: "applyset-shop-v1",
-      earlierSets: new Set(["applyset-before-v1"]),
+      earlierApplySetIds: new Set(["applyset-before-v1"]),
       manager: "lockstep",
       renamedFrom: ["kubectl-lockstep"],
     }),
-  ).toBe(is);
+  ).toBe(expected);
 });

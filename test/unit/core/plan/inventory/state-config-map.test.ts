@@ -12,15 +12,15 @@ import {
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const id = stateConfigMapId("shop", "agents");
-const of = { id, stack: "shop", applySetId: "applyset-x-v1", version: "1.2.3" };
+const identity = { id, stack: "shop", applySetId: "applyset-x-v1", version: "1.2.3" };
 
-function parentWith(metadata: string): JsonObject {
+function configMapWith(metadata: string): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: yaml(metadata) };
 }
 
 describe("the state ConfigMap", () => {
   test("is a ConfigMap in the agent's namespace with the keys that kubectl writes", () => {
-    const parent: StoredState = {
+    const state: StoredState = {
       scope: { kinds: ["ConfigMap", "Deployment.apps"], namespaces: ["bar", "shop"] },
       revision: "c0ffee",
       status: "{}",
@@ -34,7 +34,7 @@ describe("the state ConfigMap", () => {
       restarts: "",
       suspension: undefined,
     };
-    expect(renderStateConfigMap(parent, of)).toEqual(
+    expect(renderStateConfigMap(state, identity)).toEqual(
       yaml(`
         apiVersion: v1
         kind: ConfigMap
@@ -54,7 +54,7 @@ describe("the state ConfigMap", () => {
 
   test("survives a round trip", () => {
     const words = fc.array(fc.stringMatching(/^[a-z][a-z.-]{0,9}$/), { maxLength: 4 });
-    const parents = fc.record({
+    const states = fc.record({
       scope: fc.record({ kinds: words, namespaces: words }),
       revision: fc.string(),
       status: fc.string(),
@@ -77,25 +77,25 @@ describe("the state ConfigMap", () => {
             outcome: fc.constantFrom("complete", "failed"),
           }),
         )
-        .map((ends) => new Map(Object.entries(ends))),
+        .map((endedJobs) => new Map(Object.entries(endedJobs))),
     });
     fc.assert(
-      fc.property(parents, (parent) => {
-        expect(readStoredState(renderStateConfigMap(parent, of))).toEqual(parent);
+      fc.property(states, (state) => {
+        expect(readStoredState(renderStateConfigMap(state, identity))).toEqual(state);
       }),
     );
   });
 
   test.each([
-    { title: "a ConfigMap with only a name", live: parentWith("{name: a}") },
+    { title: "a ConfigMap with only a name", live: configMapWith("{name: a}") },
     {
       title: "data with values that are not strings",
       live: {
-        ...parentWith("{annotations: {applyset.kubernetes.io/contains-group-kinds: 7}}"),
+        ...configMapWith("{annotations: {applyset.kubernetes.io/contains-group-kinds: 7}}"),
         data: { revision: 7, "status.json": ["x"] },
       },
     },
-    { title: "data that is a list", live: { ...parentWith("{name: a}"), data: ["x"] } },
+    { title: "data that is a list", live: { ...configMapWith("{name: a}"), data: ["x"] } },
   ])("$title reads as empty", ({ live }) => {
     expect(readStoredState(live)).toEqual(EMPTY_STORED_STATE);
   });
@@ -117,6 +117,6 @@ describe("the state ConfigMap", () => {
     { metadata: "{labels: {applyset.kubernetes.io/id: applyset-x-v1}}", isForeign: false },
     { metadata: "{labels: {applyset.kubernetes.io/id: applyset-y-v1}}", isForeign: true },
   ])("$metadata belongs to another ApplySet: $isForeign", ({ metadata, isForeign }) => {
-    expect(isForeignApplySet(parentWith(metadata), "applyset-x-v1")).toBe(isForeign);
+    expect(isForeignApplySet(configMapWith(metadata), "applyset-x-v1")).toBe(isForeign);
   });
 });

@@ -18,7 +18,7 @@ import {
  */
 const CONFIG_MAP_BYTES = 1024 * 1024;
 
-const held = objectStatus("Deployment.apps/shop/web", {
+const heldObject = objectStatus("Deployment.apps/shop/web", {
   phase: "DelayingChanges",
   blockers: [blockerStatus("Deployment.apps/shop/db")],
 });
@@ -28,7 +28,11 @@ function readBack(status: StackStatus): StackStatus | undefined {
   return text === "" ? undefined : readStatus(text);
 }
 
-function many(count: number, phase: "Ready" | "Stalled", message: string): StackStatus["objects"] {
+function manyObjects(
+  count: number,
+  phase: "Ready" | "Stalled",
+  message: string,
+): StackStatus["objects"] {
   return Array.from({ length: count }, (_, index) =>
     objectStatus(`ConfigMap/shop/c-${index}`, {
       phase,
@@ -39,27 +43,30 @@ function many(count: number, phase: "Ready" | "Stalled", message: string): Stack
 
 describe("the stored status", () => {
   test("survives a round trip", () => {
-    const status = stackStatus({ objects: [held], drift: [driftStatus("ConfigMap/shop/a")] });
+    const status = stackStatus({ objects: [heldObject], drift: [driftStatus("ConfigMap/shop/a")] });
     expect(readBack(status)).toEqual(status);
   });
 
   test("ignores the write count, so a restart in a quiet cluster writes nothing", () => {
-    const before = renderStatusText(stackStatus({ objects: [held], writes: 13 }));
-    const counted = renderStatusText(stackStatus({ objects: [held], writes: 0 }));
-    const moved = renderStatusText(stackStatus({ objects: [], writes: 13 }));
-    expect([isSameStatusText(before, counted), isSameStatusText(before, moved)]).toEqual([
-      true,
-      false,
-    ]);
+    const before = renderStatusText(stackStatus({ objects: [heldObject], writes: 13 }));
+    const withoutWrites = renderStatusText(stackStatus({ objects: [heldObject], writes: 0 }));
+    const withoutObjects = renderStatusText(stackStatus({ objects: [], writes: 13 }));
+    expect([
+      isSameStatusText(before, withoutWrites),
+      isSameStatusText(before, withoutObjects),
+    ]).toEqual([true, false]);
   });
 
   test("drops ready objects first when it is too large, and keeps held ones", () => {
-    const status = stackStatus({ objects: [...many(5_000, "Ready", ""), held] });
-    expect(readBack(status)?.objects).toEqual([held]);
+    const status = stackStatus({ objects: [...manyObjects(5_000, "Ready", ""), heldObject] });
+    expect(readBack(status)?.objects).toEqual([heldObject]);
   });
 
   test("drops whole lists when it is still too large", () => {
-    const status = stackStatus({ objects: many(5_000, "Stalled", "x".repeat(200)), writes: 7 });
+    const status = stackStatus({
+      objects: manyObjects(5_000, "Stalled", "x".repeat(200)),
+      writes: 7,
+    });
     expect(readBack(status)).toMatchObject({ objects: [], writes: 7, revision: status.revision });
   });
 
@@ -70,7 +77,7 @@ describe("the stored status", () => {
 
   test.each(["x", "é", "名", "😀"])("a status full of %s fits into a ConfigMap", (letter) => {
     const sizes = [150, 250, 350, 450, 550].map((count) => {
-      const objects = many(count, "Stalled", letter.repeat(1_000));
+      const objects = manyObjects(count, "Stalled", letter.repeat(1_000));
       return Buffer.byteLength(renderStatusText(stackStatus({ objects })));
     });
     expect(Math.max(...sizes)).toBeLessThan(CONFIG_MAP_BYTES * 0.9);

@@ -7,28 +7,28 @@ interface Row {
   readonly stack: Mode;
   readonly kind?: Mode;
   readonly own?: string;
-  readonly is: string;
+  readonly expected: string;
 }
 
 test.each<Row>([
-  { stack: "enforce", is: "enforce by the stack" },
-  { stack: "observe", is: "observe by the stack" },
-  { stack: "enforce", kind: "observe", is: "observe by the kind" },
-  { stack: "observe", kind: "enforce", is: "enforce by the kind" },
-  { stack: "enforce", own: "create-only", is: "create-only by the object" },
-  { stack: "enforce", kind: "observe", own: "enforce", is: "enforce by the object" },
-  { stack: "observe", kind: "off", own: "enforce", is: "enforce by the object" },
-  { stack: "create-only", kind: "enforce", own: "off", is: "off by the object" },
-  { stack: "off", kind: "enforce", own: "enforce", is: "off by the stack" },
-  { stack: "enforce", kind: "observe", own: "obsrve", is: "observe by the kind" },
+  { stack: "enforce", expected: "enforce by the stack" },
+  { stack: "observe", expected: "observe by the stack" },
+  { stack: "enforce", kind: "observe", expected: "observe by the kind" },
+  { stack: "observe", kind: "enforce", expected: "enforce by the kind" },
+  { stack: "enforce", own: "create-only", expected: "create-only by the object" },
+  { stack: "enforce", kind: "observe", own: "enforce", expected: "enforce by the object" },
+  { stack: "observe", kind: "off", own: "enforce", expected: "enforce by the object" },
+  { stack: "create-only", kind: "enforce", own: "off", expected: "off by the object" },
+  { stack: "off", kind: "enforce", own: "enforce", expected: "off by the stack" },
+  { stack: "enforce", kind: "observe", own: "obsrve", expected: "observe by the kind" },
 ])(
   "the effective mode for stack $stack, kind $kind and annotation $own",
-  ({ stack, kind, own, is }) => {
+  ({ stack, kind, own, expected }) => {
     const annotations = own === undefined ? {} : { "lockstep.dev/mode": own };
     const object = manifest("Deployment.apps/shop/web", { annotations });
     const modes = new Map<string, Mode>(kind === undefined ? [] : [["Deployment.apps", kind]]);
-    const chosen = modeOf(object, { mode: stack, modes });
-    expect(`${chosen.mode} by the ${chosen.origin}`).toBe(is);
+    const result = modeOf(object, { mode: stack, modes });
+    expect(`${result.mode} by the ${result.origin}`).toBe(expected);
   },
 );
 

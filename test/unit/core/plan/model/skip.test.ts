@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findSkip, type SkipRules } from "../../../../../src/core/plan/model/skip.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -12,11 +12,11 @@ interface Row {
   readonly labels?: Readonly<Record<string, string>>;
   readonly until?: string;
   readonly rules?: Partial<SkipRules>;
-  readonly is: readonly string[];
+  readonly expected: readonly string[];
 }
 
 /** Formats the skip in effect (`written` if there is none), followed by its notes. */
-function brief({ labels = {}, until, rules }: Row): readonly string[] {
+function formatSkip({ labels = {}, until, rules }: Row): readonly string[] {
   const annotations = until === undefined ? {} : { "lockstep.dev/skip-until": until };
   const applied = appliedAt(manifest("ConfigMap/shop/a"));
   const live = editObject(applied, "kubectl-label", { metadata: { labels, annotations } });
@@ -27,22 +27,22 @@ function brief({ labels = {}, until, rules }: Row): readonly string[] {
 }
 
 test.each<Row>([
-  { is: ["written"] },
-  { labels: { [SKIP]: "true" }, is: [`skipped by kubectl-label (${SKIP}), no end`] },
+  { expected: ["written"] },
+  { labels: { [SKIP]: "true" }, expected: [`skipped by kubectl-label (${SKIP}), no end`] },
   {
     labels: { [SKIP]: "true" },
     until: "2026-03-01T12:00:05Z",
-    is: [`skipped by kubectl-label (${SKIP}), 5000 ms`],
+    expected: [`skipped by kubectl-label (${SKIP}), 5000 ms`],
   },
   {
     labels: { [SKIP]: "true" },
     until: "2026-03-01T12:00:00Z",
-    is: ["written", `its skip expired at 2026-03-01T12:00:00Z; remove label ${SKIP}`],
+    expected: ["written", `its skip expired at 2026-03-01T12:00:00Z; remove label ${SKIP}`],
   },
   {
     labels: { [SKIP]: "true" },
     until: "tomorrow",
-    is: [
+    expected: [
       `skipped by kubectl-label (${SKIP}), no end`,
       'annotation lockstep.dev/skip-until is "tomorrow", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed',
     ],
@@ -50,41 +50,44 @@ test.each<Row>([
   {
     labels: { [SKIP]: "true" },
     until: "",
-    is: [
+    expected: [
       `skipped by kubectl-label (${SKIP}), no end`,
       'annotation lockstep.dev/skip-until is "", which is not an RFC 3339 time such as 2030-01-31T18:00:00Z; the object is skipped until the label is removed',
     ],
   },
   {
     labels: { [SKIP]: "yes" },
-    is: ["written", `label ${SKIP} is "yes"; set it to "true" to skip the object`],
+    expected: ["written", `label ${SKIP} is "yes"; set it to "true" to skip the object`],
   },
   {
     labels: { [SKIP]: "True" },
-    is: ["written", `label ${SKIP} is "True"; set it to "true" to skip the object`],
+    expected: ["written", `label ${SKIP} is "True"; set it to "true" to skip the object`],
   },
   {
     labels: { [SKIP]: "" },
-    is: ["written", `label ${SKIP} is ""; set it to "true" to skip the object`],
+    expected: ["written", `label ${SKIP} is ""; set it to "true" to skip the object`],
   },
-  { labels: { [SKIP]: "false" }, is: ["written"] },
+  { labels: { [SKIP]: "false" }, expected: ["written"] },
   {
     until: "2026-03-01T12:00:05Z",
-    is: ["written", "annotation lockstep.dev/skip-until has no effect without the skip label"],
+    expected: [
+      "written",
+      "annotation lockstep.dev/skip-until has no effect without the skip label",
+    ],
   },
   {
     labels: { "example.org/hands-off": "true" },
-    is: ["written"],
+    expected: ["written"],
   },
   {
     labels: { "example.org/hands-off": "true" },
     rules: { skipLabels: ["example.org/hands-off"] },
-    is: ["skipped by kubectl-label (example.org/hands-off), no end"],
+    expected: ["skipped by kubectl-label (example.org/hands-off), no end"],
   },
   {
     labels: { [SKIP]: "no", "example.org/hands-off": "true" },
     rules: { skipLabels: ["example.org/hands-off"] },
-    is: [
+    expected: [
       "skipped by kubectl-label (example.org/hands-off), no end",
       `label ${SKIP} is "no"; set it to "true" to skip the object`,
     ],
@@ -92,10 +95,13 @@ test.each<Row>([
   {
     labels: { [SKIP]: "true" },
     rules: { allowSkip: false },
-    is: ["written", `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`],
+    expected: [
+      "written",
+      `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`,
+    ],
   },
 ])("the skip for labels $labels, skip-until $until and rules $rules", (row) => {
-  expect(brief(row)).toEqual(row.is);
+  expect(formatSkip(row)).toEqual(row.expected);
 });
 
 test("an absent object is not skipped", () => {
@@ -105,7 +111,7 @@ test("an absent object is not skipped", () => {
 test("the skip names the manager that set the label, not one that applied it later", () => {
   const labels = { [SKIP]: "true" };
   const fields = { "f:metadata": { "f:labels": { [`f:${SKIP}`]: {} } } };
-  const live = managed({ metadata: { labels } }, [
+  const live = withManagedFields({ metadata: { labels } }, [
     rawEntry("argocd-controller/Apply", fields, { time: "2026-02-01T00:00:00Z" }),
     rawEntry("kubectl-label", fields),
   ]);

@@ -4,7 +4,7 @@ import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { idFrom } from "../../../../support/plan/graph-builders.ts";
 import {
   objectPlan,
-  passRecord,
+  passResultOf,
   planOf,
   resultsOf,
   writeStep,
@@ -12,15 +12,15 @@ import {
 
 const ID = "ConfigMap/shop/a";
 const OLD_ID = "ConfigMap/shop/old";
-const move = { op: "replace", path: "/metadata/managedFields", value: [] } as const;
+const transferPatch = { op: "replace", path: "/metadata/managedFields", value: [] } as const;
 const change = writeStep(ID);
-const goes = { ref: change.ref, uid: "uid-a", resourceVersion: "1", after: [] };
+const deleteStep = { ref: change.ref, uid: "uid-a", resourceVersion: "1", after: [] };
 
 test.each([
   { what: "an absent object", step: writeStep(ID, { live: undefined }), writes: "create" },
   {
     what: "an object with foreign fields",
-    step: writeStep(ID, { transfer: [move] }),
+    step: writeStep(ID, { transfer: [transferPatch] }),
     writes: "transfer, apply",
   },
   { what: "a change", step: change, writes: "apply" },
@@ -31,7 +31,7 @@ test.each([
     step: writeStep(ID, { why: "create", live: undefined }),
     writes: "create",
   },
-  { what: "an orphan", step: goes, writes: "delete" },
+  { what: "an orphan", step: deleteStep, writes: "delete" },
 ])("the requests for $what are: $writes", ({ step, writes }) => {
   expect(listWrites(step).join(", ")).toBe(writes);
 });
@@ -40,29 +40,31 @@ const orphan = {
   ref: { id: idFrom(OLD_ID), apiVersion: "v1" },
   action: "prune",
   reason: "",
-  behind: [],
+  blockingStacks: [],
   requeueAtMs: undefined,
 } as const;
 const plan = {
   ...planOf(objectPlan(ID, { action: "apply", step: change }), objectPlan("ConfigMap/shop/kept")),
   orphans: [
-    { ...orphan, step: { ...goes, ref: orphan.ref } },
+    { ...orphan, step: { ...deleteStep, ref: orphan.ref } },
     { ...orphan, ref: { id: idFrom("ConfigMap/shop/going"), apiVersion: "v1" }, step: undefined },
   ],
 };
 
-function told(
+function formatWrites(
   results: Parameters<typeof resultsOf>[0],
-  more: Parameters<typeof passRecord>[1] = {},
+  overrides: Parameters<typeof passResultOf>[1] = {},
 ): readonly string[] {
-  const { status } = summarizePass(passRecord(plan, { results: resultsOf(results), ...more }));
+  const { status } = summarizePass(
+    passResultOf(plan, { results: resultsOf(results), ...overrides }),
+  );
   return [...status.objects, ...status.orphans].map(
     ({ id, writes }) => `${id}: ${writes?.join(", ") ?? "nothing"}`,
   );
 }
 
 test("a preview lists each object's requests, and no delete for a terminating orphan", () => {
-  expect(told({})).toEqual([
+  expect(formatWrites({})).toEqual([
     "ConfigMap/shop/a: apply",
     "ConfigMap/shop/kept: nothing",
     "ConfigMap/shop/old: delete",
@@ -71,19 +73,23 @@ test("a preview lists each object's requests, and no delete for a terminating or
 });
 
 test("the status after a pass lists no requests", () => {
-  const done = told({ [ID]: { kind: "written" }, [OLD_ID]: { kind: "skipped" } });
-  expect(done.filter((line) => !line.endsWith(": nothing"))).toEqual([]);
+  const lines = formatWrites({ [ID]: { kind: "written" }, [OLD_ID]: { kind: "skipped" } });
+  expect(lines.filter((line) => !line.endsWith(": nothing"))).toEqual([]);
 });
 
 test("the preview of a suspended stack lists no requests", () => {
   const suspension = { reason: "freeze", until: "", since: "2026-01-01T00:00:00Z" };
-  expect(told({}, { suspension }).filter((line) => !line.endsWith(": nothing"))).toEqual([]);
+  expect(formatWrites({}, { suspension }).filter((line) => !line.endsWith(": nothing"))).toEqual(
+    [],
+  );
 });
 
 test("the removal of a revert request is listed after the revert", () => {
   const { ref, live = {} } = writeStep(ID, { why: "revert" });
-  const asked = { ref, live };
-  const asking = planOf(objectPlan(ID, { action: "revert", step: change, acknowledge: asked }));
-  const { status } = summarizePass(passRecord(asking));
+  const revertRequest = { ref, live };
+  const planWithRequest = planOf(
+    objectPlan(ID, { action: "revert", step: change, acknowledge: revertRequest }),
+  );
+  const { status } = summarizePass(passResultOf(planWithRequest));
   expect(status.objects[0]?.writes).toEqual(["apply", "answer"]);
 });

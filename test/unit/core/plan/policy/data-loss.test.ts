@@ -7,7 +7,7 @@ import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapsho
 const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs";
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 
-function allowing(kind: string): Partial<StackRules> {
+function allowPruningOf(kind: string): Partial<StackRules> {
   return { prune: { ...rulesOf().prune, unprotected: new Set([kind]) } };
 }
 
@@ -24,14 +24,14 @@ test.each<[string, string, Partial<StackRules>, boolean]>([
     true,
   ],
   ["PersistentVolumeClaim/shop/a", "{}", {}, false],
-  ["PersistentVolumeClaim/shop/a", "{}", allowing("PersistentVolumeClaim"), true],
-  ["PersistentVolume/a", "{}", allowing("PersistentVolume"), true],
-  ["Namespace/old", "{}", allowing("Namespace"), true],
-  [`${CRD}/boats.sea.example`, "{}", allowing(CRD), true],
+  ["PersistentVolumeClaim/shop/a", "{}", allowPruningOf("PersistentVolumeClaim"), true],
+  ["PersistentVolume/a", "{}", allowPruningOf("PersistentVolume"), true],
+  ["Namespace/old", "{}", allowPruningOf("Namespace"), true],
+  [`${CRD}/boats.sea.example`, "{}", allowPruningOf(CRD), true],
 ])("whether pruning %s %s is reported as data loss (row %#)", (id, spec, rules, isLoss) => {
-  const [stays, removed] = [manifest("ConfigMap/shop/stays"), manifest(id, { spec })];
-  const before = [stays, removed];
+  const [kept, removed] = [manifest("ConfigMap/shop/stays"), manifest(id, { spec })];
+  const before = [kept, removed];
   const live = before.map((each) => appliedAt(each));
-  const { orphans } = decide(snapshotOf({ git: [stays], before, live, rules })).plan;
+  const { orphans } = decide(snapshotOf({ git: [kept], before, live, rules })).plan;
   expect(orphans.map(({ dataLoss }) => dataLoss !== undefined)).toEqual([isLoss]);
 });

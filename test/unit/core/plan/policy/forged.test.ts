@@ -9,26 +9,30 @@ import {
   NEW,
   OLD,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
-const elsewhere = manifest("ConfigMap/shop/a", { rest: "data: {x: 'from another commit'}" });
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
+const atOtherCommit = manifest("ConfigMap/shop/a", {
+  extraFields: "data: {x: 'from another commit'}",
+});
 const live = appliedAt(a, NEW);
-const reset = patchOwners(live, [{ op: "replace", path: "/metadata/managedFields", value: [] }]);
-const atOther = byEve(`annotations: {lockstep.dev/revision: "${OLD}"}`);
-const applied = { appliedRevision: NEW };
+const withoutManagedFields = patchOwners(live, [
+  { op: "replace", path: "/metadata/managedFields", value: [] },
+]);
+const withForgedRevision = editAsEve(`annotations: {lockstep.dev/revision: "${OLD}"}`);
+const appliedHistory = { appliedRevision: NEW };
 const dryRun = ["ask dry-run ConfigMap/shop/a"];
 
-function byEve(metadata: string): typeof live {
+function editAsEve(metadata: string): typeof live {
   return editObject(live, "eve", yaml(`metadata: {${metadata}}`));
 }
 
 describe("tampering with Lockstep's marks", () => {
   test.each<{
     readonly title: string;
-    readonly snapshot: WrittenSnapshot;
-    readonly asked: readonly string[];
+    readonly snapshot: SnapshotOptions;
+    readonly queries: readonly string[];
     readonly lines: readonly string[];
   }>([
     {
@@ -36,11 +40,11 @@ describe("tampering with Lockstep's marks", () => {
         "a revision annotation that names another commit is restored, and that commit is not applied",
       snapshot: {
         git: [a],
-        before: [elsewhere],
-        live: [atOther],
-        history: historyOf({ "ConfigMap/shop/a": applied }),
+        before: [atOtherCommit],
+        live: [withForgedRevision],
+        history: historyOf({ "ConfigMap/shop/a": appliedHistory }),
       },
-      asked: dryRun,
+      queries: dryRun,
       lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
@@ -49,7 +53,7 @@ describe("tampering with Lockstep's marks", () => {
         git: [
           manifest("ConfigMap/shop/a", {
             after: "ConfigMap/shop/none@exists",
-            rest: "data: {x: '2'}",
+            extraFields: "data: {x: '2'}",
           }),
         ],
         before: [a],
@@ -60,42 +64,45 @@ describe("tampering with Lockstep's marks", () => {
             yaml(`metadata: {annotations: {lockstep.dev/revision: "${"3".repeat(40)}"}}`),
           ),
         ],
-        seen: { "ConfigMap/shop/none": { kind: "absent" } },
+        observations: { "ConfigMap/shop/none": { kind: "absent" } },
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
       },
-      asked: ["ask dry-run ConfigMap/shop/a"],
+      queries: ["ask dry-run ConfigMap/shop/a"],
       lines: [
         "revert ConfigMap/shop/a: ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
       ],
     },
     {
       title: "a stack label with another name is drift, and does not end the protection",
-      snapshot: { git: [a], live: [byEve("labels: {lockstep.dev/stack: other}")] },
-      asked: dryRun,
+      snapshot: { git: [a], live: [editAsEve("labels: {lockstep.dev/stack: other}")] },
+      queries: dryRun,
       lines: [
         "revert ConfigMap/shop/a: changed /metadata/labels/lockstep.dev~1stack by eve reverted [Ready]",
       ],
     },
     {
       title: "managedFields that were reset are written again, because they may hide added fields",
-      snapshot: { git: [a], live: [reset] },
-      asked: dryRun,
+      snapshot: { git: [a], live: [withoutManagedFields] },
+      queries: dryRun,
       lines: ["revert ConfigMap/shop/a: legacy reverted [Ready]"],
     },
     {
       title: "managedFields that stay empty after our write are left, to avoid an endless loop",
       snapshot: {
         git: [a],
-        live: [reset],
+        live: [withoutManagedFields],
         history: historyOf({
-          "ConfigMap/shop/a": { ...applied, verified: { desiredHash: hashOf(a), ownedDigest: "" } },
+          "ConfigMap/shop/a": {
+            ...appliedHistory,
+            verified: { desiredHash: hashOf(a), ownedDigest: "" },
+          },
         }),
       },
-      asked: [],
+      queries: [],
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
-  ])("$title", ({ snapshot, asked, lines }) => {
-    const decided = decide(snapshotOf(snapshot));
-    expect({ asked: decided.asked, lines: decided.lines }).toEqual({ asked, lines });
+  ])("$title", ({ snapshot, queries, lines }) => {
+    const result = decide(snapshotOf(snapshot));
+    expect({ queries: result.queries, lines: result.lines }).toEqual({ queries, lines });
   });
 });

@@ -5,14 +5,14 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-const changed = manifest("ConfigMap/shop/a", { rest: "data: {x: '2'}" });
-const before = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
-const drifted = manifest("ConfigMap/shop/b", { rest: "data: {x: '1'}" });
-const fresh = manifest("ConfigMap/shop/c");
+const changed = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2'}" });
+const before = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
+const drifted = manifest("ConfigMap/shop/b", { extraFields: "data: {x: '1'}" });
+const newObject = manifest("ConfigMap/shop/c");
 
 /** A stack with one changed object, one with drift, and one that is absent. */
-const written = {
-  git: [changed, drifted, fresh],
+const baseOptions = {
+  git: [changed, drifted, newObject],
   before: [before],
   live: [
     appliedAt(before, OLD),
@@ -56,11 +56,11 @@ describe("the mode of a stack", () => {
       ],
     },
   ])("mode $mode plans a change, drift and a missing object", ({ mode, lines }) => {
-    expect(decide(snapshotOf({ ...written, rules: { mode } })).lines).toEqual(lines);
+    expect(decide(snapshotOf({ ...baseOptions, rules: { mode } })).lines).toEqual(lines);
   });
 
   test("create-only reports an object that differs from Git", () => {
-    const { plan } = decide(snapshotOf({ ...written, rules: { mode: "create-only" } }));
+    const { plan } = decide(snapshotOf({ ...baseOptions, rules: { mode: "create-only" } }));
     const [a] = plan.objects;
     expect(a?.conditions).toEqual([
       { type: "Drifted", message: "it differs from Git; mode create-only never updates it" },
@@ -68,6 +68,6 @@ describe("the mode of a stack", () => {
   });
 
   test("off sends no queries", () => {
-    expect(decide(snapshotOf({ ...written, rules: { mode: "off" } })).asked).toEqual([]);
+    expect(decide(snapshotOf({ ...baseOptions, rules: { mode: "off" } })).queries).toEqual([]);
   });
 });

@@ -10,17 +10,17 @@ import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapsh
 
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   const annotations = mode === undefined ? {} : { "lockstep.dev/mode": mode };
-  return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}'}`, annotations });
+  return manifest("ConfigMap/shop/a", { extraFields: `data: {x: '${x}'}`, annotations });
 }
 
 /** A manifest without labels, and without an `annotations` field unless some are given. */
-function bare(annotations?: JsonObject): Manifest {
-  const { body, ...rest } = settings("1");
+function minimalManifest(annotations?: JsonObject): Manifest {
+  const { body, ...manifestWithoutBody } = settings("1");
   const metadata = { name: "a", namespace: "shop", ...(annotations && { annotations }) };
-  return { ...rest, body: { ...body, metadata } };
+  return { ...manifestWithoutBody, body: { ...body, metadata } };
 }
 
-function edited(object: JsonObject): JsonObject {
+function editWithKubectl(object: JsonObject): JsonObject {
   return editObject(object, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
@@ -41,7 +41,7 @@ describe("the mode of an object", () => {
     { mode: "off", lines: ["skip ConfigMap/shop/a [Skipped]"] },
     { mode: "obsrve", lines: ["hold ConfigMap/shop/a: refused refused-component [Stalled]"] },
   ])("the annotation value $mode determines how drift is handled", ({ mode, lines }) => {
-    const live = edited(appliedAt(settings("1"), NEW));
+    const live = editWithKubectl(appliedAt(settings("1"), NEW));
     expect(decide(snapshotOf({ git: [settings("1", mode)], live: [live] })).lines).toEqual(lines);
   });
 
@@ -65,9 +65,9 @@ describe("the mode of an object", () => {
 
   test("adding the mode as the only annotation applies nothing", () => {
     const snapshot = snapshotOf({
-      git: [bare({ "lockstep.dev/mode": "observe" })],
-      before: [bare()],
-      live: [appliedAt(bare(), OLD)],
+      git: [minimalManifest({ "lockstep.dev/mode": "observe" })],
+      before: [minimalManifest()],
+      live: [appliedAt(minimalManifest(), OLD)],
     });
     expect(decide(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
   });
@@ -88,12 +88,12 @@ describe("the mode of an object", () => {
   });
 
   test("the mode annotation and skip labels are never applied", () => {
-    const written = manifest("ConfigMap/shop/a", {
+    const configMap = manifest("ConfigMap/shop/a", {
       annotations: { "lockstep.dev/mode": "create-only" },
       labels: { "example.org/hands-off": "true" },
     });
     const rules = { skipLabels: ["example.org/hands-off"] };
-    const { plan } = decide(snapshotOf({ git: [written], absent: ["ConfigMap/shop/a"], rules }));
+    const { plan } = decide(snapshotOf({ git: [configMap], absent: ["ConfigMap/shop/a"], rules }));
     const { step, conditions = [] } = plan.objects[0] ?? {};
     const body = step?.desired ?? {};
     expect([

@@ -9,23 +9,27 @@ import {
   NEW,
   OLD,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const a = manifest("ConfigMap/shop/a", { rest: "data: {x: '1'}" });
+const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
 const takingOver = manifest("ConfigMap/shop/a", {
-  rest: "data: {x: '1'}",
+  extraFields: "data: {x: '1'}",
   annotations: { "lockstep.dev/take-over": "other" },
 });
-const takingFromTwin = manifest("ConfigMap/shop/a", {
-  rest: "data: {x: '1'}",
+const takingOverSameName = manifest("ConfigMap/shop/a", {
+  extraFields: "data: {x: '1'}",
   annotations: { "lockstep.dev/take-over": "shop" },
 });
 const live = appliedAt(a, NEW);
-const ofTwin = appliedAt(takingFromTwin, NEW, { rules: { applySetId: "applyset-twin-v1" } });
-const ofOther = appliedAt(a, NEW, { rules: { name: "other", applySetId: "applyset-other-v1" } });
-const ofKubectl = editObject(
+const ownedBySameName = appliedAt(takingOverSameName, NEW, {
+  rules: { applySetId: "applyset-twin-v1" },
+});
+const ownedByOtherStack = appliedAt(a, NEW, {
+  rules: { name: "other", applySetId: "applyset-other-v1" },
+});
+const createdByKubectl = editObject(
   applyObject(
     undefined,
     yaml("{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: shop}}"),
@@ -34,7 +38,7 @@ const ofKubectl = editObject(
   yaml("data: {x: '0', y: '1'}"),
 );
 
-function heldAgain(owner: string): string {
+function reclaimedLine(owner: string): string {
   return `hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther ${owner}<its removal from ${owner}: lockstep.dev/take-over was already used once, and ${owner} has reclaimed it [DelayingChanges]`;
 }
 
@@ -46,14 +50,14 @@ function terminating(object: JsonObject, finalizers: readonly string[]): JsonObj
 describe("which stack owns an object", () => {
   test.each<{
     readonly title: string;
-    readonly snapshot: WrittenSnapshot;
+    readonly snapshot: SnapshotOptions;
     readonly lines: readonly string[];
   }>([
     {
       title: "an object of another stack is never written",
       snapshot: {
         git: [a, b],
-        live: [editObject(ofOther, "kubectl", yaml("data: {x: '9'}"))],
+        live: [editObject(ownedByOtherStack, "kubectl", yaml("data: {x: '9'}"))],
         absent: ["ConfigMap/shop/b"],
       },
       lines: [
@@ -63,7 +67,7 @@ describe("which stack owns an object", () => {
     },
     {
       title: "a take-over annotation that names the owner takes the object over",
-      snapshot: { git: [takingOver], live: [ofOther] },
+      snapshot: { git: [takingOver], live: [ownedByOtherStack] },
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
     {
@@ -71,31 +75,31 @@ describe("which stack owns an object", () => {
       snapshot: {
         git: [takingOver],
         before: [takingOver],
-        live: [ofOther],
+        live: [ownedByOtherStack],
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
       },
-      lines: [heldAgain("other")],
+      lines: [reclaimedLine("other")],
     },
     {
       title: "an object that was ours before the annotation is taken over",
       snapshot: {
         git: [takingOver],
         before: [a],
-        live: [ofOther],
+        live: [ownedByOtherStack],
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
       },
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
     {
       title: "another agent's stack with the same name keeps the object if it applied this commit",
-      snapshot: { git: [takingFromTwin], live: [ofTwin] },
-      lines: [heldAgain("shop")],
+      snapshot: { git: [takingOverSameName], live: [ownedBySameName] },
+      lines: [reclaimedLine("shop")],
     },
     {
       title: "naming another owner has no effect",
       snapshot: {
         git: [manifest("ConfigMap/shop/a", { annotations: { "lockstep.dev/take-over": "third" } })],
-        live: [ofOther],
+        live: [ownedByOtherStack],
       },
       lines: [
         "hold ConfigMap/shop/a: ConfigMap/shop/a OwnedByOther other<lockstep.dev/take-over: other in Git, or its removal from that owner [DelayingChanges]",
@@ -103,7 +107,7 @@ describe("which stack owns an object", () => {
     },
     {
       title: "an unowned object is taken over, and its managers are named",
-      snapshot: { git: [a], live: [ofKubectl] },
+      snapshot: { git: [a], live: [createdByKubectl] },
       lines: [
         "apply ConfigMap/shop/a change with transfer: changed /data/x by kubectl-create reverted + added /data/y by kubectl-create reverted + takes over from kubectl-create [ApplyingChanges]",
       ],
@@ -119,7 +123,7 @@ describe("which stack owns an object", () => {
       title: "an unreadable object is never created, and holds its dependents",
       snapshot: {
         git: [a, b],
-        seen: { "ConfigMap/shop/a": { kind: "unreadable", reason: "forbidden" } },
+        observations: { "ConfigMap/shop/a": { kind: "unreadable", reason: "forbidden" } },
         absent: ["ConfigMap/shop/b"],
       },
       lines: [
@@ -131,7 +135,7 @@ describe("which stack owns an object", () => {
       title: "an object whose kind is not served is held",
       snapshot: {
         git: [a, b],
-        seen: { "ConfigMap/shop/a": { kind: "not-served" } },
+        observations: { "ConfigMap/shop/a": { kind: "not-served" } },
         absent: ["ConfigMap/shop/b"],
       },
       lines: [

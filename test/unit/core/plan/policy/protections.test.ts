@@ -13,31 +13,34 @@ import {
   OLD,
   rulesOf,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 const ID = "ConfigMap/shop/a";
 const FLUX = "kustomize.toolkit.fluxcd.io";
-const OPTIONS = "argocd.argoproj.io/sync-options";
+const SYNC_OPTIONS = "argocd.argoproj.io/sync-options";
 const other = manifest("ConfigMap/shop/other");
 
 type Metadata = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 function settings(x: string, metadata: Metadata = {}): Manifest {
-  return manifest(ID, { ...metadata, rest: `data: {x: '${x}'}` });
+  return manifest(ID, { ...metadata, extraFields: `data: {x: '${x}'}` });
 }
 
 function markedByHand(metadata: Metadata, revision = NEW): JsonObject {
   return editObject(appliedAt(settings("1"), revision), "kubectl-edit", { metadata });
 }
 
-function planOf(snapshot: WrittenSnapshot) {
+function planOf(snapshot: SnapshotOptions) {
   return decide(snapshotOf(snapshot)).plan;
 }
 
-function pruneOf(live: readonly JsonObject[], more: WrittenSnapshot = {}): readonly string[] {
-  const snapshot = { git: [other], live: [appliedAt(other, NEW), ...live], ...more };
+function orphanActions(
+  live: readonly JsonObject[],
+  overrides: SnapshotOptions = {},
+): readonly string[] {
+  const snapshot = { git: [other], live: [appliedAt(other, NEW), ...live], ...overrides };
   return planOf(snapshot).orphans.map(({ action }) => action);
 }
 
@@ -52,10 +55,10 @@ describe.each(
   labels | ${FLUX}/ssa | ifnotpresent | create-only | skip | prune
   annotations | ${FLUX}/ssa | Merge | enforce | update | prune
   labels | helm.toolkit.fluxcd.io/driftDetection | disabled | enforce | update | prune
-  annotations | ${OPTIONS} | Validate=false , Delete=false | enforce | update | keep
-  annotations | ${OPTIONS} | Prune=confirm | enforce | update | hold
-  annotations | ${OPTIONS} | Delete=confirm | enforce | update | hold
-  annotations | ${OPTIONS} | Delete=confirm,Prune=false | enforce | update | keep
+  annotations | ${SYNC_OPTIONS} | Validate=false , Delete=false | enforce | update | keep
+  annotations | ${SYNC_OPTIONS} | Prune=confirm | enforce | update | hold
+  annotations | ${SYNC_OPTIONS} | Delete=confirm | enforce | update | hold
+  annotations | ${SYNC_OPTIONS} | Delete=confirm,Prune=false | enforce | update | keep
   annotations | client.lifecycle.config.k8s.io/mutation | ignore | create-only | skip | prune
   annotations | client.lifecycle.config.k8s.io/deletion | detach | enforce | update | keep
   annotations | configmanagement.gke.io/managed | disabled | off | skip | keep
@@ -68,7 +71,7 @@ describe.each(
   annotations | kluctl.io/ignore | True | off | skip | keep
 `),
 )("the protection in %s, %s: %s", (...row) => {
-  const [field, key = "", value = "", mode, onLive, onRemoval] = row;
+  const [field, key = "", value = "", mode, actionOnCommit, actionOnRemoval] = row;
   const metadata = { [field]: { [key]: value } };
   const change = { git: [settings("2")], before: [settings("1")] };
 
@@ -81,16 +84,18 @@ describe.each(
     expect(planOf(snapshot).objects).toMatchObject([{ drifts: [], step: undefined }]);
   });
 
-  test(`on the live object, a commit leads to ${onLive}, or to update without allowSkip`, () => {
+  test(`on the live object, a commit leads to ${actionOnCommit}, or to update without allowSkip`, () => {
     const actions = [true, false].map((allowSkip) => {
       const snapshot = { ...change, live: [markedByHand(metadata, OLD)], rules: { allowSkip } };
       return planOf(snapshot).objects[0]?.step === undefined ? "skip" : "update";
     });
-    expect(actions).toEqual([onLive, "update"]);
+    expect(actions).toEqual([actionOnCommit, "update"]);
   });
 
-  test(`removal from Git leads to: ${onRemoval}, even without allowSkip`, () => {
-    expect(pruneOf([markedByHand(metadata)], { rules: { allowSkip: false } })).toEqual([onRemoval]);
+  test(`removal from Git leads to: ${actionOnRemoval}, even without allowSkip`, () => {
+    expect(orphanActions([markedByHand(metadata)], { rules: { allowSkip: false } })).toEqual([
+      actionOnRemoval,
+    ]);
   });
 
   test("a commit that drops the mark from Git removes it", () => {
@@ -106,8 +111,8 @@ test.each(
   labels | helm.sh/resource-policy | keep | set it as an annotation
   annotations | helm.sh/resource-policy | kepp | "kepp" in annotation
   annotations | ${FLUX}/prune | off | "off" in annotation
-  annotations | ${OPTIONS} | prune=false | "prune=false" in annotation
-  annotations | ${OPTIONS} | ServerSideApply=true,Replace=true | "Replace=true" in annotation
+  annotations | ${SYNC_OPTIONS} | prune=false | "prune=false" in annotation
+  annotations | ${SYNC_OPTIONS} | ServerSideApply=true,Replace=true | "Replace=true" in annotation
   annotations | kapp.k14s.io/update-strategy | always-replace | "always-replace" in annotation
   annotations | kluctl.io/skip-delete | yes | "yes" in annotation
   labels | ${FLUX}/force | enabled | is for another tool
@@ -115,25 +120,28 @@ test.each(
   annotations | kluctl.io/ignore-diff-field-2 | spec | is for another tool
   annotations | argocd.argoproj.io/compare-options | IgnoreExtraneous | is for another tool
 `),
-)("in %s, %s: %s protects nothing and gives a warning", (field, key = "", value = "", says) => {
-  const metadata = { [field]: { [key]: value } };
-  expect(pruneOf([markedByHand(metadata)])).toEqual(["prune"]);
-  expect(findMarkWarnings({ metadata })).toEqual([
-    { path: ["metadata", field, key], what: expect.stringContaining(says ?? "") },
-  ]);
-});
+)(
+  "in %s, %s: %s protects nothing and gives a warning",
+  (field, key = "", value = "", expectedMessage) => {
+    const metadata = { [field]: { [key]: value } };
+    expect(orphanActions([markedByHand(metadata)])).toEqual(["prune"]);
+    expect(findMarkWarnings({ metadata })).toEqual([
+      { path: ["metadata", field, key], what: expect.stringContaining(expectedMessage ?? "") },
+    ]);
+  },
+);
 
 test("an unsupported protection gives a warning in Git and on the live object", () => {
   const metadata = { annotations: { "helm.toolkit.fluxcd.io/driftDetection": "disabled" } };
-  const says = expect.stringContaining("driftDetection of Flux is not supported");
-  expect(findMarkWarnings({ metadata })).toMatchObject([{ what: says }]);
+  const expectedMessage = expect.stringContaining("driftDetection of Flux is not supported");
+  expect(findMarkWarnings({ metadata })).toMatchObject([{ what: expectedMessage }]);
   const [object] = planOf({ git: [settings("1")], live: [markedByHand(metadata)] }).objects;
-  expect(object?.conditions).toEqual([{ type: "SkipIgnored", message: says }]);
+  expect(object?.conditions).toEqual([{ type: "SkipIgnored", message: expectedMessage }]);
 });
 
 test("the warning has the position of the mark", () => {
-  const text = `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  annotations:\n    ${OPTIONS}: Force=true\n`;
-  const what = `"Force=true" in annotation ${OPTIONS} has no effect in Lockstep`;
+  const text = `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n  annotations:\n    ${SYNC_OPTIONS}: Force=true\n`;
+  const what = `"Force=true" in annotation ${SYNC_OPTIONS} has no effect in Lockstep`;
   expect(parseFile({ path: "f.yaml", text })).toMatchObject({
     value: { warnings: [{ where: expect.stringMatching(/^f\.yaml:6:/), what }] },
   });
@@ -142,7 +150,7 @@ test("the warning has the position of the mark", () => {
 test("other tools' bookkeeping keys and supported marks give no warning", () => {
   const labels = { [`${FLUX}/name`]: "a", "kapp.k14s.io/app": "1", "kluctl.io/tag-0": "a" };
   const annotations = {
-    [OPTIONS]: "ServerSideApply=true, Prune=false",
+    [SYNC_OPTIONS]: "ServerSideApply=true, Prune=false",
     [`${FLUX}/prune`]: "enabled",
     [`${FLUX}/substitute`]: "disabled",
     "argocd.argoproj.io/tracking-id": "a",
@@ -184,20 +192,20 @@ test("ownership.revert removes a live mark", () => {
 });
 
 test("orphans that wait for confirmation do not hold another one through the prune limit", () => {
-  const annotations = { [OPTIONS]: "Prune=confirm" };
-  const asking = Array.from({ length: 11 }, (_, index) =>
+  const annotations = { [SYNC_OPTIONS]: "Prune=confirm" };
+  const unconfirmedOrphans = Array.from({ length: 11 }, (_, index) =>
     appliedAt(manifest(`ConfigMap/shop/b${index}`, { annotations }), NEW),
   );
-  const live = [appliedAt(settings("1"), NEW), ...asking];
-  expect(pruneOf(live)).toEqual(["prune", ...asking.map(() => "hold")]);
-  expect(pruneOf(live, { confirmedPrune: NEW })).toEqual(live.map(() => "prune"));
-  expect(pruneOf(asking.slice(0, 1), { confirmedPrune: OLD })).toEqual(["hold"]);
+  const live = [appliedAt(settings("1"), NEW), ...unconfirmedOrphans];
+  expect(orphanActions(live)).toEqual(["prune", ...unconfirmedOrphans.map(() => "hold")]);
+  expect(orphanActions(live, { confirmedPrune: NEW })).toEqual(live.map(() => "prune"));
+  expect(orphanActions(unconfirmedOrphans.slice(0, 1), { confirmedPrune: OLD })).toEqual(["hold"]);
 });
 
 test.each([
   [{ labels: { [`${FLUX}/prune`]: "disabled" } }, "protects it from deletion"],
-  [{ annotations: { [OPTIONS]: "Delete=confirm" } }, "allows only a confirmed prune"],
-])("the live mark %j forbids a recreate", (metadata, says) => {
+  [{ annotations: { [SYNC_OPTIONS]: "Delete=confirm" } }, "allows only a confirmed prune"],
+])("the live mark %j forbids a recreate", (metadata, expectedMessage) => {
   const recreatable = { annotations: { "lockstep.dev/recreate": "allowed" } };
   const before = settings("1", recreatable);
   const snapshot = snapshotOf({
@@ -206,10 +214,10 @@ test.each([
     live: [editObject(appliedAt(before, OLD), "kubectl-edit", { metadata })],
     rules: { isPreflighted: true },
   });
-  const [object] = decide(snapshot, { refuse: { [`ask preflight ${ID}`]: "immutable" } }).plan
+  const [object] = decide(snapshot, { rejections: { [`ask preflight ${ID}`]: "immutable" } }).plan
     .objects;
   expect(object).toMatchObject({
     step: undefined,
-    error: { message: expect.stringContaining(says) },
+    error: { message: expect.stringContaining(expectedMessage) },
   });
 });

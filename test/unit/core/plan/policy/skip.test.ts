@@ -6,10 +6,10 @@ import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 function settings(x: string): ReturnType<typeof manifest> {
-  return manifest("ConfigMap/shop/a", { rest: `data: {x: '${x}'}` });
+  return manifest("ConfigMap/shop/a", { extraFields: `data: {x: '${x}'}` });
 }
 
-function edited(object: JsonObject): JsonObject {
+function editWithKubectl(object: JsonObject): JsonObject {
   return editObject(object, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
@@ -29,11 +29,11 @@ describe("a skipped object", () => {
     readonly live: JsonObject;
     readonly rules?: { readonly allowSkip: boolean };
     readonly line: string;
-    readonly again?: number;
+    readonly requeueAtMs?: number;
   }>([
     {
       title: "has its drift reported and not reverted",
-      live: edited(labelled(applied, SKIP)),
+      live: editWithKubectl(labelled(applied, SKIP)),
       line: "skip ConfigMap/shop/a: Skipped + changed /data/x by kubectl-edit skipped [Skipped]",
     },
     {
@@ -45,28 +45,28 @@ describe("a skipped object", () => {
       title: "is requeued for a skip-until time in the future",
       live: labelled(applied, SKIP, "1970-01-01T01:00:00Z"),
       line: "skip ConfigMap/shop/a: Skipped [Skipped]",
-      again: 3_600_000,
+      requeueAtMs: 3_600_000,
     },
     {
       title: "is reverted once its skip-until time has passed",
-      live: edited(labelled(applied, SKIP, "1970-01-01T00:00:01Z")),
+      live: editWithKubectl(labelled(applied, SKIP, "1970-01-01T00:00:01Z")),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
       title: "is reverted with allowSkip: false",
-      live: edited(labelled(applied, SKIP)),
+      live: editWithKubectl(labelled(applied, SKIP)),
       rules: { allowSkip: false },
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
       title: "is reverted if the label's value is not exactly true",
-      live: edited(labelled(applied, { "lockstep.dev/skip-reconciliation": "True" })),
+      live: editWithKubectl(labelled(applied, { "lockstep.dev/skip-reconciliation": "True" })),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
-  ])("$title", ({ live, rules = { allowSkip: true }, line, again }) => {
+  ])("$title", ({ live, rules = { allowSkip: true }, line, requeueAtMs }) => {
     const { lines, plan } = decide(snapshotOf({ git, live: [live], rules }));
     expect(lines).toEqual([line]);
-    expect(plan.requeueAtMs).toBe(again);
+    expect(plan.requeueAtMs).toBe(requeueAtMs);
   });
 
   test("has its change from Git held and reported", () => {

@@ -4,7 +4,7 @@ import { type JsonObject, objectAt } from "../../../../../src/core/model/object/
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { billing } from "../../../../support/plan/sibling-builder.ts";
+import { billingStack } from "../../../../support/plan/sibling-builder.ts";
 import {
   appliedAt,
   historyOf,
@@ -13,24 +13,24 @@ import {
   OLD,
   runningAt,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
-const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
-const user = manifest("ConfigMap/elsewhere/user", { after: "ConfigMap/shop/settings@exists" });
-const unreadable = manifest("ConfigMap/shop/unreadable", { after: "no id at all" });
+const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
+const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
+const dependent = manifest("ConfigMap/elsewhere/user", { after: "ConfigMap/shop/settings@exists" });
+const withInvalidOrder = manifest("ConfigMap/shop/unreadable", { after: "no id at all" });
 
-function withMetadata(object: JsonObject, more: JsonObject): JsonObject {
-  return { ...object, metadata: { ...objectAt(object, "metadata"), ...more } };
+function withMetadata(object: JsonObject, overrides: JsonObject): JsonObject {
+  return { ...object, metadata: { ...objectAt(object, "metadata"), ...overrides } };
 }
 
 function labelled(object: JsonObject, labels: JsonObject): JsonObject {
-  const all = { ...objectAt(object, "metadata", "labels"), ...labels };
-  return withMetadata(object, { labels: all });
+  const mergedLabels = { ...objectAt(object, "metadata", "labels"), ...labels };
+  return withMetadata(object, { labels: mergedLabels });
 }
 
-const REFUSED = {
+const REJECTED_DELETE = {
   desiredHash: "delete",
   error: { code: "forbidden", message: "may not delete", retry: "after-change" },
   attempts: 1,
@@ -42,7 +42,7 @@ const kept = appliedAt(other, NEW);
 
 test.each<{
   readonly title: string;
-  readonly snapshot: WrittenSnapshot;
+  readonly snapshot: SnapshotOptions;
   readonly lines: readonly string[];
 }>([
   {
@@ -71,7 +71,9 @@ test.each<{
     snapshot: {
       git: [other],
       live: [kept, live],
-      otherStacks: [billing({ keys: new Set([objectKey(user.id)]), manifests: [user] })],
+      otherStacks: [
+        billingStack({ keys: new Set([objectKey(dependent.id)]), manifests: [dependent] }),
+      ],
     },
     lines: [
       "hold orphan ConfigMap/shop/settings: waits for ConfigMap/elsewhere/user, which depends on it in Git (annotation:lockstep.dev/after)",
@@ -79,7 +81,7 @@ test.each<{
   },
   {
     title: "an invalid order annotation holds every prune",
-    snapshot: { git: [other], live: [kept, live, appliedAt(unreadable, NEW)] },
+    snapshot: { git: [other], live: [kept, live, appliedAt(withInvalidOrder, NEW)] },
     lines: [
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/settings: .*no id at all/),
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/unreadable: .*no id at all/),
@@ -96,14 +98,18 @@ test("the fresh reads before a prune are sent in one round, and none without a p
     manifest(`Kibana/shop/kb${index + 10}`, { spec: "version: 9.1.0" }),
   );
   const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
-  function roundsOf(orphan: JsonObject): readonly string[] {
-    const { asked, lines } = decide(snapshotOf({ git: workloads, live: [...running, orphan] }));
-    const reads = asked.filter((line) => line.startsWith("ask rollout"));
+  function readsAndOrphanLines(orphan: JsonObject): readonly string[] {
+    const { queries, lines } = decide(snapshotOf({ git: workloads, live: [...running, orphan] }));
+    const reads = queries.filter((line) => line.startsWith("ask rollout"));
     return [...reads, ...lines.filter((line) => line.includes("orphan "))];
   }
-  expect(roundsOf(live)).toHaveLength(15 + 1);
-  expect(roundsOf(live).at(-1)).toBe("delete orphan ConfigMap/shop/settings: removed from Git");
-  expect(roundsOf(labelled(live, { "lockstep.dev/skip-reconciliation": "true" }))).toHaveLength(1);
+  expect(readsAndOrphanLines(live)).toHaveLength(15 + 1);
+  expect(readsAndOrphanLines(live).at(-1)).toBe(
+    "delete orphan ConfigMap/shop/settings: removed from Git",
+  );
+  expect(
+    readsAndOrphanLines(labelled(live, { "lockstep.dev/skip-reconciliation": "true" })),
+  ).toHaveLength(1);
 });
 
 function chain(version: string): readonly Manifest[] {
@@ -114,16 +120,18 @@ function chain(version: string): readonly Manifest[] {
 }
 
 test("a downgrade chain and the prune of its top dependent do not wait for each other", () => {
-  const top = manifest("ApmServer/shop/d", { spec: "{version: 9.1.0, kibanaRef: {name: t}}" });
+  const topDependent = manifest("ApmServer/shop/d", {
+    spec: "{version: 9.1.0, kibanaRef: {name: t}}",
+  });
   const before = chain("9.1.0");
-  const running = [...before, top].map((each) => runningAt(each, OLD, "9.1.0"));
+  const running = [...before, topDependent].map((each) => runningAt(each, OLD, "9.1.0"));
   const { lines } = decide(
-    snapshotOf({ git: chain("8.19.2"), before: [...before, top], live: running }),
+    snapshotOf({ git: chain("8.19.2"), before: [...before, topDependent], live: running }),
   );
   expect(lines.at(-1)).toBe("delete orphan ApmServer/shop/d: removed from Git");
 });
 
-function pair(from: string, to: string): JsonObject {
+function liveWithEdge(from: string, to: string): JsonObject {
   return appliedAt(
     manifest(`ConfigMap/shop/${from}`, { after: `ConfigMap/shop/${to}@exists` }),
     NEW,
@@ -133,11 +141,11 @@ function pair(from: string, to: string): JsonObject {
 describe("orphans that depend on each other", () => {
   const CYCLE =
     "ConfigMap/shop/a → ConfigMap/shop/b (annotation:lockstep.dev/after) → ConfigMap/shop/a (annotation:lockstep.dev/after)";
-  const circle = [pair("a", "b"), pair("b", "a")];
-  const web = pair("web", "a");
+  const cycleMembers = [liveWithEdge("a", "b"), liveWithEdge("b", "a")];
+  const web = liveWithEdge("web", "a");
 
   test("are pruned in one pass, one after the other, and the cycle is named", () => {
-    const { plan, lines } = decide(snapshotOf({ git: [other], live: [kept, ...circle] }));
+    const { plan, lines } = decide(snapshotOf({ git: [other], live: [kept, ...cycleMembers] }));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
       `delete orphan ConfigMap/shop/a: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
       `delete orphan ConfigMap/shop/b: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
@@ -147,12 +155,12 @@ describe("orphans that depend on each other", () => {
 
   test.each<{
     readonly title: string;
-    readonly snapshot: WrittenSnapshot;
+    readonly snapshot: SnapshotOptions;
     readonly lines: readonly string[];
   }>([
     {
       title: "all members wait for a dependent of one of them",
-      snapshot: { git: [other], live: [kept, ...circle, web] },
+      snapshot: { git: [other], live: [kept, ...cycleMembers, web] },
       lines: [
         `hold orphan ConfigMap/shop/a: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
         `hold orphan ConfigMap/shop/b: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
@@ -163,7 +171,13 @@ describe("orphans that depend on each other", () => {
       title: "dependents outside the cycle are deleted first",
       snapshot: {
         git: [other],
-        live: [kept, pair("a", "b"), pair("b", "c"), pair("c", "d"), pair("d", "c")],
+        live: [
+          kept,
+          liveWithEdge("a", "b"),
+          liveWithEdge("b", "c"),
+          liveWithEdge("c", "d"),
+          liveWithEdge("d", "c"),
+        ],
       },
       lines: [
         expect.stringMatching(/^delete orphan ConfigMap\/shop\/a: /),
@@ -182,8 +196,8 @@ describe("orphans that depend on each other", () => {
         git: [other],
         live: [
           kept,
-          labelled(pair("a", "b"), { "lockstep.dev/skip-reconciliation": "true" }),
-          pair("b", "a"),
+          labelled(liveWithEdge("a", "b"), { "lockstep.dev/skip-reconciliation": "true" }),
+          liveWithEdge("b", "a"),
         ],
       },
       lines: [
@@ -195,8 +209,8 @@ describe("orphans that depend on each other", () => {
       title: "a rejected delete holds the other members too",
       snapshot: {
         git: [other],
-        live: [kept, ...circle],
-        history: historyOf({ "ConfigMap/shop/b": { refused: REFUSED } }),
+        live: [kept, ...cycleMembers],
+        history: historyOf({ "ConfigMap/shop/b": { refused: REJECTED_DELETE } }),
       },
       lines: [
         "hold orphan ConfigMap/shop/a: may not delete",
@@ -209,8 +223,8 @@ describe("orphans that depend on each other", () => {
         git: [other],
         live: [
           kept,
-          withMetadata(pair("a", "b"), { deletionTimestamp: "2026-01-01T00:00:00Z" }),
-          pair("b", "a"),
+          withMetadata(liveWithEdge("a", "b"), { deletionTimestamp: "2026-01-01T00:00:00Z" }),
+          liveWithEdge("b", "a"),
         ],
       },
       lines: [
@@ -228,13 +242,13 @@ describe("orphans that depend on each other", () => {
 describe("a kind that the agent may not list", () => {
   const { id } = settings;
   test("holds the whole dependency cycle of one of its orphans", () => {
-    const circle = [
+    const cycleMembers = [
       manifest("ConfigMap/shop/a", { after: "Secret/shop/b@exists" }),
       manifest("Secret/shop/b", { after: "ConfigMap/shop/a@exists" }),
     ].map((each) => appliedAt(each, NEW));
     const snapshot = {
       git: [other],
-      live: [kept, ...circle],
+      live: [kept, ...cycleMembers],
       listForbidden: { Secret: "forbidden" },
     };
     const { lines } = decide(snapshotOf(snapshot));

@@ -17,8 +17,8 @@ function workload(name: string, labels: object, pod: object = {}, kind = "Deploy
   return manifest(`${kind}.apps/shop/${name}`, { spec });
 }
 
-function service(name: string, selector: object, more: object = {}) {
-  return manifest(`Service/shop/${name}`, { spec: JSON.stringify({ selector, ...more }) });
+function service(name: string, selector: object, extraSpec: object = {}) {
+  return manifest(`Service/shop/${name}`, { spec: JSON.stringify({ selector, ...extraSpec }) });
 }
 
 function ingress(name: string, host: string) {
@@ -47,7 +47,7 @@ function actionsOf(snapshot): readonly string[] {
 }
 
 const web = service("web", { app: "web" });
-const old = workload("old", { app: "web", track: "old" });
+const oldWorkload = workload("old", { app: "web", track: "old" });
 
 test.each([
   ["behind the same Service", "hold", [web, workload("new", { app: "web" })]],
@@ -55,20 +55,24 @@ test.each([
   ["with the same labels", "hold", [workload("new", { app: "web", track: "old" })]],
   ["that is unrelated", "prune", [web, workload("new", { app: "cart" })]],
 ])("with an unready new workload %s, the action for the dropped one is %s", (_, action, git) => {
-  expect(actionsOf(snapshotAfter(git, [old]))).toEqual([action]);
+  expect(actionsOf(snapshotAfter(git, [oldWorkload]))).toEqual([action]);
 });
 
 test("a dropped workload without a ready pod waits for no successor", () => {
   const git = [web, workload("new", { app: "web" })];
-  expect(actionsOf(snapshotAfter(git, [old], { status: { observedGeneration: 1 } }))).toEqual([
-    "prune",
-  ]);
+  expect(
+    actionsOf(snapshotAfter(git, [oldWorkload], { status: { observedGeneration: 1 } })),
+  ).toEqual(["prune"]);
 });
 
 test("a Service whose selector moved still makes its new workload the successor", () => {
   const git = [service("web", { app: "shop" }), workload("new", { app: "shop" })];
-  expect(actionsOf(snapshotAfter(git, [old], { before: [web, old] }))).toEqual(["hold"]);
-  expect(actionsOf(snapshotAfter(git, [old], { before: [git[0], old] }))).toEqual(["prune"]);
+  expect(actionsOf(snapshotAfter(git, [oldWorkload], { before: [web, oldWorkload] }))).toEqual([
+    "hold",
+  ]);
+  expect(actionsOf(snapshotAfter(git, [oldWorkload], { before: [git[0], oldWorkload] }))).toEqual([
+    "prune",
+  ]);
 });
 
 test.each([
@@ -82,9 +86,9 @@ test.each([
       service("shop", { app: "shop" }),
       workload("new", { app: "shop" }),
     ];
-    expect(actionsOf(snapshotAfter(git, [old, ingress("web", "shop.example"), web]))).toEqual(
-      actions,
-    );
+    expect(
+      actionsOf(snapshotAfter(git, [oldWorkload, ingress("web", "shop.example"), web])),
+    ).toEqual(actions);
   },
 );
 
@@ -97,13 +101,13 @@ test.each([
     const [before, after] = ["old", "new"].map((name) =>
       service(name, { app: "web" }, { type: "LoadBalancer", loadBalancerIP: address }),
     );
-    const serving = withStatus(appliedAt(before, OLD), {
+    const liveLoadBalancer = withStatus(appliedAt(before, OLD), {
       loadBalancer: { ingress: [{ ip: "192.0.2.1" }] },
     });
     const snapshot = snapshotOf({
       git: [after],
       before: [before],
-      live: [serving, appliedAt(after, NEW)],
+      live: [liveLoadBalancer, appliedAt(after, NEW)],
     });
     expect(actionsOf(snapshot)).toEqual([action]);
   },
@@ -121,15 +125,15 @@ test.each([
     const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
     const snapshot = snapshotAfter([claim, successor], [workload("old", { app: "web" }, mount)]);
     const rollouts = new Map(snapshot.rollouts);
-    const reading = rollouts.get(keyOf(successor.body));
-    const ownerReferences = [{ controller: true, uid: reading.object.metadata.uid }];
+    const rollout = rollouts.get(keyOf(successor.body));
+    const ownerReferences = [{ controller: true, uid: rollout.object.metadata.uid }];
     const pod = {
       apiVersion: "v1",
       kind: "Pod",
       metadata: { name: "new-1", labels: { app: "web" }, ownerReferences },
       status: { phase: "Pending", conditions: [{ type: "PodScheduled", status }] },
     };
-    rollouts.set(keyOf(successor.body), { ...reading, pods: [pod], freshness: "fresh" });
+    rollouts.set(keyOf(successor.body), { ...rollout, pods: [pod], freshness: "fresh" });
     expect(actionsOf({ ...snapshot, rollouts })).toEqual([action]);
   },
 );
@@ -139,10 +143,10 @@ test.each([
   ["unrelated workload", { app: "cart" }],
 ])("a prune requests the missing rollout status of an observed %s", (_, labels) => {
   const git = [web, workload("new", labels)];
-  const snapshot = snapshotAfter(git, [old]);
+  const snapshot = snapshotAfter(git, [oldWorkload]);
   const key = "Deployment.apps/shop/new";
   const rollouts = new Map([...snapshot.rollouts].filter(([each]) => each !== key));
-  const history = historyOf({ [keyOf(old.body)]: { ownMode: "enforce" } });
+  const history = historyOf({ [keyOf(oldWorkload.body)]: { ownMode: "enforce" } });
   const rules = { ...snapshot.rules, modes: new Map([["Deployment.apps", "observe"]]) };
-  expect(decide({ ...snapshot, rollouts, history, rules }).asked).toContain(`ask rollout ${key}`);
+  expect(decide({ ...snapshot, rollouts, history, rules }).queries).toContain(`ask rollout ${key}`);
 });

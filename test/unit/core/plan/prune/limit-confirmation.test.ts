@@ -6,48 +6,57 @@ import {
   appliedAt,
   NEW,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
-const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
+const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
+const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 
 function live(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
   return manifests.map((each) => appliedAt(each, NEW));
 }
 
-function orphansOf(snapshot: WrittenSnapshot): readonly string[] {
+function orphanLines(snapshot: SnapshotOptions): readonly string[] {
   return decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "));
 }
 
 describe("the prune limit", () => {
-  const many = Array.from({ length: 11 }, (_, index) => manifest(`ConfigMap/shop/m${index + 10}`));
-  const rest = Array.from({ length: 60 }, (_, index) => manifest(`ConfigMap/shop/r${index + 10}`));
-  const braked =
+  const removable = Array.from({ length: 11 }, (_, index) =>
+    manifest(`ConfigMap/shop/m${index + 10}`),
+  );
+  const keepable = Array.from({ length: 60 }, (_, index) =>
+    manifest(`ConfigMap/shop/r${index + 10}`),
+  );
+  const limitExceeded =
     /^hold orphan .*: prune limit exceeded \(11 objects of \d+\): to confirm pruning, add the commit trailer "Lockstep-Confirm-Prune: shop", or run: lockstep sync --stack shop --confirm-prune 2222222222$/;
 
   test.each([
-    { title: "both limits are exceeded", stay: 5, go: 11, isBraked: true },
-    { title: "the percentage is not exceeded", stay: 60, go: 11, isBraked: false },
-    { title: "the count is not exceeded", stay: 1, go: 10, isBraked: false },
-  ])("holds the prune only if both limits are exceeded: $title", ({ stay, go, isBraked }) => {
-    const git = rest.slice(0, stay);
-    const lines = orphansOf({ git, live: live(...git, ...many.slice(0, go)) });
-    expect(lines).toHaveLength(go);
-    expect(lines.filter((line) => braked.test(line))).toHaveLength(isBraked ? go : 0);
-  });
+    { title: "both limits are exceeded", keptCount: 5, removedCount: 11, isHeld: true },
+    { title: "the percentage is not exceeded", keptCount: 60, removedCount: 11, isHeld: false },
+    { title: "the count is not exceeded", keptCount: 1, removedCount: 10, isHeld: false },
+  ])(
+    "holds the prune only if both limits are exceeded: $title",
+    ({ keptCount, removedCount, isHeld }) => {
+      const git = keepable.slice(0, keptCount);
+      const lines = orphanLines({ git, live: live(...git, ...removable.slice(0, removedCount)) });
+      expect(lines).toHaveLength(removedCount);
+      expect(lines.filter((line) => limitExceeded.test(line))).toHaveLength(
+        isHeld ? removedCount : 0,
+      );
+    },
+  );
 
   test("an empty source holds even a single prune", () => {
-    expect(orphansOf({ git: [], live: live(settings) })).toEqual([
+    expect(orphanLines({ git: [], live: live(settings) })).toEqual([
       expect.stringContaining("hold orphan ConfigMap/shop/settings: Git contains no objects: "),
     ]);
   });
 
   test("only a confirmation of the current revision lifts the limit", () => {
     const snapshot = { git: [], live: live(settings) };
-    const held = orphansOf({ ...snapshot, confirmedPrune: "1".repeat(40) });
+    const held = orphanLines({ ...snapshot, confirmedPrune: "1".repeat(40) });
     expect(held).toEqual([expect.stringContaining("hold orphan")]);
-    expect(orphansOf({ ...snapshot, confirmedPrune: NEW })).toEqual([
+    expect(orphanLines({ ...snapshot, confirmedPrune: NEW })).toEqual([
       "delete orphan ConfigMap/shop/settings: removed from Git",
     ]);
   });
@@ -56,7 +65,7 @@ describe("the prune limit", () => {
     const claims = Array.from({ length: 11 }, (_, index) =>
       manifest(`PersistentVolumeClaim/shop/c${index + 10}`),
     );
-    const lines = orphansOf({ git: [other], live: live(other, settings, ...claims) });
+    const lines = orphanLines({ git: [other], live: live(other, settings, ...claims) });
     expect(lines).toContain("delete orphan ConfigMap/shop/settings: removed from Git");
   });
 });

@@ -15,11 +15,13 @@ test.each([
 ])(
   "removing $removed of $total objects at a limit of $objectsMax objects and $percentMax percent: $action",
   ({ objectsMax, percentMax, removed, total, action }) => {
-    const all = Array.from({ length: total }, (_, index) => manifest(`ConfigMap/shop/m${index}`));
+    const manifests = Array.from({ length: total }, (_, index) =>
+      manifest(`ConfigMap/shop/m${index}`),
+    );
     const { lines } = decide(
       snapshotOf({
-        git: all.slice(removed),
-        live: all.map((each) => appliedAt(each, NEW)),
+        git: manifests.slice(removed),
+        live: manifests.map((each) => appliedAt(each, NEW)),
         rules: { prune: { isEnabled: true, objectsMax, percentMax, unprotected: new Set() } },
       }),
     );

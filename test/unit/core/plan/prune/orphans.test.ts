@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { billing } from "../../../../support/plan/sibling-builder.ts";
+import { billingStack } from "../../../../support/plan/sibling-builder.ts";
 import {
   appliedAt,
   historyOf,
@@ -10,26 +10,27 @@ import {
   NEW,
   NOW_MS,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const settings = manifest("ConfigMap/shop/settings", { rest: "data: {x: '1'}" });
-const other = manifest("ConfigMap/shop/other", { rest: "data: {x: '1'}" });
-const db = manifest("ConfigMap/shop/db", { rest: "data: {x: '1'}" });
+const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
+const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
+const db = manifest("ConfigMap/shop/db", { extraFields: "data: {x: '1'}" });
 const web = manifest("ConfigMap/shop/web", { after: "ConfigMap/shop/db@exists" });
 const claim = manifest("PersistentVolumeClaim/shop/data");
 const namespace = manifest("Namespace/shop");
-const first = manifest("ConfigMap/shop/first", {
+const firstWave = manifest("ConfigMap/shop/first", {
   annotations: { "argocd.argoproj.io/sync-wave": "1" },
 });
-const second = manifest("ConfigMap/shop/second", {
+const secondWave = manifest("ConfigMap/shop/second", {
   annotations: { "argocd.argoproj.io/sync-wave": "2" },
 });
-const user = manifest("Deployment.apps/shop/user", {
-  rest: "spec: {template: {spec: {containers: [{name: a, image: 'a:1', envFrom: [{configMapRef: {name: settings}}]}]}}}",
+const consumer = manifest("Deployment.apps/shop/user", {
+  extraFields:
+    "spec: {template: {spec: {containers: [{name: a, image: 'a:1', envFrom: [{configMapRef: {name: settings}}]}]}}}",
 });
-const freed = manifest("Deployment.apps/shop/user", {
-  rest: "spec: {template: {spec: {containers: [{name: a, image: 'a:1'}]}}}",
+const formerConsumer = manifest("Deployment.apps/shop/user", {
+  extraFields: "spec: {template: {spec: {containers: [{name: a, image: 'a:1'}]}}}",
 });
 
 function live(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
@@ -43,11 +44,11 @@ function terminating(object: JsonObject, finalizers: readonly string[]): JsonObj
 
 function annotated(object: JsonObject, annotations: JsonObject): JsonObject {
   const metadata = objectAt(object, "metadata");
-  const all = { ...objectAt(metadata, "annotations"), ...annotations };
-  return { ...object, metadata: { ...metadata, annotations: all } };
+  const mergedAnnotations = { ...objectAt(metadata, "annotations"), ...annotations };
+  return { ...object, metadata: { ...metadata, annotations: mergedAnnotations } };
 }
 
-function orphansOf(snapshot: WrittenSnapshot): readonly string[] {
+function orphanLines(snapshot: SnapshotOptions): readonly string[] {
   return decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "));
 }
 
@@ -56,7 +57,7 @@ const settingsLive = appliedAt(settings, NEW);
 describe("an object that is removed from Git", () => {
   test.each<{
     readonly title: string;
-    readonly snapshot: WrittenSnapshot;
+    readonly snapshot: SnapshotOptions;
     readonly lines: readonly string[];
   }>([
     {
@@ -85,7 +86,7 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is deleted after the orphans of later waves",
-      snapshot: { git: [other], live: live(other, first, second) },
+      snapshot: { git: [other], live: live(other, firstWave, secondWave) },
       lines: [
         "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
         "delete orphan ConfigMap/shop/second: removed from Git",
@@ -93,7 +94,7 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "does not wait for a later wave that stays in Git",
-      snapshot: { git: [second], live: live(first, second) },
+      snapshot: { git: [secondWave], live: live(firstWave, secondWave) },
       lines: ["delete orphan ConfigMap/shop/first: removed from Git"],
     },
     {
@@ -105,14 +106,18 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is held by a structural reference in Git",
-      snapshot: { git: [user], live: live(user, settings) },
+      snapshot: { git: [consumer], live: live(consumer, settings) },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
       ],
     },
     {
       title: "is held until the change that drops its use is applied",
-      snapshot: { git: [freed], before: [user], live: [appliedAt(user), settingsLive] },
+      snapshot: {
+        git: [formerConsumer],
+        before: [consumer],
+        live: [appliedAt(consumer), settingsLive],
+      },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which still depends on it (structure:ConfigMap)",
       ],
@@ -120,7 +125,7 @@ describe("an object that is removed from Git", () => {
     {
       title:
         "is held until the change that drops its use has rolled out, because old pods may use it",
-      snapshot: { git: [freed], live: [appliedAt(freed, NEW), settingsLive] },
+      snapshot: { git: [formerConsumer], live: [appliedAt(formerConsumer, NEW), settingsLive] },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which may use it until its rollout completes",
       ],
@@ -195,7 +200,7 @@ describe("an object that is removed from Git", () => {
       snapshot: {
         git: [other],
         live: live(other, settings),
-        otherStacks: [billing({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
+        otherStacks: [billingStack({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
       },
       lines: ["keep orphan ConfigMap/shop/settings: it is moving to stack billing"],
     },
@@ -204,7 +209,7 @@ describe("an object that is removed from Git", () => {
       snapshot: {
         git: [other],
         live: live(other, settings),
-        otherStacks: [billing({ keys: undefined })],
+        otherStacks: [billingStack({ keys: undefined })],
       },
       lines: [
         "hold orphan ConfigMap/shop/settings: it may be moving to stack billing, whose manifests are not loaded yet",
@@ -247,6 +252,6 @@ describe("an object that is removed from Git", () => {
       lines: ["hold orphan ConfigMap/shop/settings: may not delete"],
     },
   ])("$title", ({ snapshot, lines }) => {
-    expect(orphansOf(snapshot)).toEqual(lines);
+    expect(orphanLines(snapshot)).toEqual(lines);
   });
 });

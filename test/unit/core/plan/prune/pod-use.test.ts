@@ -6,14 +6,18 @@ import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/sn
 const kept = manifest("ConfigMap/shop/kept");
 const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };
 
-function object(kind: string, spec: object, more: { metadata?: object; status?: object } = {}) {
+function liveWorkload(
+  kind: string,
+  spec: object,
+  overrides: { metadata?: object; status?: object } = {},
+) {
   const group = kind.endsWith("Job") ? "batch/" : "apps/";
   return {
     apiVersion: kind === "Pod" ? "v1" : `${group}v1`,
     kind,
-    metadata: { name: "user", namespace: "shop", generation: 1, ...more.metadata },
+    metadata: { name: "user", namespace: "shop", generation: 1, ...overrides.metadata },
     spec,
-    status: { observedGeneration: 1, ...more.status },
+    status: { observedGeneration: 1, ...overrides.status },
   };
 }
 
@@ -26,29 +30,33 @@ const TERMINATING = { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } };
 const COMPLETE = { status: { conditions: [{ type: "Complete", status: "True" }] } };
 
 test.each([
-  ["a pending pod", "hold", object("Pod", MOUNT, { status: { phase: "Pending" } })],
-  ["a terminating pod", "hold", object("Pod", MOUNT, TERMINATING)],
-  ["a succeeded pod", "prune", object("Pod", MOUNT, { status: { phase: "Succeeded" } })],
-  ["a failed pod", "prune", object("Pod", MOUNT, { status: { phase: "Failed" } })],
-  ["a ReplicaSet without pods", "hold", object("ReplicaSet", { replicas: 1, template })],
-  ["a ReplicaSet that is scaled down", "prune", object("ReplicaSet", { replicas: 0, template })],
+  ["a pending pod", "hold", liveWorkload("Pod", MOUNT, { status: { phase: "Pending" } })],
+  ["a terminating pod", "hold", liveWorkload("Pod", MOUNT, TERMINATING)],
+  ["a succeeded pod", "prune", liveWorkload("Pod", MOUNT, { status: { phase: "Succeeded" } })],
+  ["a failed pod", "prune", liveWorkload("Pod", MOUNT, { status: { phase: "Failed" } })],
+  ["a ReplicaSet without pods", "hold", liveWorkload("ReplicaSet", { replicas: 1, template })],
+  [
+    "a ReplicaSet that is scaled down",
+    "prune",
+    liveWorkload("ReplicaSet", { replicas: 0, template }),
+  ],
   [
     "a ReplicaSet that has not observed its scale-down",
     "hold",
-    object("ReplicaSet", { replicas: 0, template }, { metadata: { generation: 2 } }),
+    liveWorkload("ReplicaSet", { replicas: 0, template }, { metadata: { generation: 2 } }),
   ],
-  ["a terminating StatefulSet", "prune", object("StatefulSet", { template }, TERMINATING)],
-  ["a DaemonSet", "hold", object("DaemonSet", { template })],
-  ["a Job between two attempts", "hold", object("Job", { template })],
-  ["a complete Job", "prune", object("Job", { template }, COMPLETE)],
-  ["a CronJob", "hold", object("CronJob", { jobTemplate: { spec: { template } } })],
+  ["a terminating StatefulSet", "prune", liveWorkload("StatefulSet", { template }, TERMINATING)],
+  ["a DaemonSet", "hold", liveWorkload("DaemonSet", { template })],
+  ["a Job between two attempts", "hold", liveWorkload("Job", { template })],
+  ["a complete Job", "prune", liveWorkload("Job", { template }, COMPLETE)],
+  ["a CronJob", "hold", liveWorkload("CronJob", { jobTemplate: { spec: { template } } })],
   [
     "a suspended CronJob",
     "prune",
-    object("CronJob", { suspend: true, jobTemplate: { spec: { template } } }),
+    liveWorkload("CronJob", { suspend: true, jobTemplate: { spec: { template } } }),
   ],
-])("if %s mounts a dropped ConfigMap, the action is %s", (_, action, user) => {
-  const { plan } = decide(snapshotWith(manifest("ConfigMap/shop/old")), { pods: [user] });
+])("if %s mounts a dropped ConfigMap, the action is %s", (_, action, consumer) => {
+  const { plan } = decide(snapshotWith(manifest("ConfigMap/shop/old")), { pods: [consumer] });
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 
@@ -58,7 +66,7 @@ test.each([
   ["ServiceAccount", { serviceAccountName: "old" }],
 ])("a pod holds the %s that it names in %j", (kind, spec) => {
   const { lines } = decide(snapshotWith(manifest(`${kind}/shop/old`)), {
-    pods: [object("Pod", spec)],
+    pods: [liveWorkload("Pod", spec)],
   });
   expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: waits for Pod/shop/user, which uses it`);
 });
@@ -72,27 +80,29 @@ test.each([
 });
 
 test("a consuming pod found in an earlier pass holds the prune without another query", () => {
-  const user = { key: keyFrom("Pod/shop/user"), uid: "1" };
-  const podUsers = new Map([[keyFrom("ConfigMap/shop/old"), user]]);
-  const { plan, asked } = decide({ ...snapshotWith(manifest("ConfigMap/shop/old")), podUsers });
-  expect(plan.orphans).toMatchObject([{ action: "hold", user }]);
-  expect(asked.filter((line) => line.includes("pods"))).toEqual([]);
+  const consumer = { key: keyFrom("Pod/shop/user"), uid: "1" };
+  const podUsers = new Map([[keyFrom("ConfigMap/shop/old"), consumer]]);
+  const { plan, queries } = decide({ ...snapshotWith(manifest("ConfigMap/shop/old")), podUsers });
+  expect(plan.orphans).toMatchObject([{ action: "hold", user: consumer }]);
+  expect(queries.filter((line) => line.includes("pods"))).toEqual([]);
 });
 
 test("a pod holds a RoleBinding that is dropped with its ServiceAccount, but not one dropped alone", () => {
   const binding = manifest("RoleBinding.rbac.authorization.k8s.io/shop/read", {
-    rest: "subjects: [{kind: ServiceAccount, name: runner}]",
+    extraFields: "subjects: [{kind: ServiceAccount, name: runner}]",
   });
-  const pods = [object("Pod", { serviceAccountName: "runner" })];
-  const both = decide(snapshotWith(binding, manifest("ServiceAccount/shop/runner")), { pods });
-  expect(both.plan.orphans).toMatchObject([{ action: "hold" }, { action: "hold" }]);
+  const pods = [liveWorkload("Pod", { serviceAccountName: "runner" })];
+  const withServiceAccount = decide(snapshotWith(binding, manifest("ServiceAccount/shop/runner")), {
+    pods,
+  });
+  expect(withServiceAccount.plan.orphans).toMatchObject([{ action: "hold" }, { action: "hold" }]);
   expect(decide(snapshotWith(binding), { pods }).plan.orphans).toMatchObject([{ action: "prune" }]);
 });
 
 test("a workload is pruned before a ConfigMap that its pods use, whatever the annotated order", () => {
   const config = manifest("ConfigMap/shop/old", { after: "Deployment.apps/web@exists" });
   const web = manifest("Deployment.apps/shop/web", { spec: JSON.stringify({ template }) });
-  const { plan } = decide(snapshotWith(config, web), { pods: [object("Pod", MOUNT)] });
+  const { plan } = decide(snapshotWith(config, web), { pods: [liveWorkload("Pod", MOUNT)] });
   expect(plan.orphans).toMatchObject([
     { action: "hold" },
     { action: "prune", step: { after: [] } },

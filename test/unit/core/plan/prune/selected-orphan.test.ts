@@ -5,21 +5,21 @@ import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapsh
 
 const template =
   "{replicas: 0, selector: {matchLabels: {app: hook}}, template: {metadata: {labels: {app: hook}}}}";
-const old = manifest("ReplicaSet.apps/shop/old", { spec: template });
+const orphan = manifest("ReplicaSet.apps/shop/old", { spec: template });
 const budget = manifest("PodDisruptionBudget.policy/shop/hook", {
   spec: "{selector: {matchLabels: {app: hook}}}",
 });
 const service = manifest("Service/shop/hook", { spec: "{selector: {app: hook}}" });
-const judge = manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/judge", {
-  rest: "{webhooks: [{clientConfig: {service: {name: hook, namespace: shop}}}]}",
+const webhook = manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/judge", {
+  extraFields: "{webhooks: [{clientConfig: {service: {name: hook, namespace: shop}}}]}",
 });
 
 test.each([
   ["a PodDisruptionBudget", [budget]],
-  ["a webhook", [service, judge]],
+  ["a webhook", [service, webhook]],
 ])("an orphan is pruned although %s in Git selects its pods", (_name, git) => {
-  const live = [...git.map((each) => appliedAt(each, NEW)), appliedAt(old, OLD)];
-  const { plan } = decide(snapshotOf({ git, before: [...git, old], live }));
+  const live = [...git.map((each) => appliedAt(each, NEW)), appliedAt(orphan, OLD)];
+  const { plan } = decide(snapshotOf({ git, before: [...git, orphan], live }));
   expect(plan.orphans.map(({ action, reason }) => ({ action, reason }))).toEqual([
     { action: "prune", reason: "removed from Git" },
   ]);

@@ -23,22 +23,22 @@ const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW);
 /**
  * The rollout queries and the orphan's plan line, when `live` is the state of the Kibana `slow`.
  */
-function linesBeside(live: JsonObject): readonly string[] {
+function planWithSlowKibana(live: JsonObject): readonly string[] {
   const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
   const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
-  const { asked, lines } = decide(snapshot);
-  return [...asked.filter((line) => line.startsWith("ask rollout")), lines.at(-1) ?? ""];
+  const { queries, lines } = decide(snapshot);
+  return [...queries.filter((line) => line.startsWith("ask rollout")), lines.at(-1) ?? ""];
 }
 
 test("while the cache shows an unfinished rollout, no workload is read", () => {
   const status = { observedGeneration: 1, health: "red", version: "9.0.0" };
-  expect(linesBeside(withStatus(appliedAt(slow, NEW), status))).toEqual([
+  expect(planWithSlowKibana(withStatus(appliedAt(slow, NEW), status))).toEqual([
     "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow, which may use it until its rollout completes",
   ]);
 });
 
 test("once the cache shows none, all workloads that this commit changed are read before the prune", () => {
-  expect(linesBeside(runningAt(slow, NEW, "9.1.0"))).toEqual([
+  expect(planWithSlowKibana(runningAt(slow, NEW, "9.1.0"))).toEqual([
     ...["a", "b", "c", "slow"].map((name) => `ask rollout Kibana/shop/${name}`),
     "delete orphan ConfigMap/shop/settings: removed from Git",
   ]);
@@ -108,23 +108,23 @@ test.each([
   ["a URL that names it", "Service", "hold", { spec: "url: 'amqp://old.shop:5672'" }],
 ])(
   "while a custom resource is unready with %s, the action for a dropped %s is %s",
-  (...[, kind, action, given]) => {
+  (...[, kind, action, scenario]) => {
     // The group is an Elastic one, because the snapshot builder gives no other custom kind a status
     // subresource.
     const queue = manifest("Queue.queue.k8s.elastic.co/shop/orders", {
-      spec: given.spec ?? "size: 2",
+      spec: scenario.spec ?? "size: 2",
     });
     const applied = withStatus(appliedAt(queue, NEW), {
       observedGeneration: 2,
       phase: "Pending",
-      ...given.status,
+      ...scenario.status,
     });
     const live = [
       { ...applied, metadata: { ...objectAt(applied, "metadata"), generation: 2 } },
       appliedAt(manifest(`${kind}/shop/old`), OLD),
     ];
     expect(
-      decide(snapshotOf({ git: [queue], live }), { pods: given.pods }).plan.orphans,
+      decide(snapshotOf({ git: [queue], live }), { pods: scenario.pods }).plan.orphans,
     ).toMatchObject([{ action }]);
   },
 );

@@ -27,14 +27,15 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const WEB = manifest("Deployment.apps/shop/web", {
-  rest: "spec: { template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } } }",
+  extraFields:
+    "spec: { template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } } }",
 });
 const DB = keyFrom("Secret/shop/db");
 
 /** Content keys with readable digests: `k.<content>`. */
 const KEYS: ContentKeys = {
   digest: (object) => `k.${contentOf(object)}`,
-  isSame: (object, written) => written === `k.${contentOf(object)}`,
+  isSame: (object, storedDigest) => storedDigest === `k.${contentOf(object)}`,
 };
 
 function contentOf(object: JsonObject): string {
@@ -46,12 +47,12 @@ function sources(content: string): ConfigSourceView {
   const db = yaml(
     `{ apiVersion: v1, kind: Secret, data: "${content}", metadata: { ${labels} name: db, namespace: shop } }`,
   );
-  const followed = new Map(content === "(unlabelled)" ? [] : [[DB, db]]);
+  const watched = new Map(content === "(unlabelled)" ? [] : [[DB, db]]);
   const lists = new Map([["Secret/shop", ""]]);
-  return { keys: KEYS, reason: "", followed, lists, read: new Map(), leftOut: 0 };
+  return { keys: KEYS, reason: "", watched, lists, read: new Map(), unwatchedCount: 0 };
 }
 
-interface Told {
+interface PassOutcome {
   readonly action: string;
   /** The reason for the write to the workload, or empty if there is none. */
   readonly step: string;
@@ -62,39 +63,39 @@ interface Told {
  * Plans one pass a minute, one for each content of the Secret. No step is executed. The content
  * `(unlabelled)` removes the Secret's watch label.
  */
-function snapshotOn(
+function runPasses(
   contents: readonly string[],
   start: { readonly live: JsonObject; readonly rules: Partial<StackRules> } & Pick<
     Partial<Snapshot>,
     "isSinglePass" | "isSuspended"
   >,
-): readonly Told[] {
-  const { live, rules, ...more } = start;
+): readonly PassOutcome[] {
+  const { live, rules, ...flags } = start;
   let history: ReadonlyMap<ObjectKey, ObjectHistory> = new Map();
   return contents.map((content, index) => {
     const nowMs = NOW_MS + index * 60_000;
     const snapshot = snapshotOf({ git: [WEB], live: [live], rules, history, nowMs });
-    const seen = sources(content);
+    const sourceView = sources(content);
     const { plan } = decide(
-      { ...snapshot, ...more, sources: seen },
-      { live: [...seen.followed.values()] },
+      { ...snapshot, ...flags, sources: sourceView },
+      { live: [...sourceView.watched.values()] },
     );
     history = new Map(
-      plan.objects.map(({ ref, nextHistory: learned }) => [
+      plan.objects.map(({ ref, nextHistory }) => [
         keyFrom(`Deployment.apps/shop/${ref.id.name}`),
-        learned,
+        nextHistory,
       ]),
     );
     const [web] = plan.objects;
-    const due = web?.conditions.find(({ type }) => type === "RestartDue")?.message ?? "";
-    return { action: web?.action ?? "", step: web?.step?.why ?? "", restart: due };
+    const restartMessage = web?.conditions.find(({ type }) => type === "RestartDue")?.message ?? "";
+    return { action: web?.action ?? "", step: web?.step?.why ?? "", restart: restartMessage };
   });
 }
 
-const OBSERVED = "its pods are not restarted in mode observe: Secret/shop/db changed";
+const OBSERVE_MESSAGE = "its pods are not restarted in mode observe: Secret/shop/db changed";
 
 /** The applied workload, with the restart mark for this content. */
-function carrying(content: string): JsonObject {
+function liveWithMark(content: string): JsonObject {
   const slot = slotOf({ kind: "Secret", name: "db" }, digest);
   const marks = {
     bySlot: new Map([[slot, { baseline: `k.${content}`, content: undefined }]]),
@@ -110,64 +111,76 @@ function carrying(content: string): JsonObject {
 }
 
 /** The workload as a user created it, before Lockstep. */
-function madeByOthers(): JsonObject {
+function createdByKubectl(): JsonObject {
   return applyObject(undefined, WEB.body, "kubectl");
 }
 
 describe("a changed Secret of a workload that is not written", () => {
   test("in mode observe, the first pass is the baseline and no mark is written", () => {
-    const told = snapshotOn(["one", "one", "two", "two", "one"], {
+    const outcomes = runPasses(["one", "one", "two", "two", "one"], {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
     });
-    expect(told).toEqual([
+    expect(outcomes).toEqual([
       { action: "keep", step: "", restart: "" },
       { action: "keep", step: "", restart: "" },
-      { action: "keep", step: "", restart: OBSERVED },
-      { action: "restart", step: "", restart: OBSERVED },
+      { action: "keep", step: "", restart: OBSERVE_MESSAGE },
+      { action: "restart", step: "", restart: OBSERVE_MESSAGE },
       { action: "keep", step: "", restart: "" },
     ]);
   });
 
   test("a workload that was never applied reports the change, and its first apply is no restart", () => {
     const rules = { mode: "observe" } as const;
-    const told = snapshotOn(["one", "two"], { live: madeByOthers(), rules });
-    expect(told.map(({ action, restart }) => [action, restart])).toEqual([
+    const outcomes = runPasses(["one", "two"], { live: createdByKubectl(), rules });
+    expect(outcomes.map(({ action, restart }) => [action, restart])).toEqual([
       ["apply", ""],
-      ["apply", OBSERVED],
+      ["apply", OBSERVE_MESSAGE],
     ]);
   });
 
   test("a Secret that loses its watch label keeps its baseline", () => {
-    const told = snapshotOn(["one", "(unlabelled)", "two", "three"], {
+    const outcomes = runPasses(["one", "(unlabelled)", "two", "three"], {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
     });
     // A list by label cannot distinguish a deleted Secret from an unlabelled one.
-    expect(told.map(({ restart }) => restart)).toEqual(["", "", OBSERVED, OBSERVED]);
+    expect(outcomes.map(({ restart }) => restart)).toEqual([
+      "",
+      "",
+      OBSERVE_MESSAGE,
+      OBSERVE_MESSAGE,
+    ]);
   });
 
   test.each([
     {
       what: "in mode create-only",
       rules: { mode: "create-only" } as const,
-      says: "in mode create-only",
+      reasonText: "in mode create-only",
       action: "keep",
     },
     {
       what: "in a suspended stack",
       rules: {},
-      more: { isSuspended: true },
-      says: "while the stack is suspended",
+      flags: { isSuspended: true },
+      reasonText: "while the stack is suspended",
       action: "restart",
     },
-  ])("$what: the restart is reported and not performed", ({ action, more = {}, rules, says }) => {
-    const told = snapshotOn(["one", "two", "two"], { live: appliedAt(WEB, NEW), rules, ...more });
-    expect(told.at(-1)).toMatchObject({
-      action,
-      restart: `its pods are not restarted ${says}: Secret/shop/db changed`,
-    });
-  });
+  ])(
+    "$what: the restart is reported and not performed",
+    ({ action, flags = {}, rules, reasonText }) => {
+      const outcomes = runPasses(["one", "two", "two"], {
+        live: appliedAt(WEB, NEW),
+        rules,
+        ...flags,
+      });
+      expect(outcomes.at(-1)).toMatchObject({
+        action,
+        restart: `its pods are not restarted ${reasonText}: Secret/shop/db changed`,
+      });
+    },
+  );
 
   test.each([
     [
@@ -181,10 +194,13 @@ describe("a changed Secret of a workload that is not written", () => {
     [true, { action: "restart", step: "restart", restart: "its pods restart now" }],
   ])(
     "only a single pass restarts without waiting for further changes (isSinglePass: %s)",
-    (isOnlySnapshot, told) => {
-      const live = carrying("one");
-      const [first] = snapshotOn(["two"], { live, rules: {}, isSinglePass: isOnlySnapshot });
-      expect(first).toEqual({ ...told, restart: `${told.restart}: Secret/shop/db changed` });
+    (isSinglePass, outcomes) => {
+      const live = liveWithMark("one");
+      const [first] = runPasses(["two"], { live, rules: {}, isSinglePass });
+      expect(first).toEqual({
+        ...outcomes,
+        restart: `${outcomes.restart}: Secret/shop/db changed`,
+      });
     },
   );
 
@@ -195,7 +211,7 @@ describe("a changed Secret of a workload that is not written", () => {
       yaml("{ metadata: { labels: { lockstep.dev/skip-reconciliation: 'true' } } }"),
       "x",
     );
-    expect(snapshotOn(["one", "two", "two"], { live: skipped, rules: {} }).at(-1)).toEqual({
+    expect(runPasses(["one", "two", "two"], { live: skipped, rules: {} }).at(-1)).toEqual({
       action: "skip",
       step: "",
       restart: "its pods are not restarted while it is skipped: Secret/shop/db changed",

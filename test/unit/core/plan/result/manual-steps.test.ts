@@ -7,7 +7,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyOf,
-  readingOf,
+  rolloutStatusOf,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -57,7 +57,7 @@ test.each([
     status: STATUSES[state] ?? {},
   }));
   const snapshot = snapshotOf({ git: [git], before: [git], live: [live] });
-  const rollouts = new Map([[keyOf(live), { ...readingOf(live, "fresh"), pods }]]);
+  const rollouts = new Map([[keyOf(live), { ...rolloutStatusOf(live, "fresh"), pods }]]);
   const [plan] = decide({ ...snapshot, rollouts }).plan.objects;
   const message = plan?.cause?.message ?? plan?.conditions[0]?.message ?? "";
   expect([plan?.phase, /kubectl delete pod (\S+) -n shop$/.exec(message)?.[1]]).toEqual([

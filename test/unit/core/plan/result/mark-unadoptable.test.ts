@@ -32,10 +32,10 @@ test.each<Row>([
 ])(
   "the reason why drift cannot be adopted, for $what, is $reason",
   ({ id = "ConfigMap/shop/a", drift, action = "open", includesRights, reason }) => {
-    const planned: PlannedDrift = { drift: driftOf(id, drift), action };
-    const of = { manifest: manifest(id), includesRights: includesRights === true };
+    const plannedDrift: PlannedDrift = { drift: driftOf(id, drift), action };
+    const context = { manifest: manifest(id), includesRights: includesRights === true };
     const where = "stack.yaml:1";
     const unadoptable = reason === undefined ? undefined : { reason, where };
-    expect(markUnadoptable(planned, of).unadoptable).toEqual(unadoptable);
+    expect(markUnadoptable(plannedDrift, context).unadoptable).toEqual(unadoptable);
   },
 );

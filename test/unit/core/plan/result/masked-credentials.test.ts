@@ -3,23 +3,23 @@ import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import {
   blockerOf,
   objectPlan,
-  passRecord,
+  passResultOf,
   planOf,
   resultsOf,
 } from "../../../../support/plan/plan-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const SAID = "cannot reach postgres://app:hunter2@db.example/shop";
+const MESSAGE = "cannot reach postgres://app:hunter2@db.example/shop";
 
 test("credentials in messages from controllers and the API server are masked", () => {
   const plan = objectPlan(ID, {
-    blockers: [{ ...blockerOf("ConfigMap/shop/b"), have: SAID, want: SAID, note: SAID }],
-    conditions: [{ type: "NotUnderstood", message: SAID }],
-    cause: { pod: "a-1", reason: "Error", message: SAID },
+    blockers: [{ ...blockerOf("ConfigMap/shop/b"), have: MESSAGE, want: MESSAGE, note: MESSAGE }],
+    conditions: [{ type: "NotUnderstood", message: MESSAGE }],
+    cause: { pod: "a-1", reason: "Error", message: MESSAGE },
   });
-  const refusal = { code: "invalid", message: SAID, retry: "after-change" } as const;
-  const results = resultsOf({ [ID]: { kind: "refused", error: refusal } });
-  const { status } = summarizePass(passRecord(planOf(plan), { results }));
+  const writeError = { code: "invalid", message: MESSAGE, retry: "after-change" } as const;
+  const results = resultsOf({ [ID]: { kind: "refused", error: writeError } });
+  const { status } = summarizePass(passResultOf(planOf(plan), { results }));
   const text = JSON.stringify(status);
   expect(text).not.toContain("hunter2");
   expect(text.match(/postgres:\/\/\(credentials\)@db\.example/g)).toHaveLength(6);

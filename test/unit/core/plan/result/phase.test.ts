@@ -14,7 +14,11 @@ import {
   NOW_MS,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
-import { liveObject, readingOf, workload } from "../../../../support/rollout/rollout-builders.ts";
+import {
+  liveObject,
+  rolloutStatusOf,
+  workload,
+} from "../../../../support/rollout/rollout-builders.ts";
 
 const DEPLOYMENT = "Deployment.apps/shop/x";
 const DEADLINE_MS = 600_000;
@@ -47,12 +51,12 @@ const oldIsStuck = workload("Deployment", "2.0.0", {
   ],
   status: "{updatedReplicas: 1}",
 });
-const job = readingOf(
+const job = rolloutStatusOf(
   liveObject("Job.batch/shop/x", "status: {conditions: [{type: Complete, status: 'True'}]}"),
 );
-const silent = readingOf(liveObject("Boat.sea.example/shop/x"));
+const withoutStatus = rolloutStatusOf(liveObject("Boat.sea.example/shop/x"));
 
-interface Seen {
+interface Scenario {
   readonly rollout: RolloutStatus;
   readonly decision?: Partial<Decision>;
   readonly history?: Partial<ObjectHistory>;
@@ -61,30 +65,30 @@ interface Seen {
 }
 
 /** The phase of an applied object with this rollout status. */
-function phaseOf(seen: Seen): PhaseDecision {
-  const { object } = seen.rollout;
+function phaseOf(scenario: Scenario): PhaseDecision {
+  const { object } = scenario.rollout;
   const key = keyOf(object);
-  const appliedRevision = seen.isPending === true ? "" : NEW;
+  const appliedRevision = scenario.isPending === true ? "" : NEW;
   const snapshot = snapshotOf({
     git: [manifest(key)],
     live: [object],
-    history: historyOf({ [key]: { appliedRevision, ...seen.history } }),
+    history: historyOf({ [key]: { appliedRevision, ...scenario.history } }),
   });
-  const rollouts = new Map(seen.isUnread === true ? [] : [[key, seen.rollout] as const]);
+  const rollouts = new Map(scenario.isUnread === true ? [] : [[key, scenario.rollout] as const]);
   const context = contextOf({ ...snapshot, rollouts });
-  const item = context.states.get(key);
-  if (item === undefined) throw new Error(`no case of ${key}`);
-  return choosePhase(item, { ...NOTHING_DECIDED, ...seen.decision }, context);
+  const objectState = context.states.get(key);
+  if (objectState === undefined) throw new Error(`no case of ${key}`);
+  return choosePhase(objectState, { ...NOTHING_DECIDED, ...scenario.decision }, context);
 }
 
 /** A history in which the rollout has made no progress for this long. */
-function since(reading: RolloutStatus, seconds: number): Partial<ObjectHistory> {
-  const fingerprint = fingerprintProgress(reading, { paths: new Map(), trust: "status" });
+function stalledFor(rollout: RolloutStatus, seconds: number): Partial<ObjectHistory> {
+  const fingerprint = fingerprintProgress(rollout, { paths: new Map(), trust: "status" });
   return { progress: { fingerprint, sinceMs: NOW_MS - seconds * 1_000 } };
 }
 
 /** Formats a decision as `<phase> <cause> <pod>, <conditions>, look again in <requeue delay> s`. */
-function brief({ phase, cause, conditions, requeueAtMs }: PhaseDecision): string {
+function formatPhase({ phase, cause, conditions, requeueAtMs }: PhaseDecision): string {
   return [
     cause === undefined ? phase : `${phase} ${cause.reason}${cause.pod && ` ${cause.pod}`}`,
     ...conditions.map(({ type }) => type),
@@ -93,122 +97,124 @@ function brief({ phase, cause, conditions, requeueAtMs }: PhaseDecision): string
 }
 
 describe("the phase that follows from the decision", () => {
-  const refusal = { code: "invalid", message: "no", retry: "after-change" } as const;
+  const writeError = { code: "invalid", message: "no", retry: "after-change" } as const;
 
-  test.each<{ readonly title: string; readonly seen: Seen; readonly phase: string }>([
+  test.each<{ readonly title: string; readonly scenario: Scenario; readonly phase: string }>([
     {
       title: "it is skipped",
-      seen: { rollout: stuck, decision: { isSkipped: true } },
+      scenario: { rollout: stuck, decision: { isSkipped: true } },
       phase: "Skipped",
     },
     {
       title: "its write was rejected permanently",
-      seen: { rollout: healthy, decision: { error: refusal } },
+      scenario: { rollout: healthy, decision: { error: writeError } },
       phase: "Stalled invalid",
     },
     {
       title: "its write was rejected temporarily",
-      seen: { rollout: healthy, decision: { error: { ...refusal, retry: "after-wait" } } },
+      scenario: { rollout: healthy, decision: { error: { ...writeError, retry: "after-wait" } } },
       phase: "Pending invalid",
     },
     {
       title: "it is held, even if its pods are stuck",
-      seen: { rollout: stuck, decision: { blockers: [blockerOf("ConfigMap/shop/b")] } },
+      scenario: { rollout: stuck, decision: { blockers: [blockerOf("ConfigMap/shop/b")] } },
       phase: "DelayingChanges",
     },
     {
       title: "a change is applied",
-      seen: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT) } },
+      scenario: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT) } },
       phase: "ApplyingChanges",
     },
     {
       title: "a revert is applied to a healthy object",
-      seen: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT, { why: "revert" }) } },
+      scenario: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT, { why: "revert" }) } },
       phase: "Ready",
     },
     {
       title: "a change from Git is pending and not applied",
-      seen: { rollout: healthy, isPending: true },
+      scenario: { rollout: healthy, isPending: true },
       phase: "Pending",
     },
     {
       title: "its rollout status is unknown",
-      seen: { rollout: healthy, isUnread: true },
+      scenario: { rollout: healthy, isUnread: true },
       phase: "Pending",
     },
-  ])("$title: $phase", ({ seen, phase }) => {
-    expect(brief(phaseOf(seen))).toBe(phase);
+  ])("$title: $phase", ({ scenario, phase }) => {
+    expect(formatPhase(phaseOf(scenario))).toBe(phase);
   });
 });
 
 describe("the phase that follows from the rollout", () => {
-  test.each<{ readonly title: string; readonly seen: Seen; readonly phase: string }>([
-    { title: "rolled out", seen: { rollout: healthy }, phase: "Ready" },
-    { title: "a Job that ended", seen: { rollout: job }, phase: "Done" },
+  test.each<{ readonly title: string; readonly scenario: Scenario; readonly phase: string }>([
+    { title: "rolled out", scenario: { rollout: healthy }, phase: "Ready" },
+    { title: "a Job that ended", scenario: { rollout: job }, phase: "Done" },
     {
       title: "rolling out, seen for the first time",
-      seen: { rollout: rolling },
+      scenario: { rollout: rolling },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
       title: "no progress, a second before the deadline",
-      seen: { rollout: rolling, history: since(rolling, 599) },
+      scenario: { rollout: rolling, history: stalledFor(rolling, 599) },
       phase: "ApplyingChanges, look again in 1 s",
     },
     {
       title: "no progress at the deadline",
-      seen: { rollout: rolling, history: since(rolling, 600) },
+      scenario: { rollout: rolling, history: stalledFor(rolling, 600) },
       phase: "Stalled ProgressDeadlineExceeded",
     },
     {
       title: "progress restarts the deadline",
-      seen: { rollout: rolling, history: since(stuck, 600) },
+      scenario: { rollout: rolling, history: stalledFor(stuck, 600) },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
       title: "a pod of the new revision has failed permanently",
-      seen: { rollout: stuck },
+      scenario: { rollout: stuck },
       phase: "Stalled ImagePullBackOff x-0",
     },
     {
       title: "a failed pod of the old revision does not count",
-      seen: { rollout: oldIsStuck },
+      scenario: { rollout: oldIsStuck },
       phase: "ApplyingChanges, look again in 600 s",
     },
     {
       title: "a kind that never writes status, in the first pass",
-      seen: { rollout: silent },
+      scenario: { rollout: withoutStatus },
       phase: "ApplyingChanges, look again in 60 s",
     },
     {
       title: "a kind that never writes status, within the grace period",
-      seen: { rollout: silent, history: since(silent, 59) },
+      scenario: { rollout: withoutStatus, history: stalledFor(withoutStatus, 59) },
       phase: "ApplyingChanges, look again in 1 s",
     },
     {
       title: "a kind that never writes status, after the grace period",
-      seen: { rollout: silent, history: since(silent, 60) },
+      scenario: { rollout: withoutStatus, history: stalledFor(withoutStatus, 60) },
       phase: "Ready, HealthUnknown",
     },
-  ])("$title: $phase", ({ seen, phase }) => {
-    expect(brief(phaseOf(seen))).toBe(phase);
+  ])("$title: $phase", ({ scenario, phase }) => {
+    expect(formatPhase(phaseOf(scenario))).toBe(phase);
   });
 
   test("the time of the last progress is kept until the rollout completes", () => {
-    const history = since(rolling, 100);
+    const history = stalledFor(rolling, 100);
     expect(phaseOf({ rollout: rolling, history }).progress).toEqual(history.progress);
     expect(phaseOf({ rollout: healthy, history }).progress).toBeUndefined();
   });
 
   test("a failure that an operator reports counts after ten seconds", () => {
-    const reading = readingOf(liveObject("Boat.sea.example/shop/x", "status: {phase: Failed}"));
-    const first = phaseOf({ rollout: reading });
-    expect(brief(first)).toBe("ApplyingChanges, Waiting, look again in 10 s");
-    function after(durationMs: number): string {
+    const rollout = rolloutStatusOf(
+      liveObject("Boat.sea.example/shop/x", "status: {phase: Failed}"),
+    );
+    const first = phaseOf({ rollout });
+    expect(formatPhase(first)).toBe("ApplyingChanges, Waiting, look again in 10 s");
+    function phaseAfter(durationMs: number): string {
       const progress = { fingerprint: "", sinceMs: 0, failsAtMs: NOW_MS + 10_000 - durationMs };
-      return phaseOf({ rollout: reading, history: { progress } }).phase;
+      return phaseOf({ rollout, history: { progress } }).phase;
     }
-    expect([after(9_999), after(10_000)]).toEqual(["ApplyingChanges", "Stalled"]);
+    expect([phaseAfter(9_999), phaseAfter(10_000)]).toEqual(["ApplyingChanges", "Stalled"]);
   });
 
   test.each([
@@ -218,9 +224,9 @@ describe("the phase that follows from the rollout", () => {
     "a failure that was written %i s before the first pass gives the phase %s",
     (seconds, phase) => {
       const time = new Date(NOW_MS - seconds * 1_000).toISOString();
-      const members = `{metadata: {managedFields: [{time: "${time}"}]}, status: {phase: Failed}}`;
+      const fields = `{metadata: {managedFields: [{time: "${time}"}]}, status: {phase: Failed}}`;
       expect(
-        phaseOf({ rollout: readingOf(liveObject("Boat.sea.example/shop/x", members)) }).phase,
+        phaseOf({ rollout: rolloutStatusOf(liveObject("Boat.sea.example/shop/x", fields)) }).phase,
       ).toBe(phase);
     },
   );

@@ -15,43 +15,43 @@ import { deployment, settings } from "../../../../support/manifests/kube-manifes
 const WEB = deployment("web");
 const NEWER = deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.1" }] } });
 const SCALED = deployment("web", { spec: { replicas: 3 } });
-const REFUSED: DryRunResult = {
+const REJECTED_DRY_RUN: DryRunResult = {
   kind: "refused",
   error: { code: "invalid", message: "", retry: "after-change" },
 };
 
 // `taken` is a reverted path. `rolls` is whether the write restarts pods, or undefined if unknown.
 test.each([
-  { what: "nothing differs", live: WEB, answer: accepted(WEB), rolls: false },
-  { what: "the template differs", live: WEB, answer: accepted(NEWER), rolls: true },
-  { what: "only the replicas differ", live: WEB, answer: accepted(SCALED), rolls: false },
+  { what: "nothing differs", live: WEB, dryRun: accepted(WEB), rolls: false },
+  { what: "the template differs", live: WEB, dryRun: accepted(NEWER), rolls: true },
+  { what: "only the replicas differ", live: WEB, dryRun: accepted(SCALED), rolls: false },
   {
     what: "a field in the template is reverted",
     live: WEB,
-    answer: accepted(WEB),
+    dryRun: accepted(WEB),
     taken: "/spec/template/spec/hostname",
     rolls: true,
   },
   {
     what: "another field is reverted",
     live: WEB,
-    answer: accepted(WEB),
+    dryRun: accepted(WEB),
     taken: "/spec/paused",
     rolls: false,
   },
-  { what: "the dry run was rejected", live: WEB, answer: REFUSED, rolls: undefined },
-  { what: "there was no dry run", live: WEB, answer: undefined, rolls: undefined },
+  { what: "the dry run was rejected", live: WEB, dryRun: REJECTED_DRY_RUN, rolls: undefined },
+  { what: "there was no dry run", live: WEB, dryRun: undefined, rolls: undefined },
   {
     what: "the object runs no pods",
     live: settings("a", {}),
-    answer: accepted(settings("a", {})),
+    dryRun: accepted(settings("a", {})),
     rolls: undefined,
   },
-])("if $what, the result is $rolls", ({ live, answer, taken, rolls }) => {
+])("if $what, the result is $rolls", ({ live, dryRun, taken, rolls }) => {
   const id = idOf(live);
   const key = objectKey(id);
   const ref = { id, apiVersion: "v1" };
-  const dryRuns = new Map(answer === undefined ? [] : [[`preflight\n${key}\nhash`, answer]]);
+  const dryRuns = new Map(dryRun === undefined ? [] : [[`preflight\n${key}\nhash`, dryRun]]);
   const step = stepTo(ref, live, live);
   const drifts =
     taken === undefined ? [] : [{ drift: driftAt(id, taken), action: "reverted" } as const];
@@ -69,8 +69,8 @@ function partitioned(partition: number, replicas: number): JsonObject {
 }
 
 /** A workload of this kind, with extra spec fields and a pod spec. */
-function workload(kind: string, settingsOf: JsonObject, pod: JsonObject): JsonObject {
-  return { ...deployment("web", { spec: settingsOf, pod }), kind };
+function workload(kind: string, spec: JsonObject, pod: JsonObject): JsonObject {
+  return { ...deployment("web", { spec, pod }), kind };
 }
 
 test.each([
@@ -95,7 +95,11 @@ test.each([
     const id = idOf(object);
     const desired = workload(kind, git, NEW_POD);
     expect(
-      rollsPods(driftAt(id, "/spec/template/spec"), { live: object, desired, takenBack: taken }),
+      rollsPods(driftAt(id, "/spec/template/spec"), {
+        live: object,
+        desired,
+        revertedPaths: taken,
+      }),
     ).toBe(rolls);
     const key = objectKey(id);
     const dryRuns = new Map([[`preflight\n${key}\nhash`, accepted(desired)]]);
@@ -117,7 +121,7 @@ function stepTo(ref: ObjectRef, live: JsonObject, desired: JsonObject): WriteSte
     revision: "",
     live,
     transfer: [],
-    stays: [],
+    retainedFields: [],
     releases: [],
     expected: {},
     after: [],

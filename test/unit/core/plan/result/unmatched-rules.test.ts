@@ -10,7 +10,7 @@ import {
   NOW_MS,
   rulesOf,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const WEB = manifest("Deployment.apps/shop/web", {
@@ -19,7 +19,7 @@ const WEB = manifest("Deployment.apps/shop/web", {
 const LIVE = appliedAt(WEB, NEW);
 const DEFAULTED = editObject(LIVE, "server", yaml("spec: {paused: false}"));
 
-const NO_RULE: IgnoreRule = {
+const EMPTY_RULE: IgnoreRule = {
   kinds: [],
   names: [],
   path: "",
@@ -27,28 +27,28 @@ const NO_RULE: IgnoreRule = {
   untilMs: undefined,
 };
 
-function lints(written: Partial<WrittenSnapshot>): readonly string[] {
-  const { warnings: told } = planPass(snapshotOf({ git: [WEB], live: [DEFAULTED], ...written }));
-  return told
+function noEffectWarnings(overrides: Partial<SnapshotOptions>): readonly string[] {
+  const { warnings } = planPass(snapshotOf({ git: [WEB], live: [DEFAULTED], ...overrides }));
+  return warnings
     .map(({ where, what }) => `${where}: ${what}`)
     .filter((text) => text.includes("no effect"));
 }
 
-function ignore(...rules: readonly Partial<IgnoreRule>[]): Partial<WrittenSnapshot> {
-  return { rules: rulesOf({ ignore: rules.map((each) => ({ ...NO_RULE, ...each })) }) };
+function ignore(...rules: readonly Partial<IgnoreRule>[]): Partial<SnapshotOptions> {
+  return { rules: rulesOf({ ignore: rules.map((each) => ({ ...EMPTY_RULE, ...each })) }) };
 }
 
 describe("the warning about a rule that matches no path", () => {
-  const NOTHING = "has no effect now: neither Git nor the cluster has";
+  const NO_EFFECT = "has no effect now: neither Git nor the cluster has";
 
   test.each<[Partial<IgnoreRule>, string]>([
     [
       { path: "/spec/replica" },
-      `ignore /spec/replica: ${NOTHING} /spec/replica on Deployment.apps/shop/web`,
+      `ignore /spec/replica: ${NO_EFFECT} /spec/replica on Deployment.apps/shop/web`,
     ],
     [
       { path: "/spec/template/spec/containers/[name=web]/images" },
-      `ignore /spec/template/spec/containers/[name=web]/images: ${NOTHING} /spec/template/spec/containers/[name=web]/images on Deployment.apps/shop/web`,
+      `ignore /spec/template/spec/containers/[name=web]/images: ${NO_EFFECT} /spec/template/spec/containers/[name=web]/images on Deployment.apps/shop/web`,
     ],
     [
       { path: "/spec/replicas", kinds: ["Deploymnt.apps"] },
@@ -59,7 +59,7 @@ describe("the warning about a rule that matches no path", () => {
       "ignore /spec/replicas: has no effect: no object in the stack matches its kinds and names",
     ],
   ])("is given for the ignore rule %o", (rule, text) => {
-    expect(lints(ignore(rule))).toEqual([text]);
+    expect(noEffectWarnings(ignore(rule))).toEqual([text]);
   });
 
   test.each<[string, Partial<IgnoreRule>]>([
@@ -69,7 +69,7 @@ describe("the warning about a rule that matches no path", () => {
     ["an annotation pattern that may match later", { path: "/metadata/annotations/tuner.io~1*" }],
     ["an expired rule", { path: "/spec/replica", untilMs: NOW_MS }],
   ])("is not given for %s", (_, rule) => {
-    expect(lints(ignore(rule))).toEqual([]);
+    expect(noEffectWarnings(ignore(rule))).toEqual([]);
   });
 
   test("names only the unmatched path of an ownership.allow rule", () => {
@@ -79,20 +79,23 @@ describe("the warning about a rule that matches no path", () => {
       kinds: [],
       paths: ["/spec/replicas", "/spce"],
     };
-    expect(lints({ rules: rulesOf({ allow: [rule] }) })).toEqual([
-      `ownership.allow helm on /spec/replicas, /spce: ${NOTHING} /spce on Deployment.apps/shop/web`,
+    expect(noEffectWarnings({ rules: rulesOf({ allow: [rule] }) })).toEqual([
+      `ownership.allow helm on /spec/replicas, /spce: ${NO_EFFECT} /spce on Deployment.apps/shop/web`,
     ]);
   });
 
-  test.each<[string, Partial<WrittenSnapshot>]>([
+  test.each<[string, Partial<SnapshotOptions>]>([
     ["an object has not been observed", { live: [] }],
     [
       "an object cannot be read",
-      { live: [], seen: { "Deployment.apps/shop/web": { kind: "unreadable", reason: "no" } } },
+      {
+        live: [],
+        observations: { "Deployment.apps/shop/web": { kind: "unreadable", reason: "no" } },
+      },
     ],
     ["files cannot be read", { unparsed: ["a.yaml"] }],
     ["a kind cannot be listed", { listForbidden: { Secret: "forbidden" } }],
-  ])("is not given while %s", (_, written) => {
-    expect(lints({ ...ignore({ path: "/spec/replica" }), ...written })).toEqual([]);
+  ])("is not given while %s", (_, overrides) => {
+    expect(noEffectWarnings({ ...ignore({ path: "/spec/replica" }), ...overrides })).toEqual([]);
   });
 });

@@ -10,14 +10,14 @@ import {
 } from "../../../../../src/core/plan/rules/rule.ts";
 import { snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-function read(name: string): Query {
+function objectQuery(name: string): Query {
   return {
     type: "object",
     ref: { id: { group: "", kind: "ConfigMap", namespace: "shop", name }, apiVersion: "v1" },
   };
 }
 
-function run(stopAt: readonly ("hold" | "needs")[], checks: readonly Check<string>[]) {
+function runChecks(stopAt: readonly ("hold" | "needs")[], checks: readonly Check<string>[]) {
   const { context } = new PlanState(snapshotOf({ git: [] }));
   const results = runRules({ stopAt, rules: checks.map((check) => () => check) }, { context });
   return { ...results, reads: [...context.queries.values()].map(({ ref }) => ref.id.name) };
@@ -25,9 +25,9 @@ function run(stopAt: readonly ("hold" | "needs")[], checks: readonly Check<strin
 
 const CHECKS = [
   PASS,
-  needs([read("a")]),
-  holdWith("first", 2_000, [read("b")]),
-  holdWith("second", 1_000, [read("a"), read("c")]),
+  needs([objectQuery("a")]),
+  holdWith("first", 2_000, [objectQuery("b")]),
+  holdWith("second", 1_000, [objectQuery("a"), objectQuery("c")]),
 ];
 
 test.each([
@@ -37,13 +37,13 @@ test.each([
 ] as const)(
   "a rule list that stops at $stopAt requests only the reads $reads",
   ({ stopAt, ...expected }) => {
-    expect(run(stopAt, CHECKS)).toEqual({ ...expected, hasQueries: true });
+    expect(runChecks(stopAt, CHECKS)).toEqual({ ...expected, hasQueries: true });
   },
 );
 
 test("a rule that needs no reads passes, and only a timed hold sets a time", () => {
   const checks = [needs([]), holdWith("watched", "event"), holdWith("rejected", "backoff")];
-  expect(run(["needs"], checks)).toEqual({
+  expect(runChecks(["needs"], checks)).toEqual({
     holds: ["watched", "rejected"],
     hasQueries: false,
     untilMs: undefined,

@@ -7,22 +7,22 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   keyOf,
-  readingOf,
+  rolloutStatusOf,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const DB = "StatefulSet.apps/shop/db";
 
-function claimSpec(storage: string, more: JsonObject = {}): JsonObject {
+function claimSpec(storage: string, extraSpec: JsonObject = {}): JsonObject {
   const resources = { requests: { storage } };
-  return { accessModes: ["ReadWriteOnce"], storageClassName: "disks", resources, ...more };
+  return { accessModes: ["ReadWriteOnce"], storageClassName: "disks", resources, ...extraSpec };
 }
 
-function set(spec: JsonObject, more: JsonObject = {}, name = "data"): Manifest {
+function statefulSet(spec: JsonObject, extraSpec: JsonObject = {}, name = "data"): Manifest {
   const volumeClaimTemplates = [{ metadata: { name }, spec }];
   return manifest(DB, {
     annotations: { "lockstep.dev/recreate": "allowed" },
-    spec: JSON.stringify({ replicas: 2, volumeClaimTemplates, ...more }),
+    spec: JSON.stringify({ replicas: 2, volumeClaimTemplates, ...extraSpec }),
   });
 }
 
@@ -36,7 +36,7 @@ function claims(spec: JsonObject, phase = "Bound"): readonly JsonObject[] {
   }));
 }
 
-function disks(allowVolumeExpansion: boolean): JsonObject {
+function storageClass(allowVolumeExpansion: boolean): JsonObject {
   const metadata = { name: "disks" };
   return { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata, allowVolumeExpansion };
 }
@@ -48,24 +48,24 @@ function planOf(
 ): ObjectPlan | undefined {
   const live = appliedAt(before);
   const snapshot = snapshotOf({ git: [after], before: [before], live: [live] });
-  const rollouts = new Map([[keyOf(live), { ...readingOf(live, "fresh"), related }]]);
-  const refuse = { [`ask preflight ${DB}`]: "immutable" };
-  return decide({ ...snapshot, rollouts }, { refuse }).plan.objects[0];
+  const rollouts = new Map([[keyOf(live), { ...rolloutStatusOf(live, "fresh"), related }]]);
+  const rejections = { [`ask preflight ${DB}`]: "immutable" };
+  return decide({ ...snapshot, rollouts }, { rejections }).plan.objects[0];
 }
 
 const [SMALL, LARGE] = [claimSpec("1Gi"), claimSpec("2Gi")];
-const GROW = `kubectl patch pvc data-db-0 data-db-1 -n shop -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'`;
+const RESIZE_COMMAND = `kubectl patch pvc data-db-0 data-db-1 -n shop -p '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}'`;
 const NO_CLASS = { storageClassName: "" };
 
 describe("a change of a StatefulSet's claim templates", () => {
   test.each<[string, JsonObject, JsonObject, readonly JsonObject[], string]>([
-    ["a larger size", SMALL, LARGE, [disks(true)], GROW],
-    ["a larger size, with unreadable StorageClasses", SMALL, LARGE, [], GROW],
+    ["a larger size", SMALL, LARGE, [storageClass(true)], RESIZE_COMMAND],
+    ["a larger size, with unreadable StorageClasses", SMALL, LARGE, [], RESIZE_COMMAND],
     [
       "a larger size in a StorageClass without expansion",
       SMALL,
       LARGE,
-      [disks(false)],
+      [storageClass(false)],
       "does not allow expansion",
     ],
     [
@@ -75,7 +75,7 @@ describe("a change of a StatefulSet's claim templates", () => {
       [],
       "without a StorageClass cannot grow",
     ],
-    ["a smaller size", LARGE, SMALL, [disks(true)], "cannot shrink"],
+    ["a smaller size", LARGE, SMALL, [storageClass(true)], "cannot shrink"],
     [
       "another StorageClass",
       SMALL,
@@ -93,33 +93,33 @@ describe("a change of a StatefulSet's claim templates", () => {
     ["another volume mode", SMALL, claimSpec("1Gi", { volumeMode: "Block" }), [], "says Block"],
   ])("for %s, the change is held and the error names the claims", (...row) => {
     const [, before, after, classes, advice] = row;
-    const plan = planOf(set(before), set(after), [...claims(before), ...classes]);
+    const plan = planOf(statefulSet(before), statefulSet(after), [...claims(before), ...classes]);
     expect([plan?.phase, plan?.step]).toEqual(["Stalled", undefined]);
     expect(plan?.error?.message).toContain("claims data-db-0, data-db-1 have");
     expect(plan?.error?.message).toContain(advice);
-    expect(plan?.error?.message.includes("kubectl patch")).toBe(advice === GROW);
+    expect(plan?.error?.message.includes("kubectl patch")).toBe(advice === RESIZE_COMMAND);
   });
 
   test("without permission to list claims, the error gives both commands", () => {
-    const message = planOf(set(SMALL), set(LARGE), undefined)?.error?.message;
-    expect(message).toContain(GROW);
+    const message = planOf(statefulSet(SMALL), statefulSet(LARGE), undefined)?.error?.message;
+    expect(message).toContain(RESIZE_COMMAND);
     expect(message).toContain("kubectl delete statefulset db -n shop --cascade=orphan");
   });
 
   test.each<[string, Manifest, readonly JsonObject[], true | undefined]>([
-    ["the claims have grown", set(LARGE), claims(claimSpec("2048Mi")), true],
-    ["the claims are larger still", set(LARGE), claims(claimSpec("3Gi")), true],
-    ["the claims are not bound", set(LARGE), claims(SMALL, "Pending"), true],
-    ["a template is renamed", set(LARGE, {}, "other"), claims(SMALL), undefined],
-    ["the Service changes too", set(LARGE, { serviceName: "b" }), claims(LARGE), undefined],
+    ["the claims have grown", statefulSet(LARGE), claims(claimSpec("2048Mi")), true],
+    ["the claims are larger still", statefulSet(LARGE), claims(claimSpec("3Gi")), true],
+    ["the claims are not bound", statefulSet(LARGE), claims(SMALL, "Pending"), true],
+    ["a template is renamed", statefulSet(LARGE, {}, "other"), claims(SMALL), undefined],
+    ["the Service changes too", statefulSet(LARGE, { serviceName: "b" }), claims(LARGE), undefined],
   ])("when %s, it is recreated", (_what, after, related, keepsPods) => {
-    const step = planOf(set(SMALL), after, related)?.step;
+    const step = planOf(statefulSet(SMALL), after, related)?.step;
     expect([step?.why, step?.keepsPods]).toEqual(["recreate", keepsPods]);
   });
 });
 
 test.each<[string, readonly JsonObject[] | undefined, string | undefined]>([
-  ["smaller claims", claims(SMALL), GROW],
+  ["smaller claims", claims(SMALL), RESIZE_COMMAND],
   [
     "smaller claims that are not bound",
     claims(SMALL, "Pending"),
@@ -130,7 +130,7 @@ test.each<[string, readonly JsonObject[] | undefined, string | undefined]>([
 ])(
   "an applied StatefulSet with %s is stalled only if they are too small",
   (_what, related, command) => {
-    const plan = planOf(set(LARGE), set(LARGE), related);
+    const plan = planOf(statefulSet(LARGE), statefulSet(LARGE), related);
     expect(plan?.phase === "Stalled").toBe(command !== undefined);
     expect(plan?.cause?.message.split("run: ")[1]).toBe(command);
   },

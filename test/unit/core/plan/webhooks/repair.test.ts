@@ -48,7 +48,7 @@ function configuration(changes: readonly string[], after?: string): Manifest {
     }),
   );
   return manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy", {
-    rest: JSON.stringify({ webhooks }),
+    extraFields: JSON.stringify({ webhooks }),
     ...(after === undefined ? {} : { after }),
   });
 }
@@ -73,10 +73,10 @@ function planOf({ before, after, rejected, attempts = 1, isStarting = false }: S
   );
   const message =
     'failed calling webhook "policy.example.org": Post "https://policy.shop.svc:443/": EOF';
-  const refusal = { code: "webhook-failed", message, retry: "after-wait" } as const;
+  const writeError = { code: "webhook-failed", message, retry: "after-wait" } as const;
   const refused = rejected && {
     desiredHash: hashOf(rejected),
-    error: refusal,
+    error: writeError,
     attempts,
     retryAtMs: NOW_MS + 1,
   };
@@ -97,7 +97,7 @@ function deadlocksOf({ objects }: Plan): readonly string[] {
   );
 }
 
-const NAME = "kubernetes.io/metadata.name";
+const NAME_LABEL = "kubernetes.io/metadata.name";
 const EXEMPT = selector("object", "app", "NotIn", "policy");
 const CONDITION = 'matchConditions: [{name: a, expression: "false"}]';
 
@@ -106,7 +106,7 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
   // `when rejected` means only after the webhook has rejected the backend's write.
   test.each<[string, "always" | "when rejected" | "never", string, readonly string[]]>([
     ["an object selector", "always", "", [EXEMPT]],
-    ["a namespace selector", "always", "", [selector("namespace", NAME, "NotIn", "shop")]],
+    ["a namespace selector", "always", "", [selector("namespace", NAME_LABEL, "NotIn", "shop")]],
     [
       "more exempt values",
       "always",
@@ -122,8 +122,8 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
     [
       "another namespace",
       "when rejected",
-      `namespaceSelector: {matchLabels: {${NAME}: shop}}`,
-      [`namespaceSelector: {matchLabels: {${NAME}: other}}`],
+      `namespaceSelector: {matchLabels: {${NAME_LABEL}: shop}}`,
+      [`namespaceSelector: {matchLabels: {${NAME_LABEL}: other}}`],
     ],
     ["another match condition", "when rejected", CONDITION.replace("false", "true"), [CONDITION]],
     [
@@ -138,11 +138,14 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
     ["an exemption with a new webhook", "never", "", [EXEMPT, "name: new.example.org"]],
     ["a dropped selector", "never", "objectSelector: {matchLabels: {app: policy}}", [""]],
     ["failing closed", "never", "failurePolicy: Ignore", [""]],
-  ])("a change to %s is applied before the backend: %s", (_what, when, before, after) => {
+  ])("a change to %s is applied before the backend: %s", (_what, goesFirst, before, after) => {
     const scenario = { before: [configuration([before])], after: [configuration(after)] };
     const plans = [planOf(scenario), planOf({ ...scenario, rejected: backend("2") })];
-    expect(plans.map(isApplied)).toEqual([when === "always", when !== "never"]);
-    expect(plans.map((each) => deadlocksOf(each).length)).toEqual([0, when === "never" ? 1 : 0]);
+    expect(plans.map(isApplied)).toEqual([goesFirst === "always", goesFirst !== "never"]);
+    expect(plans.map((each) => deadlocksOf(each).length)).toEqual([
+      0,
+      goesFirst === "never" ? 1 : 0,
+    ]);
   });
 
   test("an order from an annotation holds an exemption unless the webhook rejects its target", () => {
@@ -153,19 +156,19 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
 });
 
 describe("a webhook that rejects the repair of its backend", () => {
-  const same = { before: [configuration([""])], after: [configuration([""])] };
+  const unchanged = { before: [configuration([""])], after: [configuration([""])] };
 
   test("is a deadlock also if it rejects what the backend waits for", () => {
-    const old = manifest(SETTINGS, { rest: "data: {a: old}" });
-    const rejected = manifest(SETTINGS, { rest: "data: {a: new}" });
-    const scenario = { before: [...same.before, old], after: [...same.after, rejected] };
+    const old = manifest(SETTINGS, { extraFields: "data: {a: old}" });
+    const rejected = manifest(SETTINGS, { extraFields: "data: {a: new}" });
+    const scenario = { before: [...unchanged.before, old], after: [...unchanged.after, rejected] };
     expect(deadlocksOf(planOf({ ...scenario, rejected }))).toEqual([
       expect.stringContaining(`rejects ${SETTINGS}, which holds ${BACKEND}`),
     ]);
   });
 
   test("is no deadlock while the backend may still start", () => {
-    const scenario = { ...same, rejected: backend("2"), isStarting: true };
+    const scenario = { ...unchanged, rejected: backend("2"), isStarting: true };
     expect(deadlocksOf(planOf({ ...scenario, attempts: 5 }))).toEqual([]);
     expect(deadlocksOf(planOf({ ...scenario, attempts: 6 }))).toHaveLength(1);
   });
@@ -177,7 +180,7 @@ describe("a webhook that rejects the repair of its backend", () => {
   });
 
   test("is pruned without waiting for the backend", () => {
-    const plan = planOf({ ...same, after: [], rejected: backend("2") });
+    const plan = planOf({ ...unchanged, after: [], rejected: backend("2") });
     expect(plan.orphans.map(({ action }) => action)).toEqual(["prune"]);
     expect(deadlocksOf(plan)).toEqual([]);
   });
@@ -207,13 +210,13 @@ test.each([
 ])(
   "the prune of %s, held by its own outage, names the command that unblocks it",
   (id, spec, command) => {
-    const dead = manifest(id, { spec: `{group: sea.example, ${spec}}` });
+    const unavailableApi = manifest(id, { spec: `{group: sea.example, ${spec}}` });
     const unprotected = new Set(["CustomResourceDefinition.apiextensions.k8s.io"]);
     function reasonWith(kind: string): string | undefined {
       const snapshot = snapshotOf({
         git: [service],
-        before: [service, dead],
-        live: [service, dead].map((each) => appliedAt(each)),
+        before: [service, unavailableApi],
+        live: [service, unavailableApi].map((each) => appliedAt(each)),
         listFailed: { [kind]: "unavailable" },
         rules: { prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected } },
       });

@@ -8,7 +8,7 @@ const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
 
 function linesOf(before: JsonObject | undefined, after: JsonObject, options = {}): string {
   return diffLines(
-    diffFields(before, after, { id: ID, served: [], isSensitive: false, ...options }),
+    diffFields(before, after, { id: ID, serverObjects: [], isSensitive: false, ...options }),
     20,
   ).join("\n");
 }

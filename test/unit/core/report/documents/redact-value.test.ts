@@ -6,8 +6,8 @@ import { redactValue } from "../../../../../src/core/report/documents/redaction.
 import { describeDrift } from "../../../../../src/core/report/entries/drift.ts";
 
 function redact(id: string, path: string, value: Json | undefined): string {
-  const known = parseObjectId(id);
-  return JSON.stringify(known && redactValue({ id: known, path }, value));
+  const objectId = parseObjectId(id);
+  return JSON.stringify(objectId && redactValue({ id: objectId, path }, value));
 }
 
 describe("a value of a Secret", () => {

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { breakCommands, markdownCode } from "../../../../../src/core/report/messages/markdown.ts";
+import {
+  escapeForgeCommands,
+  markdownCode,
+} from "../../../../../src/core/report/messages/markdown.ts";
 
 test.each([
   ["x [skip ci]", "x \\u005bskip ci]"],
@@ -14,7 +17,7 @@ test.each([
   ["close https://forge.example/i/1", "close\\u0020https://forge.example/i/1"],
   ["close the door, #12, fix it", "close the door, #12, fix it"],
 ])("%j is escaped as %j", (text, expected) => {
-  expect(breakCommands(text)).toBe(expected);
+  expect(escapeForgeCommands(text)).toBe(expected);
 });
 
 test("commands are escaped in code spans too", () => {
@@ -23,5 +26,5 @@ test("commands are escaped in code spans too", () => {
 
 test("a long text of incomplete commands is unchanged", () => {
   const text = "closes ".repeat(200_000) + "[no ".repeat(200_000);
-  expect(breakCommands(text)).toBe(text);
+  expect(escapeForgeCommands(text)).toBe(text);
 });

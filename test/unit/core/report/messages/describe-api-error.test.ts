@@ -30,6 +30,6 @@ test.each([
     { id: "", code: "not-found", message: "the folder a does not exist: check source.url" },
     "the folder a does not exist: check source.url (not-found)",
   ],
-])("describes %j", (refusal, sentence) => {
-  expect(describeApiError(refusal)).toBe(sentence);
+])("describes %j", (error, sentence) => {
+  expect(describeApiError(error)).toBe(sentence);
 });

@@ -5,13 +5,13 @@ import {
   driftStatus,
   objectStatus,
   stackStatus,
-  type WrittenDrift,
+  type DriftOverrides,
 } from "../../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";
 const DB = "Deployment.apps/shop/db";
 
-const rows: readonly (readonly [WrittenDrift, outcome: string])[] = [
+const rows: readonly (readonly [DriftOverrides, outcome: string])[] = [
   [{}, "open: the next sync reverts it"],
   [
     { action: "contested" },
@@ -41,11 +41,11 @@ const rows: readonly (readonly [WrittenDrift, outcome: string])[] = [
   ],
 ];
 
-test.each(rows)("the drift %j has the outcome: %s", (written, outcome) => {
+test.each(rows)("the drift %j has the outcome: %s", (overrides, outcome) => {
   const skip = { label: "a/skip", by: "anna", at: "", until: "" };
   const preview = stackStatus({
     objects: [objectStatus(WEB, { skip, blockers: [blockerStatus(DB)] })],
-    drift: [driftStatus(WEB, written)],
+    drift: [driftStatus(WEB, overrides)],
   });
   const { differences, open } = describeDifferences(preview, undefined);
   expect(
@@ -55,9 +55,12 @@ test.each(rows)("the drift %j has the outcome: %s", (written, outcome) => {
 });
 
 test("reverted drift is listed last, unless it has recurred", () => {
-  const [again, over] = [driftStatus(WEB), driftStatus(WEB, { live: 7 })];
-  const preview = stackStatus({ drift: [again], suspended: { reason: "", until: "", since: "" } });
-  const { differences } = describeDifferences(preview, stackStatus({ drift: [again, over] }));
+  const [recurring, past] = [driftStatus(WEB), driftStatus(WEB, { live: 7 })];
+  const preview = stackStatus({
+    drift: [recurring],
+    suspended: { reason: "", until: "", since: "" },
+  });
+  const { differences } = describeDifferences(preview, stackStatus({ drift: [recurring, past] }));
   expect(differences.map(({ state, live, words }) => [state, live, words.outcome])).toEqual([
     ["present", 5, "it is reverted when the stack is resumed"],
     ["past", 7, "it was reverted"],

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
 import { assessRolledOut } from "../../../../../src/core/rollout/gates/rolled-out.ts";
 import { blockerStatus } from "../../../../support/documents/status-builder.ts";
-import { elastic, endpointOf } from "../../../../support/rollout/rollout-builders.ts";
+import { elasticRollout, endpointOf } from "../../../../support/rollout/rollout-builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 
 test("a target that has not reported a version yet is not described as an error", () => {
-  const silent = endpointOf(elastic(ES, "9.1.0", { version: undefined }));
-  const verdict = assessRolledOut(silent, { paths: new Map(), trust: "status" });
+  const withoutVersion = endpointOf(elasticRollout(ES, "9.1.0", { version: undefined }));
+  const verdict = assessRolledOut(withoutVersion, { paths: new Map(), trust: "status" });
   const { reason = "", message = "", facts } = verdict.kind === "waiting" ? verdict : {};
   expect(
     explainBlocker(blockerStatus(ES, { reason, want: "9.1.0", have: message, ...facts })),

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { explainCertainty, nameWriter } from "../../../../../src/core/report/messages/drift.ts";
-import { driftStatus, type WrittenDrift } from "../../../../support/documents/status-builder.ts";
+import { explainCertainty, describeWriter } from "../../../../../src/core/report/messages/drift.ts";
+import { driftStatus, type DriftOverrides } from "../../../../support/documents/status-builder.ts";
 
-const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[] = [
+const rows: readonly (readonly [DriftOverrides, who: string, certainty: RegExp])[] = [
   [{}, "kubectl-edit", /^recorded: .* the last to change the value/],
   [
     { operation: "Apply" },
@@ -59,9 +59,9 @@ const rows: readonly (readonly [WrittenDrift, who: string, certainty: RegExp])[]
 
 test.each(rows)(
   "the drift %j is attributed to %s, and explained as %s",
-  (written, who, certainty) => {
-    const drift = driftStatus("Deployment.apps/shop/web", written);
-    expect(nameWriter(drift)).toBe(who);
+  (overrides, writer, certainty) => {
+    const drift = driftStatus("Deployment.apps/shop/web", overrides);
+    expect(describeWriter(drift)).toBe(writer);
     expect(explainCertainty(drift)).toMatch(certainty);
   },
 );

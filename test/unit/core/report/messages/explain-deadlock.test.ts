@@ -5,7 +5,7 @@ import {
 } from "../../../../../src/core/report/messages/blockers.ts";
 import { idFrom } from "../../../../support/plan/graph-builders.ts";
 
-function wait(from: string, to: string, more: Partial<PermanentWait> = {}): PermanentWait {
+function wait(from: string, to: string, overrides: Partial<PermanentWait> = {}): PermanentWait {
   return {
     dependent: idFrom(`ConfigMap/shop/${from}`),
     target: idFrom(`ConfigMap/shop/${to}`),
@@ -13,43 +13,43 @@ function wait(from: string, to: string, more: Partial<PermanentWait> = {}): Perm
     origin: "association:spec.ref",
     reason: "TargetNotApplied",
     isReverse: false,
-    others: 0,
-    ...more,
+    otherGateCount: 0,
+    ...overrides,
   };
 }
 
-const LOWERED = { reason: "VersionAhead", gate: "lockstep", isReverse: true } as const;
+const DOWNGRADE_WAIT = { reason: "VersionAhead", gate: "lockstep", isReverse: true } as const;
 const WAVE = "annotation:argocd.argoproj.io/sync-wave";
 const AFTER = "annotation:lockstep.dev/after";
 
-test.each<{ readonly circle: readonly PermanentWait[]; readonly advice: string }>([
+test.each<{ readonly cycle: readonly PermanentWait[]; readonly advice: string }>([
   {
-    circle: [wait("a", "b"), wait("b", "a", LOWERED)],
+    cycle: [wait("a", "b"), wait("b", "a", DOWNGRADE_WAIT)],
     advice: "add ConfigMap/shop/b@none to lockstep.dev/after of ConfigMap/shop/a",
   },
   {
-    circle: [wait("a", "b"), wait("b", "c", { origin: WAVE }), wait("c", "a", LOWERED)],
+    cycle: [wait("a", "b"), wait("b", "c", { origin: WAVE }), wait("c", "a", DOWNGRADE_WAIT)],
     advice:
       "change argocd.argoproj.io/sync-wave of ConfigMap/shop/b, so that it no longer comes after ConfigMap/shop/c",
   },
   {
-    circle: [
+    cycle: [
       wait("a", "b", { origin: WAVE }),
       wait("b", "c", { origin: AFTER }),
-      wait("c", "a", LOWERED),
+      wait("c", "a", DOWNGRADE_WAIT),
     ],
     advice: "remove or relax ConfigMap/shop/c in lockstep.dev/after of ConfigMap/shop/b",
   },
-])("advises: $advice", ({ circle, advice }) => {
+])("advises: $advice", ({ cycle, advice }) => {
   const end = `; in Git, ${advice}, at least until all of them are applied`;
-  expect(explainDeadlock(circle).slice(-end.length)).toBe(end);
+  expect(explainDeadlock(cycle).slice(-end.length)).toBe(end);
 });
 
 test("a long cycle and a long range are truncated", () => {
   const names = Array.from({ length: 200 }, (_, index) => `n${index}`);
   const range = ">=1.0.0 <2.0.0 || ".repeat(100);
-  const circle = names.map((name, index) =>
+  const cycle = names.map((name, index) =>
     wait(name, names[index + 1] ?? "n0", { gate: range, origin: AFTER }),
   );
-  expect(explainDeadlock(circle).length).toBeLessThan(2_000);
+  expect(explainDeadlock(cycle).length).toBeLessThan(2_000);
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { FightStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { explainFight } from "../../../../../src/core/report/messages/drift.ts";
 
-const NINE = { path: "/data/sky", managers: ["painter"], count: 9, contested: false };
+const FIGHT = { path: "/data/sky", managers: ["painter"], count: 9, contested: false };
 
 test.each<readonly [Partial<FightStatus>, string]>([
   [
@@ -37,6 +37,6 @@ test.each<readonly [Partial<FightStatus>, string]>([
     { managers: [], path: "", state: "quiet" },
     "an unknown field manager changed the whole object 9 times: contested earlier, unchanged since",
   ],
-])("explains the fight %o", (fight, told) => {
-  expect(explainFight({ ...NINE, ...fight })).toBe(told);
+])("explains the fight %o", (fight, expected) => {
+  expect(explainFight({ ...FIGHT, ...fight })).toBe(expected);
 });

@@ -4,8 +4,8 @@ import { explainLostCommit } from "../../../../../src/core/report/messages/error
 test.each([
   ["lost", /^commit 1a2b3c4, .* is not in the repository: .* reapplied; /],
   ["unreachable", /^commit 1a2b3c4, .* cannot be read: .* held until the repository is reachable$/],
-] as const)("explains the effect of a commit that is %s", (answer, sentence) => {
-  expect(explainLostCommit("1a2b3c4d5e6f", answer)).toMatch(sentence);
+] as const)("explains the effect of a commit that is %s", (cause, sentence) => {
+  expect(explainLostCommit("1a2b3c4d5e6f", cause)).toMatch(sentence);
 });
 
 test("the advice also covers a sync from a folder, whose snapshot never was a commit", () => {

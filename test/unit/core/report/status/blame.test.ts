@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { UnmanagedPath } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { describeBlame } from "../../../../../src/core/report/status/blame.ts";
-import { allowing } from "../../../../support/drift/drift-finding.ts";
-import { managed, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { allowRule } from "../../../../support/drift/drift-finding.ts";
+import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
 import { rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "c" };
@@ -14,38 +14,35 @@ function fields(...keys: readonly string[]): JsonObject {
 
 function gitOf(
   desired: JsonObject | undefined,
-  released: readonly UnmanagedPath[] = [],
+  unmanaged: readonly UnmanagedPath[] = [],
 ): Parameters<typeof describeBlame>[0]["git"] {
-  return desired === undefined ? undefined : { desired, revision: "c0ffee", unmanaged: released };
+  return desired === undefined ? undefined : { desired, revision: "c0ffee", unmanaged };
 }
 
 /** Formats each owner of a field as `path = value (Git: desired): manager role: explanation`. */
 function lines(
   live: JsonObject,
   desiredObject: JsonObject | undefined,
-  {
-    id = ID,
-    unmanaged: released = [],
-  }: { id?: typeof ID; unmanaged?: readonly UnmanagedPath[] } = {},
+  { id = ID, unmanaged = [] }: { id?: typeof ID; unmanaged?: readonly UnmanagedPath[] } = {},
 ): readonly string[] {
-  const rules = rulesOf({ allow: [allowing("op", ["/data/tuned"])] });
+  const rules = rulesOf({ allow: [allowRule("op", ["/data/tuned"])] });
   const blame = describeBlame({
     id,
     live,
     manifest: undefined,
-    git: gitOf(desiredObject, released),
+    git: gitOf(desiredObject, unmanaged),
     rules,
   });
   return blame.fields.flatMap(({ where, value, desired, owners }) =>
     owners.map(({ manager, standing, why, named }) => {
-      const wanted = desired === undefined ? "" : ` (Git: ${JSON.stringify(desired)})`;
-      const merged = named ? "" : ", merged";
-      return `${where} = ${JSON.stringify(value)}${wanted}: ${manager}${merged} ${standing}: ${why}`;
+      const gitSuffix = desired === undefined ? "" : ` (Git: ${JSON.stringify(desired)})`;
+      const mergedSuffix = named ? "" : ", merged";
+      return `${where} = ${JSON.stringify(value)}${gitSuffix}: ${manager}${mergedSuffix} ${standing}: ${why}`;
     }),
   );
 }
 
-const live = managed(
+const live = withManagedFields(
   {
     data: { a: "1", b: "9", mine: "1", old: "1", tuned: "1", x: "1" },
     metadata: { finalizers: ["f"] },
@@ -79,12 +76,17 @@ test("an unmanaged path names its rule or controller, for every owner", () => {
     kind: "pattern",
     path: "/data/b",
     by: "ignore",
-    holder: "ignore /data/b",
+    controllerOrRule: "ignore /data/b",
   } as const;
-  const scaler = { kind: "path", path: "/data/a", by: "controller", holder: "HPA/x" } as const;
+  const scaler = {
+    kind: "path",
+    path: "/data/a",
+    by: "controller",
+    controllerOrRule: "HPA/x",
+  } as const;
   const desired = { data: { a: "1", b: "1" } };
-  const told = lines(live, desired, { unmanaged: [rule, scaler] });
-  expect(told.slice(0, 3)).toEqual([
+  const explanation = lines(live, desired, { unmanaged: [rule, scaler] });
+  expect(explanation.slice(0, 3)).toEqual([
     `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
     `data.a = "1": peer released: released: HPA/x sets it`,
     `data.b = "9" (Git: "1"): op released: released by a rule (ignore /data/b)`,
@@ -96,15 +98,15 @@ test("an unmanaged path without an owner is listed with its live value", () => {
     kind: "pattern",
     path: "/data/*",
     by: "ignore",
-    holder: "ignore /data/*",
+    controllerOrRule: "ignore /data/*",
   } as const;
   const git = gitOf({ data: { a: "1", free: "3", gone: "4" } }, [rule]);
   const object = { ...live, data: { a: "1", free: "5" } };
   const blame = describeBlame({ id: ID, live: object, manifest: undefined, git, rules: rulesOf() });
-  const told = { desired: "3", why: "released by a rule (ignore /data/*)" };
+  const explanation = { desired: "3", why: "released by a rule (ignore /data/*)" };
   expect(blame.unowned).toEqual([
-    { ...told, path: "/data/free", where: "data.free", value: "5" },
-    { ...told, path: "/data/gone", where: "data.gone", value: null, desired: "4" },
+    { ...explanation, path: "/data/free", where: "data.free", value: "5" },
+    { ...explanation, path: "/data/gone", where: "data.gone", value: null, desired: "4" },
   ]);
 });
 
@@ -122,15 +124,17 @@ test("fields written through a subresource are counted", () => {
 });
 
 test("the live and desired values of a Secret are masked", () => {
-  const secret = managed({ data: { pin: "aHVudGVyMg==" } }, [rawEntry("someone", fields("pin"))]);
-  const told = lines(
+  const secret = withManagedFields({ data: { pin: "aHVudGVyMg==" } }, [
+    rawEntry("someone", fields("pin")),
+  ]);
+  const explanation = lines(
     secret,
     { data: { pin: "aHVudGVyMQ==" } },
     {
       id: { ...ID, kind: "Secret" },
     },
   );
-  expect(told).toEqual([
+  expect(explanation).toEqual([
     `data.pin = "(secret)" (Git: "(secret)"): someone foreign: foreign: Git sets it`,
   ]);
 });

@@ -4,7 +4,7 @@ import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import {
   driftOf,
   objectPlan,
-  passRecord,
+  passResultOf,
   planOf,
   resultsOf,
   writeStep,
@@ -12,7 +12,7 @@ import {
 import { OLD } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const reverting = objectPlan(ID, {
+const revertPlan = objectPlan(ID, {
   action: "revert",
   drifts: [{ drift: driftOf(ID), action: "reverted" }],
   step: writeStep(ID, { why: "revert", revision: OLD }),
@@ -20,28 +20,30 @@ const reverting = objectPlan(ID, {
 
 /** Formats a status as `<class> <action>, …: in sync` or `…: out of sync`. */
 function brief({ drift, inSync }: StackStatus): string {
-  const told = drift.map((each) => `${each.class} ${each.action}`).join(", ") || "nothing";
-  return `${told}: ${inSync ? "in sync" : "out of sync"}`;
+  const driftList = drift.map((each) => `${each.class} ${each.action}`).join(", ") || "nothing";
+  return `${driftList}: ${inSync ? "in sync" : "out of sync"}`;
 }
 
 describe("the history of reverted drift", () => {
-  const written = resultsOf({ [ID]: { kind: "written" } as const });
-  const { status: previous } = summarizePass(passRecord(planOf(reverting), { results: written }));
+  const writeResults = resultsOf({ [ID]: { kind: "written" } as const });
+  const { status: previous } = summarizePass(
+    passResultOf(planOf(revertPlan), { results: writeResults }),
+  );
 
   test("a later pass without drift still lists it, and is in sync", () => {
-    const { status, drift } = summarizePass(passRecord(planOf(objectPlan(ID)), { previous }));
+    const { status, drift } = summarizePass(passResultOf(planOf(objectPlan(ID)), { previous }));
     expect([brief(status), drift]).toEqual(["changed reverted: in sync", []]);
   });
 
   test("drift that recurs is listed once", () => {
-    const again = passRecord(planOf(reverting), { previous, results: written });
+    const again = passResultOf(planOf(revertPlan), { previous, results: writeResults });
     expect(summarizePass(again).status.drift).toHaveLength(1);
   });
 
   test("drift that ends without a revert is not kept", () => {
     const open = objectPlan(ID, { drifts: [{ drift: driftOf(ID), action: "open" }] });
-    const { status: before } = summarizePass(passRecord(planOf(open)));
-    const { status } = summarizePass(passRecord(planOf(objectPlan(ID)), { previous: before }));
+    const { status: before } = summarizePass(passResultOf(planOf(open)));
+    const { status } = summarizePass(passResultOf(planOf(objectPlan(ID)), { previous: before }));
     expect(brief(status)).toBe("nothing: in sync");
   });
 
@@ -51,11 +53,11 @@ describe("the history of reverted drift", () => {
       action: "reverted" as const,
     }));
     const last = reverts.reduce<StackStatus>((before, each) => {
-      const plan = planOf({ ...reverting, drifts: [each] });
-      return summarizePass(passRecord(plan, { previous: before, results: written })).status;
+      const plan = planOf({ ...revertPlan, drifts: [each] });
+      return summarizePass(passResultOf(plan, { previous: before, results: writeResults })).status;
     }, previous);
     const open = objectPlan(ID, { drifts: [{ drift: driftOf(ID), action: "observed" }] });
-    const { drift } = summarizePass(passRecord(planOf(open), { previous: last })).status;
+    const { drift } = summarizePass(passResultOf(planOf(open), { previous: last })).status;
     expect([drift.length, ...[0, 1, 2, 100].map((index) => drift[index]?.path)]).toEqual([
       101,
       "/data/x",
@@ -70,34 +72,44 @@ describe("the time at which a drift was first seen", () => {
   const early = "2026-01-01T00:00:00.000Z";
   const late = "2026-01-02T00:00:00.000Z";
   const deleted = { drift: driftOf(ID, { class: "missing", path: "", at: "" }) } as const;
-  const found = objectPlan(ID, { drifts: [{ ...deleted, action: "open" }] });
-  const taken = { ...reverting, drifts: [{ ...deleted, action: "reverted" as const }] };
+  const openPlan = objectPlan(ID, { drifts: [{ ...deleted, action: "open" }] });
+  const revertedPlan = { ...revertPlan, drifts: [{ ...deleted, action: "reverted" as const }] };
 
   test.each<{
     readonly title: string;
-    readonly before: typeof reverting;
-    readonly now: typeof reverting;
+    readonly before: typeof revertPlan;
+    readonly now: typeof revertPlan;
     readonly seenAt: readonly string[];
   }>([
-    { title: "is kept while the drift stays open", before: found, now: found, seenAt: [early] },
-    { title: "is kept when the drift is reverted", before: found, now: taken, seenAt: [early] },
+    {
+      title: "is kept while the drift stays open",
+      before: openPlan,
+      now: openPlan,
+      seenAt: [early],
+    },
+    {
+      title: "is kept when the drift is reverted",
+      before: openPlan,
+      now: revertedPlan,
+      seenAt: [early],
+    },
     {
       title: "is kept in the history of reverts",
-      before: taken,
+      before: revertedPlan,
       now: objectPlan(ID),
       seenAt: [early],
     },
     {
       title: "is reset when the drift recurs after a revert",
-      before: taken,
-      now: taken,
+      before: revertedPlan,
+      now: revertedPlan,
       seenAt: [late],
     },
   ])("$title", ({ before, now, seenAt }) => {
     const results = resultsOf({ [ID]: { kind: "written" } as const });
-    const first = passRecord(planOf(before), { now: early, results });
+    const first = passResultOf(planOf(before), { now: early, results });
     const { status: previous } = summarizePass(first);
-    const { status } = summarizePass(passRecord(planOf(now), { previous, now: late, results }));
+    const { status } = summarizePass(passResultOf(planOf(now), { previous, now: late, results }));
     expect(status.drift.map((each) => each.seenAt)).toEqual(seenAt);
   });
 });
@@ -106,7 +118,7 @@ test.each(["observe", "create-only"] as const)(
   "drift that mode %s leaves unchanged names the mode",
   (mode) => {
     const drifts = [{ drift: driftOf(ID), action: "observed", mode } as const];
-    const { drift } = summarizePass(passRecord(planOf(objectPlan(ID, { drifts })))).status;
+    const { drift } = summarizePass(passResultOf(planOf(objectPlan(ID, { drifts })))).status;
     expect(drift.map((each) => `${each.action} ${each.mode}`)).toEqual([`observed ${mode}`]);
   },
 );

@@ -22,22 +22,22 @@ const PHASES: readonly Phase[] = [
   "Skipped",
 ];
 
-const DUE = { type: "RestartDue", since: "", message: "" } as const;
+const RESTART_DUE = { type: "RestartDue", since: "", message: "" } as const;
 const DEADLOCK = { type: "Deadlock", since: "", message: "" } as const;
-const SLOWED = { type: "RestartsSlowed", since: "", message: "" } as const;
+const RESTARTS_SLOWED = { type: "RestartsSlowed", since: "", message: "" } as const;
 
 /**
  * Parses `[observe:]<id> <phase> [behind <target> <reason>…]`. `observe:` sets the mode, and
  * `behind` lists the blockers.
  */
 function objectFrom(text: string): ObjectStatus {
-  const [id = "", word = "", , ...behind] = text.split(" ");
+  const [id = "", phaseName = "", , ...blockerWords] = text.split(" ");
   const name = id.replace("observe:", "");
   const mode = id === name ? {} : ({ mode: "observe", modeFrom: "kind" } as const);
-  const phase = PHASES.find((each) => each === word);
-  if (phase === undefined) throw new Error(`no phase: ${word}`);
-  const blockers = behind.flatMap((to, index) =>
-    index % 2 === 0 ? [blockerStatus(to, { reason: behind[index + 1] ?? "" })] : [],
+  const phase = PHASES.find((each) => each === phaseName);
+  if (phase === undefined) throw new Error(`no phase: ${phaseName}`);
+  const blockers = blockerWords.flatMap((to, index) =>
+    index % 2 === 0 ? [blockerStatus(to, { reason: blockerWords[index + 1] ?? "" })] : [],
   );
   return objectStatus(name, { phase, blockers, ...mode });
 }
@@ -46,7 +46,7 @@ describe("isAtRest", () => {
   test.each<{
     readonly objects: readonly string[];
     readonly isResting: boolean;
-    readonly more?: Partial<StackStatus>;
+    readonly overrides?: Partial<StackStatus>;
   }>([
     { objects: [], isResting: true },
     { objects: ["a Ready", "b Done", "c Stalled", "d Skipped"], isResting: true },
@@ -55,18 +55,20 @@ describe("isAtRest", () => {
     // The restart is debounced, so a sync that stopped now would never perform it.
     {
       objects: [],
-      more: { objects: [objectStatus("a", { conditions: [DUE] })] },
+      overrides: { objects: [objectStatus("a", { conditions: [RESTART_DUE] })] },
       isResting: false,
     },
     // A Secret or ConfigMap keeps changing, so restarts are rate-limited.
     {
       objects: [],
-      more: { objects: [objectStatus("a", { conditions: [DUE, SLOWED] })] },
+      overrides: { objects: [objectStatus("a", { conditions: [RESTART_DUE, RESTARTS_SLOWED] })] },
       isResting: true,
     },
     {
       objects: [],
-      more: { objects: [objectStatus("a", { conditions: [DUE], mode: "create-only" })] },
+      overrides: {
+        objects: [objectStatus("a", { conditions: [RESTART_DUE], mode: "create-only" })],
+      },
       isResting: true,
     },
     { objects: ["observe:a Pending", "b DelayingChanges behind a NotReady"], isResting: true },
@@ -74,12 +76,12 @@ describe("isAtRest", () => {
     { objects: ["observe:a ApplyingChanges"], isResting: false },
     {
       objects: ["a Pending"],
-      more: { refusals: [{ id: "a", code: "invalid", message: "" }] },
+      overrides: { refusals: [{ id: "a", code: "invalid", message: "" }] },
       isResting: true,
     },
     {
       objects: ["a Stalled"],
-      more: {
+      overrides: {
         objects: [objectStatus("a", { phase: "Stalled", appliedRevision: "" })],
         drift: [driftStatus("a", { action: "open" })],
         refusals: [{ id: "a", code: "immutable", message: "" }],
@@ -88,7 +90,7 @@ describe("isAtRest", () => {
     },
     {
       objects: ["a Stalled"],
-      more: {
+      overrides: {
         objects: [objectStatus("a", { phase: "Stalled", appliedRevision: "1" })],
         drift: [driftStatus("a", { action: "open" })],
         refusals: [{ id: "a", code: "immutable", message: "" }],
@@ -125,7 +127,7 @@ describe("isAtRest", () => {
     { objects: ["a DelayingChanges behind a OwnedByOther"], isResting: true },
     {
       objects: [],
-      more: {
+      overrides: {
         objects: [
           objectStatus("a", { phase: "DelayingChanges", conditions: [DEADLOCK] }),
           objectStatus("b", { phase: "DelayingChanges", blockers: [blockerStatus("a")] }),
@@ -138,21 +140,23 @@ describe("isAtRest", () => {
     { objects: ["a DelayingChanges behind a Unreadable"], isResting: false },
     {
       objects: ["a Ready"],
-      more: { drift: [driftStatus("a", { action: "open" })] },
+      overrides: { drift: [driftStatus("a", { action: "open" })] },
       isResting: false,
     },
     {
       objects: ["a Ready"],
-      more: { drift: [driftStatus("a", { action: "reverted" })] },
+      overrides: { drift: [driftStatus("a", { action: "reverted" })] },
       isResting: true,
     },
     {
       objects: ["a Ready"],
-      more: { drift: [driftStatus("a", { action: "observed" })] },
+      overrides: { drift: [driftStatus("a", { action: "observed" })] },
       isResting: true,
     },
-  ])("$objects with $overrides is at rest: $isResting", ({ objects, isResting, more }) => {
-    expect(isAtRest(stackStatus({ objects: objects.map(objectFrom), ...more }))).toBe(isResting);
+  ])("$objects with $overrides is at rest: $isResting", ({ objects, isResting, overrides }) => {
+    expect(isAtRest(stackStatus({ objects: objects.map(objectFrom), ...overrides }))).toBe(
+      isResting,
+    );
   });
 
   test("an object of a kind that the server is about to serve is waited for", () => {

@@ -8,7 +8,7 @@ import {
   blockerOf,
   driftOf,
   objectPlan,
-  passRecord,
+  passResultOf,
   planOf,
   resultsOf,
   writeStep,
@@ -23,12 +23,12 @@ const held = objectPlan(ID, {
   action: "hold",
   blockers: [blockerOf("ConfigMap/shop/b")],
 });
-const reverting = objectPlan(ID, {
+const revertPlan = objectPlan(ID, {
   action: "revert",
   drifts: [{ drift: driftOf(ID), action: "reverted" }],
   step: writeStep(ID, { why: "revert", revision: OLD }),
 });
-const changing = objectPlan(ID, {
+const changePlan = objectPlan(ID, {
   action: "apply",
   phase: "ApplyingChanges",
   appliedRevision: OLD,
@@ -69,35 +69,35 @@ describe("the status of one object", () => {
     },
     {
       title: "a change in a preview is pending",
-      plan: changing,
+      plan: changePlan,
       status: "apply ApplyingChanges: out of sync",
     },
     {
       title: "a change that was written is not rolled out yet",
-      plan: changing,
+      plan: changePlan,
       result: { kind: "written" },
       status: "apply ApplyingChanges: out of sync",
     },
     {
       title: "a revert in a preview is only planned",
-      plan: reverting,
+      plan: revertPlan,
       status: "revert Ready, changed reverted: out of sync",
     },
     {
       title: "a revert that was written leaves nothing to do",
-      plan: reverting,
+      plan: revertPlan,
       result: { kind: "written" },
       status: "revert Ready, changed reverted: in sync",
     },
     {
       title: "a revert that conflicted is open",
-      plan: reverting,
+      plan: revertPlan,
       result: { kind: "conflict" },
       status: "revert Ready, changed open: out of sync",
     },
     {
       title: "a rejected revert has failed",
-      plan: reverting,
+      plan: revertPlan,
       result: refused,
       status: "revert Ready, changed failed, refusal invalid: out of sync",
     },
@@ -125,59 +125,61 @@ describe("the status of one object", () => {
     },
   ])("$title: $status", ({ plan, result, status }) => {
     const results = resultsOf(result === undefined ? {} : { [ID]: result });
-    expect(brief(summarizePass(passRecord(planOf(plan), { results })).status)).toBe(status);
+    expect(brief(summarizePass(passResultOf(planOf(plan), { results })).status)).toBe(status);
   });
 
-  test.each<{ readonly title: string; readonly written: Partial<PassResult> }>([
+  test.each<{ readonly title: string; readonly overrides: Partial<PassResult> }>([
     {
       title: "a validation error in the newest commit",
-      written: { problems: [{ where: "a", what: "b", expected: "c" }] },
+      overrides: { problems: [{ where: "a", what: "b", expected: "c" }] },
     },
     {
       title: "an error of the whole stack",
-      written: { refusals: [{ id: "", code: "x", message: "y" }] },
+      overrides: { refusals: [{ id: "", code: "x", message: "y" }] },
     },
-  ])("$title keeps a stack of kept objects out of sync", ({ written }) => {
-    expect(summarizePass(passRecord(planOf(objectPlan(ID)), written)).status.inSync).toBe(false);
+  ])("$title keeps a stack of kept objects out of sync", ({ overrides }) => {
+    expect(summarizePass(passResultOf(planOf(objectPlan(ID)), overrides)).status.inSync).toBe(
+      false,
+    );
   });
 
   test("appliedRevision advances after a write, but not after a conflict", () => {
     const applied = (["written", "conflict"] as const).map((kind) => {
       const results = resultsOf({ [ID]: { kind } });
-      const { status } = summarizePass(passRecord(planOf(changing), { results }));
+      const { status } = summarizePass(passResultOf(planOf(changePlan), { results }));
       return status.objects[0]?.appliedRevision;
     });
     expect(applied).toEqual([planOf().revision, OLD]);
   });
 
   test("a revert that conflicted is left for the next pass to report", () => {
-    const told = (["written", "conflict", "skipped"] as const).map((kind) => {
+    const reported = (["written", "conflict", "skipped"] as const).map((kind) => {
       const results = resultsOf({ [ID]: { kind } });
-      return summarizePass(passRecord(planOf(reverting), { results })).drift.length;
+      return summarizePass(passResultOf(planOf(revertPlan), { results })).drift.length;
     });
-    expect(told).toEqual([1, 0, 0]);
+    expect(reported).toEqual([1, 0, 0]);
   });
 
   test("a revert that conflicts repeatedly is reported as open", () => {
     const results = resultsOf({ [ID]: { kind: "conflict" } });
-    const told = [2, 3].map((lostRaces) => {
+    const reported = [2, 3].map((conflictCount) => {
       const plan = planOf({
-        ...reverting,
-        nextHistory: { ...NO_HISTORY, conflictCount: lostRaces },
+        ...revertPlan,
+        nextHistory: { ...NO_HISTORY, conflictCount },
       });
-      return summarizePass(passRecord(plan, { results })).drift.map(({ action }) => action);
+      return summarizePass(passResultOf(plan, { results })).drift.map(({ action }) => action);
     });
-    expect(told).toEqual([[], ["open"]]);
+    expect(reported).toEqual([[], ["open"]]);
   });
 
   test("an object that could not be checked is out of sync, and keeps its open drift", () => {
     const results = resultsOf({ [ID]: { kind: "conflict" } });
-    const { status: previous } = summarizePass(passRecord(planOf(reverting), { results }));
-    const unsettled = planOf(objectPlan(ID, { isDriftUnknown: true }));
-    const { status } = summarizePass(passRecord(unsettled, { previous }));
+    const { status: previous } = summarizePass(passResultOf(planOf(revertPlan), { results }));
+    const uncheckedPlan = planOf(objectPlan(ID, { isDriftUnknown: true }));
+    const { status } = summarizePass(passResultOf(uncheckedPlan, { previous }));
     expect(status.inSync).toBe(false);
     expect(status.drift).toEqual(previous.drift);
-    expect(summarizePass(passRecord(unsettled)).status.inSync).toBe(false);
+    expect(summarizePass(passResultOf(uncheckedPlan)).status.inSync).toBe(false);
   });
 });
 
@@ -186,8 +188,8 @@ describe("the since time of blockers and conditions", () => {
   const late = "2026-01-02T00:00:00.000Z";
 
   function sinceOf(before: typeof held, now: typeof held): readonly string[] {
-    const { status: previous } = summarizePass(passRecord(planOf(before), { now: early }));
-    const { status } = summarizePass(passRecord(planOf(now), { previous, now: late }));
+    const { status: previous } = summarizePass(passResultOf(planOf(before), { now: early }));
+    const { status } = summarizePass(passResultOf(planOf(now), { previous, now: late }));
     const [object] = status.objects;
     return [...(object?.blockers ?? []), ...(object?.conditions ?? [])].map(({ since }) => since);
   }
@@ -225,8 +227,8 @@ describe("the since time of blockers and conditions", () => {
   });
 
   test("a second pass with the same facts gives an equal status", () => {
-    const first = summarizePass(passRecord(planOf(held), { now: early })).status;
-    const second = summarizePass(passRecord(planOf(held), { previous: first, now: late })).status;
+    const first = summarizePass(passResultOf(planOf(held), { now: early })).status;
+    const second = summarizePass(passResultOf(planOf(held), { previous: first, now: late })).status;
     expect(second).toEqual(first);
   });
 });
@@ -235,7 +237,7 @@ test("the summary contains no Secret values", () => {
   const id = "Secret/shop/a";
   const drift = driftOf(id, { desired: "aHVudGVy", live: "aHVudGVyMg==" });
   const plan = objectPlan(id, { drifts: [{ drift, action: "observed" }] });
-  const text = JSON.stringify(summarizePass(passRecord(planOf(plan))));
+  const text = JSON.stringify(summarizePass(passResultOf(planOf(plan))));
   expect(text).not.toContain("aHVudGVy");
 });
 
@@ -247,9 +249,9 @@ test.each<{ readonly action: OrphanPlan["action"]; readonly inSync: boolean }>([
   "an orphan with the action $action is listed with its reason; in sync: $inSync",
   ({ action, inSync }) => {
     const ref = { id: held.ref.id, apiVersion: "v1" };
-    const rest = { behind: [], requeueAtMs: undefined, step: undefined };
-    const orphans = [{ ref, action, reason: "gone from Git", ...rest }];
-    const { status } = summarizePass(passRecord({ ...planOf(), orphans }));
+    const defaults = { blockingStacks: [], requeueAtMs: undefined, step: undefined };
+    const orphans = [{ ref, action, reason: "gone from Git", ...defaults }];
+    const { status } = summarizePass(passResultOf({ ...planOf(), orphans }));
     expect(status.orphans).toEqual([{ id: ID, action, reason: "gone from Git" }]);
     expect(status.inSync).toBe(inSync);
   },
@@ -257,6 +259,6 @@ test.each<{ readonly action: OrphanPlan["action"]; readonly inSync: boolean }>([
 
 test("a change in a suspended stack stays Pending", () => {
   const suspension = { reason: "freeze", until: "", since: "2026-01-01T00:00:00Z" };
-  const { status } = summarizePass(passRecord(planOf(changing), { suspension }));
+  const { status } = summarizePass(passResultOf(planOf(changePlan), { suspension }));
   expect(status.objects.map(({ phase }) => phase)).toEqual(["Pending"]);
 });

@@ -2,9 +2,13 @@ import { expect, test } from "vitest";
 import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import { findUnenforcedFights } from "../../../../../src/core/report/status/waits.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { every, MINUTE_MS, simulateFight } from "../../../../support/drift/fight-simulation.ts";
+import {
+  changesEvery,
+  MINUTE_MS,
+  simulateFight,
+} from "../../../../support/drift/fight-simulation.ts";
 import { decide } from "../../../../support/plan/decide.ts";
-import { learnOutcomes } from "../../../../support/plan/full-pass.ts";
+import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
@@ -12,21 +16,21 @@ import {
   keyFrom,
   NEW,
   snapshotOf,
-  type WrittenSnapshot,
+  type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const a = manifest(ID, { rest: "data: {x: '1'}" });
+const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const live = appliedAt(a, NEW);
-const taken = editObject(live, "rival", yaml("data: {x: '9'}"));
+const editedByRival = editObject(live, "rival", yaml("data: {x: '9'}"));
 const skipped = editObject(
-  taken,
+  editedByRival,
   "anna",
   yaml("metadata: {labels: {lockstep.dev/skip-reconciliation: 'true'}}"),
 );
 
 /** Five reverts of `/data/x`, the last one at minute 1. */
-const { fights } = simulateFight(every(15_000, 75_000), 2 * MINUTE_MS);
+const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
 
 const IGNORED: IgnoreRule = {
   kinds: [],
@@ -36,79 +40,81 @@ const IGNORED: IgnoreRule = {
   untilMs: undefined,
 };
 
-function fought(written: Partial<WrittenSnapshot>): ReturnType<typeof snapshotOf> {
+function contestedSnapshot(overrides: Partial<SnapshotOptions>): ReturnType<typeof snapshotOf> {
   return snapshotOf({
     git: [a],
-    live: [taken],
+    live: [editedByRival],
     history: historyOf({ [ID]: { fights, appliedRevision: NEW } }),
     nowMs: 2 * MINUTE_MS - 1_000,
-    ...written,
+    ...overrides,
   });
 }
 
 test.each<{
   readonly what: string;
-  readonly written: Partial<WrittenSnapshot>;
-  readonly left: readonly (readonly [string, string])[];
+  readonly overrides: Partial<SnapshotOptions>;
+  readonly unenforced: readonly (readonly [string, string])[];
   readonly isContested?: boolean;
 }>([
-  { what: "an enforced field stays contested", written: {}, left: [], isContested: true },
+  { what: "an enforced field stays contested", overrides: {}, unenforced: [], isContested: true },
   {
     what: "an ignored path is no longer reverted",
-    written: { rules: { ignore: [IGNORED] } },
-    left: [["/data/x", "ignored by a rule (ignore /data/*)"]],
+    overrides: { rules: { ignore: [IGNORED] } },
+    unenforced: [["/data/x", "ignored by a rule (ignore /data/*)"]],
   },
   {
     what: "an ignore rule of another path changes nothing",
-    written: { rules: { ignore: [{ ...IGNORED, path: "/data/y" }] } },
-    left: [],
+    overrides: { rules: { ignore: [{ ...IGNORED, path: "/data/y" }] } },
+    unenforced: [],
     isContested: true,
   },
   {
     what: "an object in observe mode is not reverted",
-    written: { rules: { mode: "observe" } },
-    left: [["", "mode observe"]],
+    overrides: { rules: { mode: "observe" } },
+    unenforced: [["", "mode observe"]],
   },
   {
     what: "an object with mode off is not reverted",
-    written: { rules: { mode: "off" } },
-    left: [["", "mode off"]],
+    overrides: { rules: { mode: "off" } },
+    unenforced: [["", "mode off"]],
   },
   {
     what: "an existing create-only object is not reverted",
-    written: { rules: { mode: "create-only" } },
-    left: [["", "mode create-only"]],
+    overrides: { rules: { mode: "create-only" } },
+    unenforced: [["", "mode create-only"]],
   },
   {
     what: "a skipped object is not reverted",
-    written: { live: [skipped] },
-    left: [["", "no changes are applied (label lockstep.dev/skip-reconciliation, set by anna)"]],
+    overrides: { live: [skipped] },
+    unenforced: [
+      ["", "no changes are applied (label lockstep.dev/skip-reconciliation, set by anna)"],
+    ],
   },
   {
     what: "a suspended stack is not reverted",
-    written: { isSuspended: true },
-    left: [["", "the stack is suspended"]],
+    overrides: { isSuspended: true },
+    unenforced: [["", "the stack is suspended"]],
   },
   {
     what: "an orphan is not reverted",
-    written: { git: [] },
-    left: [["", "removed from Git"]],
+    overrides: { git: [] },
+    unenforced: [["", "removed from Git"]],
   },
-])("$what: $unenforced", ({ written, left, isContested = false }) => {
-  const { plan } = decide(fought(written));
-  expect([...(findUnenforcedFights(plan).get(ID) ?? [])]).toEqual(left);
+])("$what: $unenforced", ({ overrides, unenforced, isContested = false }) => {
+  const { plan } = decide(contestedSnapshot(overrides));
+  expect([...(findUnenforcedFights(plan).get(ID) ?? [])]).toEqual(unenforced);
   const conditions = plan.objects.flatMap((each) => each.conditions.map(({ type }) => type));
   expect(conditions.includes("Contested")).toBe(isContested);
 });
 
 test("an orphan's fights are kept while it is held, its delete fails or it is terminating", () => {
-  const { plan, snapshot } = decide(fought({ git: [], live: [live] }));
+  const { plan, snapshot } = decide(contestedSnapshot({ git: [], live: [live] }));
   const key = keyFrom(ID);
   const refusal = { code: "forbidden", message: "no", retry: "after-change" } as const;
-  const kept = [
+  const keptFights = [
     new Map(),
     new Map([[key, { kind: "refused", error: refusal } as const]]),
     new Map([[key, { kind: "deleted" } as const]]),
-  ].map((outcomes) => learnOutcomes(plan, outcomes, snapshot).get(key)?.fights);
-  expect(kept).toEqual([fights, fights, fights]);
+  ].map((outcomes) => historyAfterPass(plan, outcomes, snapshot).get(key)?.fights);
+  expect(keptFights).toEqual([fights, fights, fights]);
 });

@@ -27,21 +27,21 @@ test("only unmanaged blockers are watched, each once", () => {
     ],
     absent: git.map(({ id }) => objectKey(id)),
   });
-  let asked = 0;
-  const counted = git.map((each) => ({
+  let idReadCount = 0;
+  const countingManifests = git.map((each) => ({
     ...each,
     get id() {
-      asked += 1;
+      idReadCount += 1;
       return each.id;
     },
   }));
   const plan = planPass(snapshot);
   const blockers = plan.objects.flatMap((each) => each.blockers);
-  const holders = findUnmanagedBlockers(plan, {
+  const unmanagedBlockers = findUnmanagedBlockers(plan, {
     ...snapshot,
-    desired: { ...snapshot.desired, manifests: counted },
+    desired: { ...snapshot.desired, manifests: countingManifests },
   });
-  expect([blockers.length, holders.map(({ id }) => objectKey(id)), asked]).toEqual([
+  expect([blockers.length, unmanagedBlockers.map(({ id }) => objectKey(id)), idReadCount]).toEqual([
     count + count * count,
     ["ConfigMap/shop/other"],
     git.length,

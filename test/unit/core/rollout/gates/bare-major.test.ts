@@ -6,7 +6,7 @@ import { type GateResult } from "../../../../../src/core/rollout/gates/result.ts
 import { checkTarget } from "../../../../../src/core/rollout/gates/target-skew.ts";
 import { edgeBetween, endpointOf, workload } from "../../../../support/rollout/rollout-builders.ts";
 
-function running(version: string): EdgeEndpoint {
+function endpointRunning(version: string): EdgeEndpoint {
   return endpointOf(
     workload("Deployment", version, { pods: [{ version }, { version }, { version }] }),
   );
@@ -27,7 +27,7 @@ test.each([
   [">=9", "VersionOutOfRange"],
   ["<8", "VersionOutOfRange"],
 ])("the range %s on a target that runs the bare major version 8 gives %s", (range, expected) => {
-  const endpoint = running("8");
+  const endpoint = endpointRunning("8");
   const edge = edgeBetween({
     dependent: endpoint,
     target: endpoint,
@@ -36,11 +36,11 @@ test.each([
   expect(reasonOf(evaluateGate({ edge, endpoint }, new Map()))).toBe(expected);
 });
 
-function write(
+function checkVersionChange(
   check: typeof checkTarget,
-  [from, to, other]: readonly [string, string, string],
+  [from, to, otherVersion]: readonly [string, string, string],
 ): string {
-  const [self, endpoint] = [running(from), running(other)];
+  const [self, endpoint] = [endpointRunning(from), endpointRunning(otherVersion)];
   const edge = edgeBetween({ dependent: self, target: endpoint, gate: { kind: "lockstep" } });
   const body = workload("Deployment", to, { pods: [] }).object;
   return reasonOf(
@@ -63,8 +63,8 @@ test.each([
   ["7.0", "9", "8", "VersionUnsatisfiable"],
 ])(
   "a dependent that changes from %s to %s while its target runs %s gives %s",
-  (from, to, other, expected) => {
-    expect(write(checkTarget, [from, to, other])).toBe(expected);
+  (from, to, otherVersion, expected) => {
+    expect(checkVersionChange(checkTarget, [from, to, otherVersion])).toBe(expected);
   },
 );
 
@@ -76,7 +76,7 @@ test.each([
   ["9.0", "8.4", "8", "VersionUnknown"],
 ])(
   "a target that changes from %s to %s while its dependent runs %s gives %s",
-  (from, to, other, expected) => {
-    expect(write(checkDependent, [from, to, other])).toBe(expected);
+  (from, to, otherVersion, expected) => {
+    expect(checkVersionChange(checkDependent, [from, to, otherVersion])).toBe(expected);
   },
 );

@@ -2,14 +2,14 @@ import { describe, expect, test } from "vitest";
 import type { EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
 import {
   absentEndpoint,
-  elastic,
+  elasticRollout,
   endpointOf,
   liveObject,
-  readingOf,
+  rolloutStatusOf,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 import {
-  BUMPED,
+  PENDING_UPGRADE,
   ES,
   endpoint,
   KB,
@@ -18,92 +18,97 @@ import {
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("downgrade rule: a target is downgraded only after its live dependents", () => {
-  const lowered = endpoint(ES, { git: "8.19.2", spec: "9.1.0" });
+  const downgradingTarget = endpoint(ES, { git: "8.19.2", spec: "9.1.0" });
   // Columns: title, the target that is written, its dependent, and the gate's result.
   test.each<[string, EdgeEndpoint, EdgeEndpoint, string]>([
     [
       "a dependent with a higher version holds the downgrade",
-      lowered,
+      downgradingTarget,
       endpoint(KB, { git: "8.19.2", spec: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
       "a downgraded dependent whose pods are not replaced yet holds it",
-      lowered,
+      downgradingTarget,
       endpoint(KB, { spec: "8.19.2", status: "9.1.0" }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
       "a downgraded dependent that has not rolled out holds it",
-      lowered,
-      endpoint(KB, { spec: "8.19.2", more: RED }),
+      downgradingTarget,
+      endpoint(KB, { spec: "8.19.2", flags: RED }),
       "RollingOut, wants 8.19.2, has not rolled out, so its highest version is not known",
     ],
     [
       "a fully downgraded dependent opens the gate",
-      lowered,
+      downgradingTarget,
       endpoint(KB, { spec: "8.19.2" }),
       "open",
     ],
     [
       "a dependent that this pass upgrades holds the downgrade",
-      lowered,
+      downgradingTarget,
       endpoint(
         KB,
         { git: "9.1.0", spec: "8.19.2" },
-        { change: "sent", desired: undefined, planned: elastic(KB, "9.1.0").object },
+        { change: "sent", desired: undefined, planned: elasticRollout(KB, "9.1.0").object },
       ),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
       "an absent dependent opens the gate",
-      lowered,
-      absentEndpoint(KB, { desired: elastic(KB, "8.19.2").object, change: "pending" }),
+      downgradingTarget,
+      absentEndpoint(KB, { desired: elasticRollout(KB, "8.19.2").object, change: "pending" }),
       "open",
     ],
     [
       "a dependent that this pass creates with a higher version holds the downgrade",
-      lowered,
+      downgradingTarget,
       absentEndpoint(KB, {
         desired: undefined,
         change: "sent",
-        planned: elastic(KB, "9.1.0").object,
+        planned: elasticRollout(KB, "9.1.0").object,
       }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
       "an orphaned dependent holds the downgrade",
-      lowered,
+      downgradingTarget,
       endpoint(KB, { spec: "9.1.0" }, { desired: undefined }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
     [
       "an unreadable dependent holds the downgrade",
-      lowered,
+      downgradingTarget,
       absentEndpoint(KB, { observation: "unreadable" }),
       "Unreadable, wants 8.19.2, has it could not be read",
     ],
     [
       "a dependent with a higher version in Git makes the gate unsatisfiable",
-      lowered,
+      downgradingTarget,
       endpoint(KB, { git: "9.0.0", spec: "9.1.0" }),
       "VersionUnsatisfiable, wants 8.19.2, has 9.0.0",
     ],
     [
       "a dependent without a version opens the gate",
-      lowered,
-      endpointOf(readingOf(liveObject("ConfigMap/n/c"))),
+      downgradingTarget,
+      endpointOf(rolloutStatusOf(liveObject("ConfigMap/n/c"))),
       "open",
     ],
     [
       "a dependent with zero replicas counts with the version in its spec",
-      lowered,
+      downgradingTarget,
       endpointOf(workload("Deployment", "9.1.0", { pods: [], spec: "{replicas: 0}" }), {
         desired: undefined,
       }),
       "VersionAhead, wants 8.19.2, has 9.1.0",
     ],
-    ["an upgrade is not held", endpoint(ES, BUMPED), endpoint(KB, { spec: "9.1.0" }), "open"],
+    [
+      "an upgrade is not held",
+      endpoint(ES, PENDING_UPGRADE),
+      endpoint(KB, { spec: "9.1.0" }),
+      "open",
+    ],
     [
       "a change that keeps the version is not held",
       endpoint(ES, { spec: "9.1.0" }, { change: "pending" }),
@@ -112,7 +117,7 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
     ],
     [
       "the create of an absent target is not held",
-      absentEndpoint(ES, { desired: elastic(ES, "8.19.2").object, change: "pending" }),
+      absentEndpoint(ES, { desired: elasticRollout(ES, "8.19.2").object, change: "pending" }),
       endpoint(KB, { spec: "9.1.0" }),
       "open",
     ],
@@ -124,7 +129,7 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
     ],
     [
       "a stalled dependent is reported with its cause",
-      lowered,
+      downgradingTarget,
       endpoint(KB, { git: "8.19.2", spec: "9.1.0" }, { stall: "no progress" }),
       "Stalled, wants 8.19.2, has 9.1.0; no progress",
     ],
@@ -139,21 +144,21 @@ describe("downgrade rule: a target is downgraded only after its live dependents"
   });
 
   test("reverting a manual upgrade of the target is checked too", () => {
-    const raised = endpoint(
+    const upgradedByHand = endpoint(
       ES,
       { git: "8.19.2", spec: "9.1.0" },
       { change: "none", isDrifted: true },
     );
-    const body = elastic(ES, "8.19.2").object;
-    expect(targetWrite(raised, endpoint(KB, { spec: "9.1.0" }), { kind: "revert", body })).toBe(
-      "VersionAhead, wants 8.19.2, has 9.1.0",
-    );
+    const body = elasticRollout(ES, "8.19.2").object;
+    expect(
+      targetWrite(upgradedByHand, endpoint(KB, { spec: "9.1.0" }), { kind: "revert", body }),
+    ).toBe("VersionAhead, wants 8.19.2, has 9.1.0");
   });
 
   test("a dependent's pod without a version makes its highest version unknown", () => {
     const pods = [{ version: "8.19.2" }, { version: "" }];
     const dependent = endpointOf(workload("StatefulSet", "8.19.2", { pods }));
-    expect(targetWrite(lowered, dependent)).toBe(
+    expect(targetWrite(downgradingTarget, dependent)).toBe(
       "VersionUnknown, wants 8.19.2, has x-1 reports no version",
     );
   });

@@ -5,17 +5,17 @@ import { type Edge, parseGate } from "../../../../../src/core/rollout/graph/mode
 import type { ExternalResult } from "../../../../../src/core/rollout/versions/external.ts";
 import {
   absentEndpoint,
-  briefFinding,
+  briefGateResult,
   edgeBetween,
-  elastic,
+  elasticRollout,
   endpointOf,
   liveObject,
-  readingOf,
+  rolloutStatusOf,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
 const CONFIG = "ConfigMap/n/c";
-const config = endpointOf(readingOf(liveObject(CONFIG)));
+const config = endpointOf(rolloutStatusOf(liveObject(CONFIG)));
 const dependent = absentEndpoint("Deployment.apps/n/web");
 
 interface GateOptions {
@@ -23,17 +23,21 @@ interface GateOptions {
   readonly external?: ExternalResult;
 }
 
-function brief(gateText: string, target: EdgeEndpoint, options: GateOptions = {}): string {
+function formatGateResult(
+  gateText: string,
+  target: EdgeEndpoint,
+  options: GateOptions = {},
+): string {
   const gate = parseGate(gateText) ?? { kind: "exists" };
   const edge = edgeBetween({ dependent, target, gate }, options.choices);
-  return briefFinding(
+  return briefGateResult(
     evaluateGate({ edge, endpoint: target, external: options.external }, new Map()),
   );
 }
 
 function es(version: string | undefined): EdgeEndpoint {
   return endpointOf(
-    elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", { version }),
+    elasticRollout("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", { version }),
   );
 }
 
@@ -46,8 +50,8 @@ const rolling = endpointOf(
 /**
  * An Elasticsearch in the middle of a rollout. Its status reports only the lowest running version.
  */
-const moving = endpointOf(
-  elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", {
+const upgradingEs = endpointOf(
+  elasticRollout("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "9.1.0", {
     version: "9.1.0",
     more: "{observedGeneration: 2, phase: ApplyingChanges}",
   }),
@@ -76,7 +80,7 @@ describe("evaluateGate", () => {
     [
       "terminating",
       "exists",
-      endpointOf(readingOf(liveObject(CONFIG, "{metadata: {deletionTimestamp: t}}"))),
+      endpointOf(rolloutStatusOf(liveObject(CONFIG, "{metadata: {deletionTimestamp: t}}"))),
       "TargetTerminating, wants exists, has it is being deleted",
     ],
     [
@@ -121,7 +125,7 @@ describe("evaluateGate", () => {
     [
       "failed permanently",
       "ready",
-      endpointOf(readingOf(liveObject("Pod/n/x", "{status: {phase: Failed}}"))),
+      endpointOf(rolloutStatusOf(liveObject("Pod/n/x", "{status: {phase: Failed}}"))),
       "Stalled, wants ready, has phase Failed: no reason given",
     ],
     ["running versions and spec are in range", ">=8 <10", rolling, "open"],
@@ -130,10 +134,10 @@ describe("evaluateGate", () => {
     [
       "the lowest version is in range, but the highest is unknown",
       ">=8 <10",
-      moving,
+      upgradingEs,
       "RollingOut, wants >=8 <10, has not rolled out, so its highest version is not known",
     ],
-    ["the lowest version is in a range without an upper bound", ">=8", moving, "open"],
+    ["the lowest version is in a range without an upper bound", ">=8", upgradingEs, "open"],
     ["a target whose change waits for a dependent's downgrade", "exists", downgradeHeld, "open"],
     ["a target whose change waits for a dependent's downgrade", "ready", downgradeHeld, "open"],
     [
@@ -168,12 +172,15 @@ describe("evaluateGate", () => {
     ],
     ["lockstep is left to checkSkew", "lockstep", absentEndpoint(CONFIG), "open"],
   ])("%s (gate %s)", (_name, ...[gate, target, expected]) => {
-    expect(brief(gate, target)).toBe(expected);
+    expect(formatGateResult(gate, target)).toBe(expected);
   });
 
   test("a version written in this pass must be in the range too", () => {
-    const planned = elastic("Elasticsearch.elasticsearch.k8s.elastic.co/n/es", "10.0.0").object;
-    expect(brief(">=8 <10", { ...es("9.1.0"), change: "sent", planned })).toBe(
+    const planned = elasticRollout(
+      "Elasticsearch.elasticsearch.k8s.elastic.co/n/es",
+      "10.0.0",
+    ).object;
+    expect(formatGateResult(">=8 <10", { ...es("9.1.0"), change: "sent", planned })).toBe(
       "VersionOutOfRange, wants >=8 <10, has 10.0.0",
     );
   });
@@ -184,18 +191,18 @@ describe("evaluateGate", () => {
     [">=8", config, "allowed: it declares no version"],
     ["rolled-out", es("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
   ])("unknownVersion: allow on %s overrides only unknown versions", (gate, target, expected) => {
-    expect(brief(gate, target, { choices: { unknownVersion: "allow" } })).toBe(expected);
+    expect(formatGateResult(gate, target, { choices: { unknownVersion: "allow" } })).toBe(expected);
   });
 
   test("an informational edge is never waited for", () => {
-    expect(brief("exists", absentEndpoint(CONFIG), { choices: { informational: true } })).toBe(
-      "open",
-    );
+    expect(
+      formatGateResult("exists", absentEndpoint(CONFIG), { choices: { informational: true } }),
+    ).toBe("open");
   });
 });
 
 describe("a target outside the cluster", () => {
-  const secret = endpointOf(readingOf(liveObject("Secret/n/s")));
+  const secret = endpointOf(rolloutStatusOf(liveObject("Secret/n/s")));
   const absent = absentEndpoint("Secret/n/s");
   test.each<[string, string, EdgeEndpoint, ExternalResult | undefined, string]>([
     [
@@ -247,6 +254,6 @@ describe("a target outside the cluster", () => {
       choices: { external: "Elasticsearch.elasticsearch.k8s.elastic.co" },
       ...(external === undefined ? {} : { external }),
     };
-    expect(brief(gate, target, options)).toBe(expected);
+    expect(formatGateResult(gate, target, options)).toBe(expected);
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { elastic } from "../../../../support/rollout/rollout-builders.ts";
+import { elasticRollout } from "../../../../support/rollout/rollout-builders.ts";
 import {
-  BUMPED,
+  PENDING_UPGRADE,
   dependentWrite,
   ES,
   endpoint,
@@ -13,24 +13,24 @@ import {
  * A target that was downgraded by hand and upgraded again by Lockstep. Its status predates both
  * changes.
  */
-const outdated = endpoint(ES, { spec: "9.1.0", status: "9.1.0", more: "{observedGeneration: 1}" });
-const body = elastic(KB, "9.1.0").object;
+const outdated = endpoint(ES, { spec: "9.1.0", status: "9.1.0", flags: "{observedGeneration: 1}" });
+const body = elasticRollout(KB, "9.1.0").object;
 const NOT_OBSERVED = "NotObserved, wants 9.1.0, has generation 2 of the Elasticsearch, observed 1";
 
 test("a target's outdated status holds the dependent's upgrade", () => {
   expect(dependentWrite(NEW_KB, outdated)).toBe(NOT_OBSERVED);
-  expect(dependentWrite(endpoint(KB, BUMPED), outdated, { kind: "revert", body })).toBe(
+  expect(dependentWrite(endpoint(KB, PENDING_UPGRADE), outdated, { kind: "revert", body })).toBe(
     NOT_OBSERVED,
   );
 });
 
 test("reverting a manual downgrade counts as an upgrade, even if the status still shows the higher version", () => {
-  const self = endpoint(KB, { spec: "8.19.2", status: "9.1.0" });
-  expect(dependentWrite(self, outdated, { kind: "revert", body })).toBe(NOT_OBSERVED);
-  const low = endpoint(ES, { spec: "8.19.2", status: "8.19.2" });
-  expect(dependentWrite(self, low, { kind: "revert", body })).toBe(
+  const dependent = endpoint(KB, { spec: "8.19.2", status: "9.1.0" });
+  expect(dependentWrite(dependent, outdated, { kind: "revert", body })).toBe(NOT_OBSERVED);
+  const oldTarget = endpoint(ES, { spec: "8.19.2", status: "8.19.2" });
+  expect(dependentWrite(dependent, oldTarget, { kind: "revert", body })).toBe(
     "VersionBehind, wants 9.1.0, has 8.19.2",
   );
   const rolledOut = endpoint(ES, { spec: "9.1.0" });
-  expect(dependentWrite(self, rolledOut, { kind: "revert", body })).toBe("open");
+  expect(dependentWrite(dependent, rolledOut, { kind: "revert", body })).toBe("open");
 });

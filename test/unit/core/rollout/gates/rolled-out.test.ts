@@ -5,26 +5,29 @@ import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-stat
 import {
   absentEndpoint,
   briefVerdict,
-  elastic,
+  elasticRollout,
   endpointOf,
   liveObject,
-  readingOf,
-  shapeOf,
+  rolloutStatusOf,
+  podTemplateAt,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 
-function brief(endpoint: EdgeEndpoint, trust: "status" | "pods" = "status"): string {
+function formatRolledOut(endpoint: EdgeEndpoint, trust: "status" | "pods" = "status"): string {
   return briefVerdict(assessRolledOut(endpoint, { paths: new Map(), trust }));
 }
 
-function reported(version: string | undefined, more?: string): RolloutStatus {
-  return elastic(ES, "9.1.0", { version, ...(more === undefined ? {} : { more }) });
+function esReporting(version: string | undefined, statusYaml?: string): RolloutStatus {
+  return elasticRollout(ES, "9.1.0", {
+    version,
+    ...(statusYaml === undefined ? {} : { more: statusYaml }),
+  });
 }
 
 describe("assessRolledOut by the target's state", () => {
-  const settled = reported("9.1.0");
+  const settled = esReporting("9.1.0");
   test.each<[string, EdgeEndpoint, string]>([
     ["applied and rolled out", endpointOf(settled), "ok"],
     ["unmanaged, its status still counts", endpointOf(settled, { desired: undefined }), "ok"],
@@ -70,57 +73,57 @@ describe("assessRolledOut by the target's state", () => {
     ],
     [
       "terminating",
-      endpointOf(readingOf(liveObject(ES, "{metadata: {deletionTimestamp: t}}"))),
+      endpointOf(rolloutStatusOf(liveObject(ES, "{metadata: {deletionTimestamp: t}}"))),
       "TargetTerminating: it is being deleted",
     ],
     [
       "recreated, with no status yet",
-      endpointOf(reported(undefined, "{}"), { isRecreated: true }),
+      endpointOf(esReporting(undefined, "{}"), { isRecreated: true }),
       "NotObserved: generation 2 of the Elasticsearch, observed none (recreated since it was applied)",
     ],
     ["recreated, and it has reported since", endpointOf(settled, { isRecreated: true }), "ok"],
   ])("%s", (_name, endpoint, expected) => {
-    expect(brief(endpoint)).toBe(expected);
+    expect(formatRolledOut(endpoint)).toBe(expected);
   });
 });
 
 describe("assessRolledOut by versions", () => {
   test.each<[string, RolloutStatus, string]>([
-    ["observed and green, old version", reported("8.19.2"), "VersionBehind: 8.19.2"],
+    ["observed and green, old version", esReporting("8.19.2"), "VersionBehind: 8.19.2"],
     [
       "new version, old generation observed",
-      reported("9.1.0", "{observedGeneration: 1, health: green}"),
+      esReporting("9.1.0", "{observedGeneration: 1, health: green}"),
       "NotObserved: generation 2 of the Elasticsearch, observed 1",
     ],
     [
       "new version, nothing observed",
-      reported("9.1.0", "{health: green}"),
+      esReporting("9.1.0", "{health: green}"),
       "NotObserved: generation 2 of the Elasticsearch, observed none",
     ],
     [
       "a downgraded spec while the higher version still runs",
-      reported("9.2.0"),
+      esReporting("9.2.0"),
       "VersionAhead: 9.2.0",
     ],
-    ["no version", reported(undefined), "VersionUnknown: status reports no version"],
-    ["not a version", reported("unknown"), "VersionUnknown: unknown is not a valid version"],
-    ["the same version in another format", reported("v9.1"), "ok"],
+    ["no version", esReporting(undefined), "VersionUnknown: status reports no version"],
+    ["not a version", esReporting("unknown"), "VersionUnknown: unknown is not a valid version"],
+    ["the same version in another format", esReporting("v9.1"), "ok"],
     [
       "red health",
-      reported("9.1.0", "{observedGeneration: 2, health: red}"),
+      esReporting("9.1.0", "{observedGeneration: 2, health: red}"),
       "NotReady: health red",
     ],
     [
       "count 0, outdated status",
       {
-        ...reported("8.0.0"),
-        object: { ...reported("8.0.0").object, spec: { version: "9.1.0", count: 0 } },
+        ...esReporting("8.0.0"),
+        object: { ...esReporting("8.0.0").object, spec: { version: "9.1.0", count: 0 } },
       },
       "ok",
     ],
     [
       "no declared version: ready is enough",
-      readingOf(
+      rolloutStatusOf(
         liveObject(
           "Thing.example.com/n/x",
           `{status: {conditions: [{type: Ready, status: "True"}]}}`,
@@ -128,29 +131,29 @@ describe("assessRolledOut by versions", () => {
       ),
       "ok",
     ],
-    ["equal tags", workload("Deployment", "latest", { pods: three("latest") }), "ok"],
-    ["equal digests", elasticLike("sha256:aa", "sha256:aa"), "ok"],
+    ["equal tags", workload("Deployment", "latest", { pods: threePods("latest") }), "ok"],
+    ["equal digests", esWithVersions("sha256:aa", "sha256:aa"), "ok"],
     [
       "different digests count as an unfinished rollout",
-      elasticLike("sha256:aa", "sha256:bb"),
+      esWithVersions("sha256:aa", "sha256:bb"),
       "RollingOut: it runs sha256:bb",
     ],
     [
       "another build of the same version",
-      elasticLike("1.30.1+k3s2", "1.30.1+k3s1"),
+      esWithVersions("1.30.1+k3s2", "1.30.1+k3s1"),
       "RollingOut: it runs 1.30.1+k3s1",
     ],
-    ["a build that only the status names", elasticLike("1.30.1", "1.30.1+k3s1"), "ok"],
+    ["a build that only the status names", esWithVersions("1.30.1", "1.30.1+k3s1"), "ok"],
     ["pods of a bare ReplicaSet are not replaced", bareReplicaSet(), "VersionBehind: 8.19.2"],
   ])("%s", (_name, rollout, expected) => {
-    expect(brief(endpointOf(rollout))).toBe(expected);
+    expect(formatRolledOut(endpointOf(rollout))).toBe(expected);
   });
 
   test("a version that is behind is reported before a pod without a version", () => {
     const rollout = workload("StatefulSet", "9.1.0", {
       pods: [{ version: "9.1.0" }, { version: "8.19.2" }, { version: "" }],
     });
-    expect(brief(endpointOf(rollout))).toBe("VersionBehind: 8.19.2");
+    expect(formatRolledOut(endpointOf(rollout))).toBe("VersionBehind: 8.19.2");
   });
 
   test.each([
@@ -163,22 +166,22 @@ describe("assessRolledOut by versions", () => {
         name: "es-0",
         labels: { "elasticsearch.k8s.elastic.co/cluster-name": "es" },
       };
-      const rollout = { ...reported("8.19.2"), pods: [{ ...shapeOf("9.1.0"), metadata }] };
-      expect(brief(endpointOf(rollout), trust)).toBe(expected);
+      const rollout = { ...esReporting("8.19.2"), pods: [{ ...podTemplateAt("9.1.0"), metadata }] };
+      expect(formatRolledOut(endpointOf(rollout), trust)).toBe(expected);
     },
   );
 });
 
-function three(version: string): { readonly version: string }[] {
+function threePods(version: string): { readonly version: string }[] {
   return [{ version }, { version }, { version }];
 }
 
-function elasticLike(declared: string, running: string): RolloutStatus {
-  return elastic(ES, declared, { version: running });
+function esWithVersions(declared: string, running: string): RolloutStatus {
+  return elasticRollout(ES, declared, { version: running });
 }
 
 function bareReplicaSet(): RolloutStatus {
-  const rollout = workload("DaemonSet", "9.1.0", { pods: three("8.19.2") });
+  const rollout = workload("DaemonSet", "9.1.0", { pods: threePods("8.19.2") });
   const status = {
     observedGeneration: 2,
     replicas: 3,

@@ -7,20 +7,20 @@ import {
   edgeBetween,
   endpointOf,
   liveObject,
-  readingOf,
+  rolloutStatusOf,
 } from "../../../../support/rollout/rollout-builders.ts";
 import {
-  BUMPED,
+  PENDING_UPGRADE,
   dependentWrite,
   ES,
   endpoint,
   KB,
   RED,
-  written,
+  checkWriteSkew,
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("unknownVersion: allow", () => {
-  const choices = { unknownVersion: "allow" } as const;
+  const edgeOverrides = { unknownVersion: "allow" } as const;
   test.each<[string, EdgeEndpoint, string]>([
     [
       "allows a target without status.version",
@@ -34,7 +34,7 @@ describe("unknownVersion: allow", () => {
     ],
     [
       "allows a target that declares no version",
-      endpointOf(readingOf(liveObject("ConfigMap/n/c"))),
+      endpointOf(rolloutStatusOf(liveObject("ConfigMap/n/c"))),
       "allowed: it declares no version",
     ],
     [
@@ -44,42 +44,45 @@ describe("unknownVersion: allow", () => {
     ],
     [
       "does not allow a target that is not ready",
-      endpoint(ES, { spec: "9.1.0", status: "none", more: RED }),
+      endpoint(ES, { spec: "9.1.0", status: "none", flags: RED }),
       "NotReady, wants 9.1.0, has health red",
     ],
   ])("%s", (_name, target, expected) => {
-    expect(dependentWrite(endpoint(KB, BUMPED), target, { choices })).toBe(expected);
+    expect(dependentWrite(endpoint(KB, PENDING_UPGRADE), target, { edgeOverrides })).toBe(expected);
   });
 });
 
 describe("checkSkew checks every edge", () => {
-  const self = endpoint(KB, BUMPED);
-  function endTo(target: EdgeEndpoint, choices: Partial<Edge> = {}): ResolvedEdge {
-    const edge = edgeBetween({ dependent: self, target, gate: { kind: "lockstep" } }, choices);
+  const dependent = endpoint(KB, PENDING_UPGRADE);
+  function edgeTo(target: EdgeEndpoint, choices: Partial<Edge> = {}): ResolvedEdge {
+    const edge = edgeBetween({ dependent, target, gate: { kind: "lockstep" } }, choices);
     return { edge, endpoint: target };
   }
   const serverless: ResolvedEdge = {
-    ...endTo(endpointOf(readingOf(liveObject("Secret/n/s"))), {
+    ...edgeTo(endpointOf(rolloutStatusOf(liveObject("Secret/n/s"))), {
       external: "Elasticsearch.elasticsearch.k8s.elastic.co",
     }),
     external: { kind: "version", version: "serverless" },
   };
-  const lagging = endTo(endpoint(ES, { spec: "9.1.0", status: "8.19.2" }));
+  const lagging = edgeTo(endpoint(ES, { spec: "9.1.0", status: "8.19.2" }));
 
   test("an unknown and a lagging target are both reported, in either order", () => {
     const unknown = "VersionUnknown, wants 9.1.0, has serverless is not a valid version";
     const behind = "VersionBehind, wants 9.1.0, has 8.19.2";
     expect([
-      written(self, { targets: [serverless, lagging], dependents: [] }, {}),
-      written(self, { targets: [lagging, serverless], dependents: [] }, {}),
+      checkWriteSkew(dependent, { targets: [serverless, lagging], dependents: [] }, {}),
+      checkWriteSkew(dependent, { targets: [lagging, serverless], dependents: [] }, {}),
     ]).toEqual([`${unknown} + ${behind}`, `${behind} + ${unknown}`]);
   });
 
   test("other gates and informational edges are ignored", () => {
-    const far = absentEndpoint(ES);
-    const ready = edgeBetween({ dependent: self, target: far, gate: { kind: "ready" } });
-    const targets = [{ edge: ready, endpoint: far }, endTo(far, { informational: true })];
-    expect(written(self, { targets, dependents: [] }, {})).toBe("open");
+    const absentTarget = absentEndpoint(ES);
+    const ready = edgeBetween({ dependent, target: absentTarget, gate: { kind: "ready" } });
+    const targets = [
+      { edge: ready, endpoint: absentTarget },
+      edgeTo(absentTarget, { informational: true }),
+    ];
+    expect(checkWriteSkew(dependent, { targets, dependents: [] }, {})).toBe("open");
   });
 
   test.each([
@@ -87,6 +90,6 @@ describe("checkSkew checks every edge", () => {
     ["9.0.0", "VersionBehind, wants 9.1.0, has 9.0.0"],
   ])("an external target that reports %s gives %s", (version, expected) => {
     const targets = [{ ...serverless, external: { kind: "version" as const, version } }];
-    expect(written(self, { targets, dependents: [] }, {})).toBe(expected);
+    expect(checkWriteSkew(dependent, { targets, dependents: [] }, {})).toBe(expected);
   });
 });

@@ -2,14 +2,14 @@ import { describe, expect, test } from "vitest";
 import type { EdgeEndpoint } from "../../../../../src/core/rollout/edge-endpoint.ts";
 import {
   absentEndpoint,
-  elastic,
+  elasticRollout,
   endpointOf,
   liveObject,
-  readingOf,
+  rolloutStatusOf,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 import {
-  BUMPED,
+  PENDING_UPGRADE,
   dependentWrite,
   ES,
   endpoint,
@@ -23,31 +23,31 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
   test.each<[string, EdgeEndpoint, EdgeEndpoint, string]>([
     [
       "a target whose upgrade is not applied holds the dependent",
-      endpoint(KB, BUMPED),
-      endpoint(ES, BUMPED),
+      endpoint(KB, PENDING_UPGRADE),
+      endpoint(ES, PENDING_UPGRADE),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
     [
       "an applied target that reports the old version holds the dependent",
-      endpoint(KB, BUMPED),
+      endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, { spec: "9.1.0", status: "8.19.2" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
     [
       "a target that has rolled out opens the gate",
-      endpoint(KB, BUMPED),
+      endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, { spec: "9.1.0" }),
       "open",
     ],
     [
       "a target that this pass upgrades holds the dependent",
-      endpoint(KB, BUMPED),
-      endpoint(ES, BUMPED, { change: "sent" }),
+      endpoint(KB, PENDING_UPGRADE),
+      endpoint(ES, PENDING_UPGRADE, { change: "sent" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
     [
       "a target with a downgraded spec holds the dependent, although its pods are still new",
-      endpoint(KB, BUMPED),
+      endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, { spec: "8.19.2", git: "9.1.0", status: "9.1.0" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
@@ -66,7 +66,7 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
     [
       "a new dependent is held if this pass creates its target",
       NEW_KB,
-      absentEndpoint(ES, { desired: elastic(ES, "9.1.0").object, change: "sent" }),
+      absentEndpoint(ES, { desired: elasticRollout(ES, "9.1.0").object, change: "sent" }),
       "RollingOut, wants 9.1.0, has applied just now",
     ],
     [
@@ -83,26 +83,26 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
     ],
     [
       "a recreated target without a status holds the dependent",
-      endpoint(KB, BUMPED),
-      endpoint(ES, { spec: "9.1.0", status: "none", more: "{}" }, { isRecreated: true }),
+      endpoint(KB, PENDING_UPGRADE),
+      endpoint(ES, { spec: "9.1.0", status: "none", flags: "{}" }, { isRecreated: true }),
       "VersionUnknown, wants 9.1.0, has status reports no version",
     ],
     [
       "Git's versions can never satisfy the gate",
-      endpoint(KB, BUMPED),
+      endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, { spec: "8.19.2", git: "9.0.0" }),
       "VersionUnsatisfiable, wants 9.1.0, has 9.0.0",
     ],
     [
       "a stalled target is reported with its cause",
-      endpoint(KB, BUMPED),
+      endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, { spec: "9.1.0", status: "8.19.2" }, { stall: "no progress" }),
       "Stalled, wants 9.1.0, has 8.19.2; no progress",
     ],
     [
       "a rejected target holds the dependent",
-      endpoint(KB, BUMPED),
-      endpoint(ES, BUMPED, { error: "denied" }),
+      endpoint(KB, PENDING_UPGRADE),
+      endpoint(ES, PENDING_UPGRADE, { error: "denied" }),
       "Refused, wants applied, has denied",
     ],
     [
@@ -125,27 +125,27 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
     ],
     [
       "a terminating target holds the dependent",
-      endpoint(KB, BUMPED),
-      terminating(),
+      endpoint(KB, PENDING_UPGRADE),
+      terminatingTarget(),
       "TargetTerminating, wants 9.1.0, has it is being deleted",
     ],
     // The dependent's highest running version is unknown, so the write may be an upgrade.
     [
       "a dependent in the middle of its own rollout is held",
-      endpoint(KB, { git: "9.1.0", spec: "9.0.0", status: "8.19.2", more: RED }),
+      endpoint(KB, { git: "9.1.0", spec: "9.0.0", status: "8.19.2", flags: RED }),
       endpoint(ES, { spec: "9.0.0", git: "9.1.0" }),
       "VersionBehind, wants 9.1.0, has 9.0.0",
     ],
-  ])("%s", (_name, ...[self, target, expected]) => {
-    expect(dependentWrite(self, target)).toBe(expected);
+  ])("%s", (_name, ...[dependent, target, expected]) => {
+    expect(dependentWrite(dependent, target)).toBe(expected);
   });
 
   test("compare: minor lets the dependent be a patch release ahead", () => {
-    const self = endpoint(KB, { git: "9.1.5", spec: "9.1.0" });
+    const dependent = endpoint(KB, { git: "9.1.5", spec: "9.1.0" });
     const target = endpoint(ES, { spec: "9.1.0" });
     expect([
-      dependentWrite(self, target, { choices: { compare: "minor" } }),
-      dependentWrite(self, target),
+      dependentWrite(dependent, target, { edgeOverrides: { compare: "minor" } }),
+      dependentWrite(dependent, target),
     ]).toEqual(["open", "VersionUnsatisfiable, wants 9.1.5, has 9.1.0"]);
   });
 
@@ -161,74 +161,76 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
 
   test("a revert that raises no version does not wait for the target's rollout", () => {
     const drifted = endpoint(KB, { git: "9.1.0", spec: "8.0.0", status: "8.19.2" });
-    const body = elastic(KB, "8.19.2").object;
-    expect(dependentWrite(drifted, endpoint(ES, BUMPED), { kind: "revert", body })).toBe("open");
+    const body = elasticRollout(KB, "8.19.2").object;
+    expect(dependentWrite(drifted, endpoint(ES, PENDING_UPGRADE), { kind: "revert", body })).toBe(
+      "open",
+    );
   });
 
   test("restoring a deleted dependent above its target's version is held like an upgrade", () => {
-    const gone = absentEndpoint(KB, { desired: elastic(KB, "9.1.0").object });
+    const deletedDependent = absentEndpoint(KB, { desired: elasticRollout(KB, "9.1.0").object });
     const target = endpoint(ES, { spec: "8.19.2" });
-    expect(dependentWrite(gone, target, { kind: "revert" })).toBe(
+    expect(dependentWrite(deletedDependent, target, { kind: "revert" })).toBe(
       "VersionBehind, wants 9.1.0, has 8.19.2",
     );
   });
 });
 
 describe("rollout rule: a dependent's change waits for its target's change", () => {
-  const counted = endpoint(KB, { spec: "8.19.2" }, { change: "pending" });
+  const changedAtSameVersion = endpoint(KB, { spec: "8.19.2" }, { change: "pending" });
   test.each<[string, EdgeEndpoint, EdgeEndpoint, string]>([
     [
       "a change at the same version waits for the target's pending change",
-      counted,
-      endpoint(ES, BUMPED),
+      changedAtSameVersion,
+      endpoint(ES, PENDING_UPGRADE),
       "TargetNotApplied, wants 9.1.0, has its own change is not applied yet",
     ],
     [
       "a change at the same version waits for the target's rollout",
-      counted,
+      changedAtSameVersion,
       endpoint(ES, { spec: "9.1.0", status: "8.19.2" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
     [
       "a change at the same version proceeds once the target has rolled out",
-      counted,
+      changedAtSameVersion,
       endpoint(ES, { spec: "9.1.0" }),
       "open",
     ],
     [
       "a target that reports the version for an old generation holds the change",
-      endpoint(KB, BUMPED),
-      endpoint(ES, { spec: "9.1.0", more: "{observedGeneration: 1, health: green}" }),
+      endpoint(KB, PENDING_UPGRADE),
+      endpoint(ES, { spec: "9.1.0", flags: "{observedGeneration: 1, health: green}" }),
       "NotObserved, wants 9.1.0, has generation 2 of the Elasticsearch, observed 1",
     ],
     [
       "a target with red health holds the change",
-      endpoint(KB, BUMPED),
-      endpoint(ES, { spec: "9.1.0", more: RED }),
+      endpoint(KB, PENDING_UPGRADE),
+      endpoint(ES, { spec: "9.1.0", flags: RED }),
       "NotReady, wants 9.1.0, has health red",
     ],
     [
       "a drifted target holds the change",
-      counted,
+      changedAtSameVersion,
       endpoint(ES, { spec: "9.1.0" }, { isDrifted: true }),
       "TargetNotApplied, wants 9.1.0, has its live spec differs from what was applied",
     ],
     [
       "a target without a version holds the change",
-      counted,
-      endpointOf(readingOf(liveObject("ConfigMap/n/c"))),
+      changedAtSameVersion,
+      endpointOf(rolloutStatusOf(liveObject("ConfigMap/n/c"))),
       "VersionUnknown, wants a version, has it declares no version",
     ],
     [
       "a target with the tag latest holds the change",
-      counted,
+      changedAtSameVersion,
       endpoint(ES, { spec: "latest" }),
       "VersionUnknown, wants a version, has latest is not a valid version",
     ],
     [
       "a downgrade proceeds while the target's upgrade is stuck",
       endpoint(KB, { git: "8.18.0", spec: "8.19.2" }),
-      endpoint(ES, { spec: "9.1.0", status: "8.19.2", more: RED }),
+      endpoint(ES, { spec: "9.1.0", status: "8.19.2", flags: RED }),
       "open",
     ],
     [
@@ -239,34 +241,36 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
     ],
     [
       "an unhealthy dependent's change proceeds if the target's downgrade waits for it",
-      endpoint(KB, { spec: "8.19.2", status: "8.19.2", more: RED }, { change: "pending" }),
+      endpoint(KB, { spec: "8.19.2", status: "8.19.2", flags: RED }, { change: "pending" }),
       endpoint(ES, { git: "8.19.2", spec: "9.1.0" }),
       "open",
     ],
     [
       "a change proceeds if the target's downgrade waits for another dependent",
-      counted,
+      changedAtSameVersion,
       endpoint(ES, { spec: "9.1.0" }, { change: "pending", isDowngradeHeld: true }),
       "open",
     ],
     [
       "a dependent without a version waits as for a rolled-out gate",
-      { ...endpointOf(readingOf(liveObject("ConfigMap/n/c"))), change: "pending" },
+      { ...endpointOf(rolloutStatusOf(liveObject("ConfigMap/n/c"))), change: "pending" },
       endpoint(ES, { spec: "9.1.0", status: "8.19.2" }),
       "VersionBehind, wants 9.1.0, has 8.19.2",
     ],
-  ])("%s", (_name, ...[self, target, expected]) => {
-    expect(dependentWrite(self, target)).toBe(expected);
+  ])("%s", (_name, ...[dependent, target, expected]) => {
+    expect(dependentWrite(dependent, target)).toBe(expected);
   });
 
   test("a revert of a dependent without a version is never held", () => {
-    const self = endpointOf(readingOf(liveObject("ConfigMap/n/c")));
-    expect(dependentWrite(self, endpoint(ES, BUMPED), { kind: "revert" })).toBe("open");
+    const dependent = endpointOf(rolloutStatusOf(liveObject("ConfigMap/n/c")));
+    expect(dependentWrite(dependent, endpoint(ES, PENDING_UPGRADE), { kind: "revert" })).toBe(
+      "open",
+    );
   });
 });
 
-function terminating(): EdgeEndpoint {
-  const rollout = elastic(ES, "9.1.0", { version: "9.1.0" });
+function terminatingTarget(): EdgeEndpoint {
+  const rollout = elasticRollout(ES, "9.1.0", { version: "9.1.0" });
   const object = liveObject(
     ES,
     "{metadata: {deletionTimestamp: t}, spec: {version: 9.1.0}, status: {version: 9.1.0}}",

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { memberPath } from "../../../../../src/core/catalogue/expression/expression.ts";
+import { pathFromKeys } from "../../../../../src/core/catalogue/expression/expression.ts";
 import {
   declaredVersion,
   isScaledToZero,
@@ -8,7 +8,7 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 import { liveObject } from "../../../../support/rollout/rollout-builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
-function declaredBy(template: string): string {
+function templateVersion(template: string): string {
   const body = { ...liveObject("Deployment.apps/shop/x"), spec: { template: yaml(template) } };
   return declaredVersion(body, new Map()) ?? "none";
 }
@@ -25,7 +25,7 @@ describe("declaredVersion of an image", () => {
     app:latest                            | latest
     `),
   )("the image %s declares the version %s", (image = "", expected = "") => {
-    expect(declaredBy(`{spec: {containers: [{name: a, image: "${image}"}]}}`)).toBe(expected);
+    expect(templateVersion(`{spec: {containers: [{name: a, image: "${image}"}]}}`)).toBe(expected);
   });
 });
 
@@ -60,7 +60,7 @@ describe("declaredVersion of a pod template: annotation, then label, then image"
     ],
     ["no version without containers", "{spec: {containers: []}}", "none"],
   ])("%s", (_name, template, expected) => {
-    expect(declaredBy(template)).toBe(expected);
+    expect(templateVersion(template)).toBe(expected);
   });
 });
 
@@ -69,7 +69,10 @@ describe("declaredVersion by kind", () => {
   const paths = new Map([
     [
       "Db.example.com",
-      { declared: memberPath(["spec", "image", "tag"]), running: memberPath(["status", "tag"]) },
+      {
+        declared: pathFromKeys(["spec", "image", "tag"]),
+        running: pathFromKeys(["status", "tag"]),
+      },
     ],
   ]);
   test.each([
@@ -86,8 +89,8 @@ describe("declaredVersion by kind", () => {
     ],
     ["ConfigMap/n/x", "{}", "none"],
     ["Deployment.apps/n/x", "{}", "none"],
-  ])("%s %s declares the version %s", (id, members, expected) => {
-    expect(declaredVersion(liveObject(id, members), paths) ?? "none").toBe(expected);
+  ])("%s %s declares the version %s", (id, fields, expected) => {
+    expect(declaredVersion(liveObject(id, fields), paths) ?? "none").toBe(expected);
   });
 });
 
@@ -98,7 +101,7 @@ describe("isScaledToZero", () => {
     ["Kibana.kibana.k8s.elastic.co/n/x", "{spec: {count: 0}}", true],
     ["Kibana.kibana.k8s.elastic.co/n/x", "{spec: {count: 1}}", false],
     ["Thing.example.com/n/x", "{spec: {count: 0}}", false],
-  ])("%s %s is scaled to zero: %s", (id, members, expected) => {
-    expect(isScaledToZero(liveObject(id, members))).toBe(expected);
+  ])("%s %s is scaled to zero: %s", (id, fields, expected) => {
+    expect(isScaledToZero(liveObject(id, fields))).toBe(expected);
   });
 });

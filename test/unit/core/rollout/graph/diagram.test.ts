@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { memberPath } from "../../../../../src/core/catalogue/expression/expression.ts";
+import { pathFromKeys } from "../../../../../src/core/catalogue/expression/expression.ts";
 import type { VersionPath } from "../../../../../src/core/rollout/graph/declared-version.ts";
 import { renderGraph } from "../../../../../src/core/rollout/graph/diagram.ts";
 import { describeGraph } from "../../../../../src/core/rollout/graph/document.ts";
@@ -103,9 +103,9 @@ describe("renderGraph", () => {
     ]);
   });
 
-  const hostile = 'x"]\n  click n0 "javascript:alert(1)"\u001b[2J`<img>`#35;';
-  const named = manifest("ConfigMap/n/a");
-  const graph = graphOf([{ ...named, id: { ...named.id, name: hostile } }]);
+  const hostileName = 'x"]\n  click n0 "javascript:alert(1)"\u001b[2J`<img>`#35;';
+  const configMap = manifest("ConfigMap/n/a");
+  const graph = graphOf([{ ...configMap, id: { ...configMap.id, name: hostileName } }]);
 
   test("a hostile name cannot break out of its Mermaid label", () => {
     const lines = renderGraph(graph, "mermaid").split("\n");
@@ -151,37 +151,41 @@ describe("a gate on a target without a declared version", () => {
   const db = "Deployment.apps/n/db";
   const image = "{template: {spec: {containers: [{name: db, image: 'db:1.0.0'}]}}}";
   const untagged = "{template: {spec: {containers: [{name: db, image: db}]}}}";
-  const ready = "rolled-out: no version is declared, ready is enough";
+  const readyLabel = "rolled-out: no version is declared, ready is enough";
 
   test.each([
-    { target: manifest(db, { spec: image }), gate: "", says: "rolled-out" },
-    { target: manifest(db, { spec: untagged }), gate: "", says: ready },
-    { target: manifest(db, { spec: untagged }), gate: "@ready", says: "ready" },
-    { target: manifest(db, { spec: untagged }), gate: "@exists", says: "exists" },
+    { target: manifest(db, { spec: image }), gate: "", gateLabel: "rolled-out" },
+    { target: manifest(db, { spec: untagged }), gate: "", gateLabel: readyLabel },
+    { target: manifest(db, { spec: untagged }), gate: "@ready", gateLabel: "ready" },
+    { target: manifest(db, { spec: untagged }), gate: "@exists", gateLabel: "exists" },
     {
       target: manifest(db, { spec: untagged }),
       gate: "@lockstep",
-      says: "lockstep: no version is declared",
+      gateLabel: "lockstep: no version is declared",
     },
-    { target: manifest("ConfigMap/n/db"), gate: "", says: ready },
+    { target: manifest("ConfigMap/n/db"), gate: "", gateLabel: readyLabel },
     {
       target: manifest("Database.x.io/n/db", { spec: "{version: '2'}" }),
       gate: "",
-      says: "rolled-out",
+      gateLabel: "rolled-out",
     },
-    { target: manifest("Database.x.io/n/db", { spec: "{release: '2'}" }), gate: "", says: ready },
+    {
+      target: manifest("Database.x.io/n/db", { spec: "{release: '2'}" }),
+      gate: "",
+      gateLabel: readyLabel,
+    },
   ])(
     "the edge label for a $target.id.kind with the spec $target.body.spec and the gate $gate",
-    ({ target, gate, says }) => {
+    ({ target, gate, gateLabel }) => {
       const { kind, group } = target.id;
       const after = `${group === "" ? kind : `${kind}.${group}`}/db${gate}`;
       const graph = graphOf([target, manifest("ConfigMap/n/a", { after })]);
-      const line = `    after ${after.replace(/\/db.*/, "/n/db")} (${says}; annotation:lockstep.dev/after)`;
+      const line = `    after ${after.replace(/\/db.*/, "/n/db")} (${gateLabel}; annotation:lockstep.dev/after)`;
       expect(renderGraph(graph, "text").split("\n")).toContain(line);
       expect(renderGraph(graph, "mermaid")).toContain(
-        `-->|"${says.replace(":", "#58;").replace(",", "#44;")}"|`,
+        `-->|"${gateLabel.replace(":", "#58;").replace(",", "#44;")}"|`,
       );
-      expect(describeGraph(graph).edges[0]?.unversioned).toBe(says.includes("no version"));
+      expect(describeGraph(graph).edges[0]?.unversioned).toBe(gateLabel.includes("no version"));
     },
   );
 
@@ -197,6 +201,6 @@ describe("a gate on a target without a declared version", () => {
 });
 
 function databasePath(): VersionPath {
-  const declared = memberPath(["spec", "release"]);
-  return { declared, running: memberPath(["status", "release"]) };
+  const declared = pathFromKeys(["spec", "release"]);
+  return { declared, running: pathFromKeys(["status", "release"]) };
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { findLiveEdges } from "../../../../../src/core/rollout/graph/edges.ts";
-import { briefEdge, manifest } from "../../../../support/plan/graph-builders.ts";
+import { formatEdge, manifest } from "../../../../support/plan/graph-builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/es";
 const KB = "Kibana.kibana.k8s.elastic.co/kb";
@@ -12,7 +12,7 @@ function liveEdges(manifests: readonly Manifest[]): string[] {
     spec: "{elasticsearchRef: {name: es}}",
     after: "ConfigMap/x",
   });
-  return findLiveEdges([live], { manifests, associations: [] }).map(briefEdge);
+  return findLiveEdges([live], { manifests, associations: [] }).map(formatEdge);
 }
 
 describe("findLiveEdges", () => {

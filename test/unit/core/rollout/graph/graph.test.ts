@@ -1,13 +1,18 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { Graph } from "../../../../../src/core/rollout/graph/model/edge.ts";
-import { briefEdge, graphOf, manifest, short } from "../../../../support/plan/graph-builders.ts";
+import {
+  formatEdge,
+  graphOf,
+  manifest,
+  withoutElasticGroups,
+} from "../../../../support/plan/graph-builders.ts";
 
 /**
  * Builds ConfigMaps from a text such as `a: b c@ready; b; c`. Semicolons separate objects, and the
  * items after a colon go into `lockstep.dev/after`.
  */
-function chain(lines: string): readonly Manifest[] {
+function parseConfigMaps(lines: string): readonly Manifest[] {
   return lines.split(";").map((line) => {
     const [name = "", after = ""] = line.split(":").map((part) => part.trim());
     const items = after.split(" ").filter((item) => item !== "");
@@ -16,18 +21,18 @@ function chain(lines: string): readonly Manifest[] {
   });
 }
 
-function plain(text: string): string {
-  return short(text)
+function abbreviate(text: string): string {
+  return withoutElasticGroups(text)
     .replaceAll("ConfigMap/n/", "")
     .replaceAll("annotation:lockstep.dev/after", "after");
 }
 
 function tiersOf({ tiers }: Graph): string {
-  return [...tiers].map(([key, tier]) => `${plain(key)}=${tier}`).join(" ");
+  return [...tiers].map(([key, tier]) => `${abbreviate(key)}=${tier}`).join(" ");
 }
 
 function cyclesOf({ cycles }: Graph): string[] {
-  return cycles.map(({ text }) => plain(text));
+  return cycles.map(({ text }) => abbreviate(text));
 }
 
 describe("buildGraph, tiers", () => {
@@ -42,7 +47,7 @@ describe("buildGraph, tiers", () => {
     ["a: b; b: a; c: a; d", "a=0 b=0 c=1 d=0"],
     ["a: b; b: a z; c: b; z", "a=1 b=1 c=2 z=0"],
   ])("the graph %j has the tiers %s", (lines, tiers) => {
-    expect(tiersOf(graphOf(chain(lines)))).toBe(tiers);
+    expect(tiersOf(graphOf(parseConfigMaps(lines)))).toBe(tiers);
   });
 
   test("informational references affect neither tiers nor cycles", () => {
@@ -54,7 +59,7 @@ describe("buildGraph, tiers", () => {
       manifest("Elasticsearch/n/b", { spec: remote.replace("OTHER", "b") }),
     ]);
     expect(tiersOf(graph)).toBe("Elasticsearch/n/a=0 Elasticsearch/n/b=0");
-    expect(graph.edges.map(briefEdge)).toEqual([
+    expect(graph.edges.map(formatEdge)).toEqual([
       "Elasticsearch/n/a → Elasticsearch/n/b [lockstep informational] association:spec.monitoring.logs.elasticsearchRefs[]",
       "Elasticsearch/n/b → Elasticsearch/n/a [lockstep informational] association:spec.remoteClusters[].elasticsearchRef",
     ]);
@@ -97,14 +102,14 @@ describe("cycles are reported with their origins, and only their members are rej
       "a b c",
     ],
   ])("in the graph %j", (lines, cycles, refused) => {
-    const graph = graphOf(chain(lines));
+    const graph = graphOf(parseConfigMaps(lines));
     expect(cyclesOf(graph)).toEqual(cycles);
-    expect([...graph.refused.keys()].map(plain).join(" ")).toBe(refused);
+    expect([...graph.refused.keys()].map(abbreviate).join(" ")).toBe(refused);
   });
 
   test("each member's error names its cycles and its file", () => {
-    const problems = [...graphOf(chain("a: b; b: a c; c: b")).refused.values()].flat();
-    expect(problems.map(({ where, what }) => `${where} ${plain(what)}`)).toEqual([
+    const problems = [...graphOf(parseConfigMaps("a: b; b: a c; c: b")).refused.values()].flat();
+    expect(problems.map(({ where, what }) => `${where} ${abbreviate(what)}`)).toEqual([
       "stack.yaml:1:1 a is in a dependency cycle: a → b (after) → a (after)",
       "stack.yaml:1:1 b is in a dependency cycle: a → b (after) → a (after)",
       "stack.yaml:1:1 b is in a dependency cycle: b → c (after) → b (after)",
@@ -126,15 +131,15 @@ describe("cycles are reported with their origins, and only their members are rej
   test("a long cycle's text is shortened, but its ids are complete", () => {
     const names = Array.from({ length: 40 }, (_, index) => `c${index + 10}`);
     const lines = names.map((name, index) => `${name}: ${names[(index + 1) % 40]}`).join(";");
-    const [cycle] = graphOf(chain(lines)).cycles;
+    const [cycle] = graphOf(parseConfigMaps(lines)).cycles;
     expect(cycle?.ids).toHaveLength(40);
-    expect(plain(cycle?.text ?? "")).toContain("→ c21 (after) → … 28 more … → c10 (after)");
+    expect(abbreviate(cycle?.text ?? "")).toContain("→ c21 (after) → … 28 more … → c10 (after)");
   });
 
   test("a component with many cycles reports ten and rejects all members", () => {
     const spokes = Array.from({ length: 30 }, (_, index) => `s${index}: hub`);
     const hub = `hub: ${spokes.map((spoke) => spoke.split(":")[0]).join(" ")}`;
-    const graph = graphOf(chain([hub, ...spokes].join(";")));
+    const graph = graphOf(parseConfigMaps([hub, ...spokes].join(";")));
     expect([graph.cycles.length, graph.refused.size]).toEqual([10, 31]);
   });
 });
@@ -169,7 +174,7 @@ describe("lockstep.dev/after combined with other edges", () => {
       manifest("Kibana/n/kb", { spec: kibana, ...(onKibana === "" ? {} : { after: onKibana }) }),
       manifest("Elasticsearch/n/es", onElasticsearch === "" ? {} : { after: onElasticsearch }),
     ]);
-    expect(graph.edges.map(briefEdge)).toEqual(edges);
+    expect(graph.edges.map(formatEdge)).toEqual(edges);
     expect(graph.cycles).toEqual([]);
   });
 
@@ -196,7 +201,7 @@ describe("lockstep.dev/after combined with other edges", () => {
     const clientConfig = "{service: {namespace: n, name: web}}";
     const graph = graphOf([
       manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/v", {
-        rest: `{webhooks: [{failurePolicy: Fail, clientConfig: ${clientConfig}}]}`,
+        extraFields: `{webhooks: [{failurePolicy: Fail, clientConfig: ${clientConfig}}]}`,
       }),
       manifest("Service/n/web", { spec: "{selector: {app: web}}" }),
       manifest("ConfigMap/n/between", {
@@ -266,7 +271,7 @@ describe("buildGraph, invalid annotations", () => {
       spec: "{group: example.org, scope: Cluster, names: {kind: Widget}}",
     });
     const graph = graphOf([crd, manifest("ConfigMap/n/a", { after: "Widget.example.org/w" })]);
-    expect(graph.edges.map(briefEdge)).toEqual([
+    expect(graph.edges.map(formatEdge)).toEqual([
       "ConfigMap/n/a → Widget.example.org/w [rolled-out] annotation:lockstep.dev/after",
     ]);
   });

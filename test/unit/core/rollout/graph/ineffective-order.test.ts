@@ -50,9 +50,9 @@ describe("an ordering annotation without effect gives a warning", () => {
       ],
       "",
     ],
-  ])("%s", (_, manifests, want) => {
-    const { warnings: lints, refused } = graphOf(manifests);
-    expect([lints.map(({ what }) => what).join(), refused.size]).toEqual([want, 0]);
+  ])("%s", (_, manifests, expected) => {
+    const { warnings, refused } = graphOf(manifests);
+    expect([warnings.map(({ what }) => what).join(), refused.size]).toEqual([expected, 0]);
   });
 });
 

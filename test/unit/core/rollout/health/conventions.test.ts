@@ -9,7 +9,7 @@ import {
   readStateFolder,
   readStates,
 } from "../../../../support/rollout/health-states.ts";
-import { briefVerdict, readingOf } from "../../../../support/rollout/rollout-builders.ts";
+import { briefVerdict, rolloutStatusOf } from "../../../../support/rollout/rollout-builders.ts";
 
 const KIND = "Thing.example.com";
 
@@ -33,15 +33,15 @@ test.each([
     expect(states.filter(({ object }) => findCatalogueRule(object) !== undefined)).toEqual([]);
     const healthy = states.filter(({ label }) => label === "ready");
     const unhealthy = states.filter(({ label }) => label !== "ready");
-    const opened = unhealthy.filter((state) => assessState(state) === "ready");
-    const held = healthy.filter((state) => assessState(state) !== "ready");
-    const reported = states.filter((state) => assessState(state) === "failed");
+    const wronglyReady = unhealthy.filter((state) => assessState(state) === "ready");
+    const wronglyHeld = healthy.filter((state) => assessState(state) !== "ready");
+    const reportedFailures = states.filter((state) => assessState(state) === "failed");
     const failures = states.filter(({ label }) => label === "failed");
-    const groups = [opened, unhealthy, held, healthy, reported, failures];
+    const groups = [wronglyReady, unhealthy, wronglyHeld, healthy, reportedFailures, failures];
     expect(groups.map(({ length }) => length)).toEqual(counts);
-    expect(opened.length / unhealthy.length).toBeLessThan(0.05);
-    expect(held.length / healthy.length).toBeLessThan(0.15);
-    expect(reported.filter(({ label }) => label !== "failed")).toEqual([]);
+    expect(wronglyReady.length / unhealthy.length).toBeLessThan(0.05);
+    expect(wronglyHeld.length / healthy.length).toBeLessThan(0.15);
+    expect(reportedFailures.filter(({ label }) => label !== "failed")).toEqual([]);
   },
 );
 
@@ -75,15 +75,15 @@ test.each([
   "for the inconclusive status %s, the message quotes it and suggests a rule that opens the gate",
   (line, quote) => {
     const { object } = parseState(KIND, line);
-    const message = briefVerdict(assessHealth(readingOf(object)));
+    const message = briefVerdict(assessHealth(rolloutStatusOf(object)));
     expect(message).toContain(quote);
     expect(message).not.toContain("hunter2");
     const entry = parse(message.slice(message.indexOf("{ kind")));
     expect(entry.kind).toBe(KIND);
     const ready = parseExpression(entry.ready);
-    expect(ready.ok && assessHealth(readingOf(object, { rule: { ready: ready.value } })).kind).toBe(
-      "ok",
-    );
+    expect(
+      ready.ok && assessHealth(rolloutStatusOf(object, { rule: { ready: ready.value } })).kind,
+    ).toBe("ok");
   },
 );
 
@@ -107,9 +107,9 @@ test.each([
       declaresObservedGeneration: false,
       statusSchema: { fields, isOpen: false },
     };
-    expect(briefVerdict(assessHealth(readingOf(parseState(KIND, line).object, { facts })))).toBe(
-      expected,
-    );
+    expect(
+      briefVerdict(assessHealth(rolloutStatusOf(parseState(KIND, line).object, { facts }))),
+    ).toBe(expected);
   },
 );
 
@@ -127,7 +127,7 @@ test.each([
       statusSchema: { fields, isOpen },
     };
     const { object } = parseState(kind, "| | observedGeneration: 2");
-    expect(assessHealth(readingOf(object, { facts })).kind).toBe(expected);
+    expect(assessHealth(rolloutStatusOf(object, { facts })).kind).toBe(expected);
   },
 );
 
@@ -139,7 +139,7 @@ test.each([
   ["| | conditions: 3", false],
   ["| Reconciling=True", false],
 ])("the health of %s is unknown: %s", (line, expected) => {
-  expect(isHealthUnknown(readingOf(parseState(KIND, line).object))).toBe(expected);
+  expect(isHealthUnknown(rolloutStatusOf(parseState(KIND, line).object))).toBe(expected);
 });
 
 // Operators name these fields freely, so a value of another type is a different field, not a
@@ -157,7 +157,7 @@ test.each([
   ["server: {replicas: [2], readyReplicas: 2}", "server.replicas has an unexpected type"],
 ])("%s holds the gate although Ready is true", (fields, message) => {
   const { object } = parseState(KIND, `| Ready=True | ${fields}`);
-  expect(briefVerdict(assessHealth(readingOf(object)))).toBe(`NotReady: status.${message}`);
+  expect(briefVerdict(assessHealth(rolloutStatusOf(object)))).toBe(`NotReady: status.${message}`);
 });
 
 test.each([

@@ -4,20 +4,20 @@ import type { Verdict } from "../../../../../src/core/rollout/verdict.ts";
 import {
   briefVerdict,
   liveObject,
-  readingOf,
+  rolloutStatusOf,
 } from "../../../../support/rollout/rollout-builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 /** The kstatus name of each of Lockstep's verdicts. */
-const CLASS: Readonly<Record<Verdict["kind"], string>> = {
+const KSTATUS_VERDICTS: Readonly<Record<Verdict["kind"], string>> = {
   ok: "Current",
   waiting: "InProgress",
   failed: "Failed",
 };
 
-function verdictOf(id: string, members: string): Verdict {
+function verdictOf(id: string, fields: string): Verdict {
   const facts = { hasStatusSubresource: true, declaresObservedGeneration: false };
-  return assessHealth(readingOf(liveObject(id, members), { facts }));
+  return assessHealth(rolloutStatusOf(liveObject(id, fields), { facts }));
 }
 
 /**
@@ -128,10 +128,10 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Thing.example.com/n/x | {status: {conditions: [{type: Ready, status: "True", observedGeneration: 1}]}} | Current | NotObserved: generation 2 of the Thing, observed none
   `);
 
-  test.each(rows)("%s %s, kstatus %s: %s", (id = "", ...[members = "", kstatus = "", ours]) => {
-    const verdict = verdictOf(id, members);
-    expect(briefVerdict(verdict)).toBe(ours);
+  test.each(rows)("%s %s, kstatus %s: %s", (id = "", ...[fields = "", kstatus = "", expected]) => {
+    const verdict = verdictOf(id, fields);
+    expect(briefVerdict(verdict)).toBe(expected);
     // The table may name a kstatus verdict only where it differs from ours.
-    expect(kstatus).not.toBe(CLASS[verdict.kind]);
+    expect(kstatus).not.toBe(KSTATUS_VERDICTS[verdict.kind]);
   });
 });

@@ -2,31 +2,34 @@ import { describe, expect, test } from "vitest";
 import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import {
-  elastic,
-  type WrittenPod,
+  elasticRollout,
+  type PodOptions,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
-const OLD: WrittenPod = { version: "8.19.2", revision: "old" };
-const NEW: WrittenPod = { version: "9.1.0" };
+const OLD: PodOptions = { version: "8.19.2", revision: "old" };
+const NEW: PodOptions = { version: "9.1.0" };
 
-function rolling(pods: readonly WrittenPod[], status = "{}"): RolloutStatus {
+function rolling(pods: readonly PodOptions[], status = "{}"): RolloutStatus {
   return workload("Deployment", "9.1.0", { pods, status });
 }
 
-function kibana(more: string): RolloutStatus {
-  return elastic("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", { version: "8.19.2", more });
+function kibana(statusYaml: string): RolloutStatus {
+  return elasticRollout("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", {
+    version: "8.19.2",
+    more: statusYaml,
+  });
 }
 
-function condition(members: string): RolloutStatus {
-  return rolling([OLD], `{conditions: [{type: Progressing, ${members}}]}`);
+function withCondition(fields: string): RolloutStatus {
+  return rolling([OLD], `{conditions: [{type: Progressing, ${fields}}]}`);
 }
 
 describe("fingerprintProgress", () => {
-  const replaced = rolling([OLD, NEW]);
-  const renamed = {
-    ...replaced,
-    pods: replaced.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
+  const midRollout = rolling([OLD, NEW]);
+  const withRestarts = {
+    ...midRollout,
+    pods: midRollout.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
   };
   test.each<[string, RolloutStatus, RolloutStatus, "moves" | "stays"]>([
     ["a new pod replaces an old one", rolling([OLD, OLD]), rolling([OLD, NEW]), "moves"],
@@ -50,14 +53,19 @@ describe("fingerprintProgress", () => {
       "moves",
     ],
     ["the health changes", kibana("{health: red}"), kibana("{health: green}"), "moves"],
-    ["a condition changes", condition(`status: "True"`), condition(`status: "False"`), "moves"],
+    [
+      "a condition changes",
+      withCondition(`status: "True"`),
+      withCondition(`status: "False"`),
+      "moves",
+    ],
     [
       "only a condition's time and message change",
-      condition(`status: "True", lastUpdateTime: a, message: a`),
-      condition(`status: "True", lastUpdateTime: b, message: b`),
+      withCondition(`status: "True", lastUpdateTime: a, message: a`),
+      withCondition(`status: "True", lastUpdateTime: b, message: b`),
       "stays",
     ],
-    ["only a pod's restart count changes", replaced, renamed, "stays"],
+    ["only a pod's restart count changes", midRollout, withRestarts, "stays"],
     ["only the count of failures changes", kibana("{failed: 1}"), kibana("{failed: 2}"), "stays"],
   ])("whether the fingerprint changes when %s", (_name, ...[before, after, expected]) => {
     const options = { paths: new Map(), trust: "status" } as const;

@@ -8,32 +8,32 @@ import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-stat
 import {
   briefVerdict,
   liveObject,
-  readingOf,
+  rolloutStatusOf,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
 const READY = `status.phase == "Ready"`;
 const FAILED = `status.phase == "Broken"`;
 
-function conditionOf(text: string | undefined): Expression | undefined {
+function expressionOf(text: string | undefined): Expression | undefined {
   if (text === undefined) return undefined;
   const parsed = parseExpression(text);
   if (!parsed.ok) throw new Error(parsed.what);
   return parsed.value;
 }
 
-function ruled(
+function withRule(
   rollout: RolloutStatus,
   rule: { readonly ready?: string; readonly failed?: string },
 ): RolloutStatus {
   return {
     ...rollout,
-    rule: { ready: conditionOf(rule.ready), failed: conditionOf(rule.failed) },
+    rule: { ready: expressionOf(rule.ready), failed: expressionOf(rule.failed) },
   };
 }
 
-function thing(members: string): RolloutStatus {
-  return readingOf(liveObject("Thing.example.com/n/x", members));
+function thing(fields: string): RolloutStatus {
+  return rolloutStatusOf(liveObject("Thing.example.com/n/x", fields));
 }
 
 describe("a health rule for a custom kind", () => {
@@ -75,16 +75,16 @@ describe("a health rule for a custom kind", () => {
       `{status: {phase: Ready, conditions: [{type: Stalled, status: "True"}]}}`,
       "failed: Stalled is True",
     ],
-  ])("%s gives the verdict %s", (members, expected) => {
-    const rollout = ruled(thing(members), { ready: READY, failed: FAILED });
+  ])("%s gives the verdict %s", (fields, expected) => {
+    const rollout = withRule(thing(fields), { ready: READY, failed: FAILED });
     expect(briefVerdict(assessHealth(rollout))).toBe(expected);
   });
 
   test("a rule with only failed leaves readiness to the conventions", () => {
     const rule = { failed: FAILED };
     const ready = `{status: {conditions: [{type: Ready, status: "True"}]}}`;
-    expect(briefVerdict(assessHealth(ruled(thing(ready), rule)))).toBe("ok");
-    expect(briefVerdict(assessHealth(ruled(thing("{}"), rule)))).toBe(
+    expect(briefVerdict(assessHealth(withRule(thing(ready), rule)))).toBe("ok");
+    expect(briefVerdict(assessHealth(withRule(thing("{}"), rule)))).toBe(
       "NotReady: it has no status yet",
     );
   });
@@ -92,14 +92,14 @@ describe("a health rule for a custom kind", () => {
   test("a rule with ready means that the health is not unknown", () => {
     const object = thing("{status: {url: a}}");
     expect(isHealthUnknown(object)).toBe(true);
-    expect(isHealthUnknown(ruled(object, { ready: READY }))).toBe(false);
-    expect(isHealthUnknown(ruled(object, { failed: FAILED }))).toBe(true);
+    expect(isHealthUnknown(withRule(object, { ready: READY }))).toBe(false);
+    expect(isHealthUnknown(withRule(object, { failed: FAILED }))).toBe(true);
   });
 
   test("a change in a field that the rule reads counts as progress", () => {
     const options = { paths: new Map(), trust: "status" } as const;
-    function fingerprint(members: string, ready: string): string {
-      return fingerprintProgress(ruled(thing(members), { ready }), options);
+    function fingerprint(fields: string, ready: string): string {
+      return fingerprintProgress(withRule(thing(fields), { ready }), options);
     }
     const rule = "status.copied >= 100";
     const [before, after] = ["{status: {copied: 1}}", "{status: {copied: 2}}"];
@@ -133,19 +133,19 @@ describe("a health rule for a built-in kind adds to the built-in check", () => {
     const rollout = workload("Deployment", "1.0.0", { pods, status });
     const metadata = { ...objectAt(rollout.object, "metadata"), annotations: { warm: "yes" } };
     const object = { ...rollout.object, metadata };
-    expect(briefVerdict(assessHealth(ruled({ ...rollout, object }, { ready })))).toBe(expected);
+    expect(briefVerdict(assessHealth(withRule({ ...rollout, object }, { ready })))).toBe(expected);
   });
 
   test("an Ingress can be made to wait for its address", () => {
     const rule = { ready: "exists(status.loadBalancer.ingress[0])" };
     const id = "Ingress.networking.k8s.io/n/x";
-    const bare = readingOf(liveObject(id, "{status: {loadBalancer: {}}}"));
-    const served = readingOf(
+    const withoutAddress = rolloutStatusOf(liveObject(id, "{status: {loadBalancer: {}}}"));
+    const withAddress = rolloutStatusOf(
       liveObject(id, "{status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}}"),
     );
-    expect(briefVerdict(assessHealth(ruled(bare, rule)))).toBe(
+    expect(briefVerdict(assessHealth(withRule(withoutAddress, rule)))).toBe(
       "NotReady: the health rule's ready condition is not met: status.loadBalancer.ingress[0] is missing",
     );
-    expect(briefVerdict(assessHealth(ruled(served, rule)))).toBe("ok");
+    expect(briefVerdict(assessHealth(withRule(withAddress, rule)))).toBe("ok");
   });
 });

@@ -5,13 +5,13 @@ import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-stat
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   briefVerdict,
-  type WrittenPod,
+  type PodOptions,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
-const HEALTHY: WrittenPod = { version: "9.1.0" };
+const HEALTHY: PodOptions = { version: "9.1.0" };
 
-function stuck(reason: string, containers = "containerStatuses"): WrittenPod {
+function waitingPod(reason: string, containers = "containerStatuses"): PodOptions {
   const waiting = `{reason: ${reason}, message: it does not work}`;
   return {
     version: "9.1.0",
@@ -19,55 +19,55 @@ function stuck(reason: string, containers = "containerStatuses"): WrittenPod {
   };
 }
 
-const UNSCHEDULABLE: WrittenPod = {
+const UNSCHEDULABLE: PodOptions = {
   version: "9.1.0",
   status: `{phase: Pending, conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: 0/3 nodes}]}`,
 };
 
 /** Formats as `<pod> <reason>: <message> → <verdict>`, with `itself` if no pod is the cause. */
-function brief(rollout: RolloutStatus): string {
+function formatStall(rollout: RolloutStatus): string {
   const cause = findStallCause(rollout);
-  const found =
+  const causeText =
     cause === undefined ? "none" : `${cause.pod || "itself"} ${cause.reason}: ${cause.message}`;
-  return `${found} → ${briefVerdict(assessHealth(rollout)).replace(/:.*/, "")}`;
+  return `${causeText} → ${briefVerdict(assessHealth(rollout)).replace(/:.*/, "")}`;
 }
 
 describe("the cause of a stall comes from the new revision", () => {
-  test.each<[string, readonly WrittenPod[], string]>([
+  test.each<[string, readonly PodOptions[], string]>([
     [
       "a failing image pull",
-      [HEALTHY, stuck("ImagePullBackOff")],
+      [HEALTHY, waitingPod("ImagePullBackOff")],
       "x-1 ImagePullBackOff: it does not work → failed",
     ],
     [
       "an invalid image name",
-      [stuck("InvalidImageName")],
+      [waitingPod("InvalidImageName")],
       "x-0 InvalidImageName: it does not work → failed",
     ],
     [
       "an invalid container configuration",
-      [stuck("CreateContainerConfigError")],
+      [waitingPod("CreateContainerConfigError")],
       "x-0 CreateContainerConfigError: it does not work → failed",
     ],
     [
       "a crash loop",
-      [stuck("CrashLoopBackOff")],
+      [waitingPod("CrashLoopBackOff")],
       "x-0 CrashLoopBackOff: it does not work → failed",
     ],
     [
       "a crashing init container",
-      [stuck("CrashLoopBackOff", "initContainerStatuses")],
+      [waitingPod("CrashLoopBackOff", "initContainerStatuses")],
       "x-0 CrashLoopBackOff: it does not work → failed",
     ],
     // kstatus would fail the Deployment for any failed pod, even an old one.
     [
       "an old pod is ignored",
-      [HEALTHY, { ...stuck("CrashLoopBackOff"), revision: "old" }],
+      [HEALTHY, { ...waitingPod("CrashLoopBackOff"), revision: "old" }],
       "none → RollingOut",
     ],
     [
       "a container that is still being created is no cause",
-      [stuck("ContainerCreating")],
+      [waitingPod("ContainerCreating")],
       "none → RollingOut",
     ],
     [
@@ -77,14 +77,14 @@ describe("the cause of a stall comes from the new revision", () => {
     ],
     [
       "a stuck container wins over an unschedulable pod",
-      [UNSCHEDULABLE, stuck("ErrImagePull")],
+      [UNSCHEDULABLE, waitingPod("ErrImagePull")],
       "x-1 ErrImagePull: it does not work → failed",
     ],
     ["healthy pods give no cause", [HEALTHY, HEALTHY], "none → RollingOut"],
   ])("%s", (_name, pods, expected) => {
     expect([
-      brief(workload("Deployment", "9.1.0", { pods })),
-      brief(workload("StatefulSet", "9.1.0", { pods })),
+      formatStall(workload("Deployment", "9.1.0", { pods })),
+      formatStall(workload("StatefulSet", "9.1.0", { pods })),
     ]).toEqual([expected, expected]);
   });
 
@@ -98,14 +98,14 @@ describe("the cause of a stall comes from the new revision", () => {
     const replicaSets = rollout.replicaSets.map((each, index) =>
       index === 0 ? { ...each, status } : each,
     );
-    expect(brief({ ...rollout, replicaSets })).toBe(
+    expect(formatStall({ ...rollout, replicaSets })).toBe(
       "itself FailedCreate: exceeded quota → RollingOut",
     );
   });
 
   test("a paused Deployment is reported as paused, even if a pod crashes", () => {
     const rollout = workload("Deployment", "9.1.0", {
-      pods: [stuck("CrashLoopBackOff")],
+      pods: [waitingPod("CrashLoopBackOff")],
       spec: "{paused: true}",
     });
     expect(briefVerdict(assessHealth(rollout))).toBe("RollingOut: it is paused (spec.paused)");

@@ -4,30 +4,30 @@ import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import {
   briefVerdict,
-  type WrittenPod,
+  type PodOptions,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
-const NEW: WrittenPod = { version: "9.1.0" };
-const OLD: WrittenPod = { version: "8.19.2", revision: "old" };
-const DYING: WrittenPod = { ...OLD, isTerminating: true };
+const NEW: PodOptions = { version: "9.1.0" };
+const OLD: PodOptions = { version: "8.19.2", revision: "old" };
+const TERMINATING: PodOptions = { ...OLD, isTerminating: true };
 
 function healthOf(rollout: RolloutStatus): string {
   return briefVerdict(assessHealth(rollout));
 }
 
 describe("Deployment health", () => {
-  const three = [NEW, NEW, NEW];
+  const threeNewPods = [NEW, NEW, NEW];
   test.each([
-    ["all updated and available", { pods: three }, "ok"],
+    ["all updated and available", { pods: threeNewPods }, "ok"],
     [
       "old pod alive, counts complete",
-      { pods: [...three, OLD] },
+      { pods: [...threeNewPods, OLD] },
       "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "old pods terminating",
-      { pods: [...three, DYING, DYING] },
+      { pods: [...threeNewPods, TERMINATING, TERMINATING] },
       "RollingOut: 3 of 3 pods updated, 2 old pods remaining",
     ],
     [
@@ -37,7 +37,7 @@ describe("Deployment health", () => {
     ],
     [
       "a new pod terminating after scaling down",
-      { pods: [...three, { ...NEW, isTerminating: true }] },
+      { pods: [...threeNewPods, { ...NEW, isTerminating: true }] },
       "ok",
     ],
     [
@@ -47,32 +47,32 @@ describe("Deployment health", () => {
     ],
     [
       "scaled up by an autoscaler during a rollout",
-      { pods: three, spec: "{replicas: 5}" },
+      { pods: threeNewPods, spec: "{replicas: 5}" },
       "RollingOut: 3 of 5 pods updated",
     ],
     [
       "all pods updated, but the status lags",
-      { pods: three, status: "{updatedReplicas: 2}" },
+      { pods: threeNewPods, status: "{updatedReplicas: 2}" },
       "RollingOut: 2 of 3 pods updated",
     ],
     [
       "a surge pod of the new revision",
-      { pods: [...three, NEW], status: "{replicas: 4}" },
+      { pods: [...threeNewPods, NEW], status: "{replicas: 4}" },
       "RollingOut: 1 pods more than the desired 3",
     ],
     [
       "ready, not available for minReadySeconds yet",
-      { pods: three, status: "{availableReplicas: 1}" },
+      { pods: threeNewPods, status: "{availableReplicas: 1}" },
       "NotReady: 1 of 3 pods available",
     ],
     [
       "available, one not ready",
-      { pods: three, status: "{readyReplicas: 2}" },
+      { pods: threeNewPods, status: "{readyReplicas: 2}" },
       "NotReady: 2 of 3 pods ready",
     ],
     [
       "paused though complete",
-      { pods: three, spec: "{paused: true}" },
+      { pods: threeNewPods, spec: "{paused: true}" },
       "RollingOut: it is paused (spec.paused)",
     ],
     [
@@ -86,23 +86,23 @@ describe("Deployment health", () => {
     ],
     [
       "generation not observed",
-      { pods: three, status: "{observedGeneration: 1}" },
+      { pods: threeNewPods, status: "{observedGeneration: 1}" },
       "NotObserved: generation 2 of the Deployment, observed 1",
     ],
     [
       "no condition yet",
-      { pods: three, status: "{conditions: []}", spec: "{progressDeadlineSeconds: 600}" },
+      { pods: threeNewPods, status: "{conditions: []}", spec: "{progressDeadlineSeconds: 600}" },
       "RollingOut: Progressing is missing",
     ],
     [
       "no condition needed without a deadline",
-      { pods: three, status: `{conditions: [{type: Available, status: "True"}]}` },
+      { pods: threeNewPods, status: `{conditions: [{type: Available, status: "True"}]}` },
       "ok",
     ],
     [
       "not available",
       {
-        pods: three,
+        pods: threeNewPods,
         status: `{conditions: [{type: Available, status: "False", reason: MinimumReplicasUnavailable}]}`,
       },
       "NotReady: Available is False: MinimumReplicasUnavailable",
@@ -120,7 +120,7 @@ describe("Deployment health", () => {
   });
 
   test("an empty status counts as not observed", () => {
-    const rollout = workload("Deployment", "9.1.0", { pods: three });
+    const rollout = workload("Deployment", "9.1.0", { pods: threeNewPods });
     const object = { ...rollout.object, status: {} };
     expect(healthOf({ ...rollout, object })).toBe(
       "NotObserved: generation 2 of the Deployment, observed none",
@@ -128,7 +128,7 @@ describe("Deployment health", () => {
   });
 
   test("all pods are old if no ReplicaSet has the current template", () => {
-    const rollout = workload("Deployment", "9.1.0", { pods: three });
+    const rollout = workload("Deployment", "9.1.0", { pods: threeNewPods });
     const replicaSets = rollout.replicaSets.filter(
       (each) => objectAt(each, "metadata")?.["name"] === "x-old",
     );
@@ -139,9 +139,9 @@ describe("Deployment health", () => {
 });
 
 describe("StatefulSet health", () => {
-  const three = [NEW, NEW, NEW];
+  const threeNewPods = [NEW, NEW, NEW];
   test.each([
-    ["all updated", { pods: three }, "ok"],
+    ["all updated", { pods: threeNewPods }, "ok"],
     [
       "rolling",
       { pods: [OLD, NEW, NEW], status: "{updatedReplicas: 2}" },
@@ -149,7 +149,7 @@ describe("StatefulSet health", () => {
     ],
     [
       "terminating",
-      { pods: [DYING, NEW, NEW], status: "{updatedReplicas: 2}" },
+      { pods: [TERMINATING, NEW, NEW], status: "{updatedReplicas: 2}" },
       "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
     // kstatus reports Current here, because the partition is reached.
@@ -164,7 +164,7 @@ describe("StatefulSet health", () => {
     ],
     [
       "partition with one revision",
-      { pods: three, spec: "{updateStrategy: {rollingUpdate: {partition: 2}}}" },
+      { pods: threeNewPods, spec: "{updateStrategy: {rollingUpdate: {partition: 2}}}" },
       "ok",
     ],
     // kstatus reports Current at once for OnDelete.
@@ -179,27 +179,27 @@ describe("StatefulSet health", () => {
     ],
     [
       "OnDelete, all old pods deleted",
-      { pods: three, spec: "{updateStrategy: {type: OnDelete}}" },
+      { pods: threeNewPods, spec: "{updateStrategy: {type: OnDelete}}" },
       "ok",
     ],
     [
       "not available",
-      { pods: three, status: "{availableReplicas: 2}" },
+      { pods: threeNewPods, status: "{availableReplicas: 2}" },
       "NotReady: 2 of 3 pods available",
     ],
     [
       "the status counts too many pods",
-      { pods: three, status: "{replicas: 4}" },
+      { pods: threeNewPods, status: "{replicas: 4}" },
       "RollingOut: 4 pods, 3 wanted",
     ],
     [
       "a pod that the status does not count yet",
-      { pods: [...three, NEW] },
+      { pods: [...threeNewPods, NEW] },
       "RollingOut: 4 pods, 3 wanted",
     ],
     [
       "no update revision",
-      { pods: three, status: "{updateRevision: null}" },
+      { pods: threeNewPods, status: "{updateRevision: null}" },
       "NotObserved: its status has no update revision",
     ],
   ])("%s", (_name, pods, expected) => {
@@ -208,12 +208,12 @@ describe("StatefulSet health", () => {
 });
 
 describe("DaemonSet health", () => {
-  const three = [NEW, NEW, NEW];
+  const threeNewPods = [NEW, NEW, NEW];
   test.each([
-    ["all updated", { pods: three }, "ok"],
+    ["all updated", { pods: threeNewPods }, "ok"],
     [
       "counts complete, an old pod terminating",
-      { pods: [...three, DYING] },
+      { pods: [...threeNewPods, TERMINATING] },
       "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
     [
@@ -237,7 +237,7 @@ describe("DaemonSet health", () => {
     [
       "a surge: the old pod of a node beside its new one",
       {
-        pods: [...three, OLD],
+        pods: [...threeNewPods, OLD],
         spec: "{updateStrategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}}",
       },
       "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
@@ -250,12 +250,12 @@ describe("DaemonSet health", () => {
     ],
     [
       "pods not created on every node",
-      { pods: three, status: "{desiredNumberScheduled: 4}" },
+      { pods: threeNewPods, status: "{desiredNumberScheduled: 4}" },
       "RollingOut: 3 of 4 pods created",
     ],
     [
       "not available",
-      { pods: three, status: "{numberAvailable: 1}" },
+      { pods: threeNewPods, status: "{numberAvailable: 1}" },
       "NotReady: 1 of 3 pods available",
     ],
   ])("%s", (_name, pods, expected) => {

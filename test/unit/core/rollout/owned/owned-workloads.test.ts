@@ -6,7 +6,7 @@ import {
   expectReaction,
   findAwaitedReaction,
 } from "../../../../../src/core/rollout/owned/reaction.ts";
-import { findKeptPods } from "../../../../../src/core/rollout/owned/workloads.ts";
+import { findRollbackPods } from "../../../../../src/core/rollout/owned/workloads.ts";
 import type {
   OwnedResources,
   RolloutStatus,
@@ -15,35 +15,38 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   briefVerdict,
   liveObject,
-  readingOf,
-  type WrittenPod,
+  rolloutStatusOf,
+  type PodOptions,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
 const THING = liveObject("Thing.example.com/shop/thing", "status: {phase: Ready}");
 const ROLLOUT = liveObject("Rollout.argoproj.io/shop/api", "status: {phase: Healthy}");
-const NEW: WrittenPod = { version: "2.0.0" };
-const OLD: WrittenPod = { version: "1.0.0", revision: "old" };
+const NEW: PodOptions = { version: "2.0.0" };
+const OLD: PodOptions = { version: "1.0.0", revision: "old" };
 const RUNNING = `status: {phase: Running, conditions: [{type: Ready, status: "True"}]}`;
 const CRASHING =
   "{phase: Running, containerStatuses: [{name: app, state: {waiting: {reason: CrashLoopBackOff}}}]}";
 
-function owning(
+function rolloutOwning(
   object: JsonObject,
   objects: readonly JsonObject[],
-  rest: Partial<OwnedResources> = {},
+  overrides: Partial<OwnedResources> = {},
 ): RolloutStatus {
   const owned = { objects, templateWorkload: undefined, isPartial: false, unreadable: undefined };
-  return readingOf(object, { owned: { ...owned, ...rest } });
+  return rolloutStatusOf(object, { owned: { ...owned, ...overrides } });
 }
 
-function running(kind: Parameters<typeof workload>[0], ...pods: WrittenPod[]): JsonObject[] {
+function workloadObjects(
+  kind: Parameters<typeof workload>[0],
+  ...pods: PodOptions[]
+): JsonObject[] {
   const rollout = workload(kind, "2.0.0", { pods });
   return [rollout.object, ...rollout.replicaSets, ...rollout.pods];
 }
 
-function pod(members: string): JsonObject {
-  return liveObject("Pod/shop/p", members);
+function pod(fields: string): JsonObject {
+  return liveObject("Pod/shop/p", fields);
 }
 
 /** A ReplicaSet with one ready pod. */
@@ -66,28 +69,28 @@ function replicaSet(
   ];
 }
 
-function judge(rollout: RolloutStatus): string {
+function healthOf(rollout: RolloutStatus): string {
   return briefVerdict(assessHealth(rollout));
 }
 
 describe("a custom resource whose operator reports ready", () => {
-  const link = `{metadata: {managedFields: [{subresource: status}]}, status: {observedGeneration: 1}}`;
+  const outdatedStatus = `{metadata: {managedFields: [{subresource: status}]}, status: {observedGeneration: 1}}`;
   test.each<[string, readonly JsonObject[], string]>([
-    ["a complete Deployment", running("Deployment", NEW, NEW, NEW), "ok"],
-    ["a complete StatefulSet", running("StatefulSet", NEW, NEW, NEW), "ok"],
+    ["a complete Deployment", workloadObjects("Deployment", NEW, NEW, NEW), "ok"],
+    ["a complete StatefulSet", workloadObjects("StatefulSet", NEW, NEW, NEW), "ok"],
     [
       "a terminating old pod",
-      running("Deployment", NEW, NEW, NEW, { ...OLD, isTerminating: true }),
+      workloadObjects("Deployment", NEW, NEW, NEW, { ...OLD, isTerminating: true }),
       "RollingOut: Deployment x: 3 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "a StatefulSet with old pods",
-      running("StatefulSet", NEW, OLD, OLD),
+      workloadObjects("StatefulSet", NEW, OLD, OLD),
       "RollingOut: StatefulSet x: 1 of 3 pods updated, 2 old pods remaining",
     ],
     [
       "a DaemonSet whose new pod crashes",
-      running("DaemonSet", { ...NEW, status: CRASHING }, OLD, OLD),
+      workloadObjects("DaemonSet", { ...NEW, status: CRASHING }, OLD, OLD),
       "failed: DaemonSet x: pod x-0: CrashLoopBackOff: container app",
     ],
     ["a ready pod", [pod(RUNNING)], "ok"],
@@ -100,7 +103,7 @@ describe("a custom resource whose operator reports ready", () => {
     ],
     [
       "a resource that has not observed its change",
-      [liveObject("Part.example.com/shop/part", link)],
+      [liveObject("Part.example.com/shop/part", outdatedStatus)],
       "RollingOut: part: generation 2 of the Part, observed 1",
     ],
     [
@@ -124,50 +127,52 @@ describe("a custom resource whose operator reports ready", () => {
       "ok",
     ],
   ])("and that owns %s", (_, objects, expected) => {
-    expect(judge(owning(THING, objects))).toBe(expected);
+    expect(healthOf(rolloutOwning(THING, objects))).toBe(expected);
   });
 
   test("does not fail for a crashing pod of a ReplicaSet that is scaled down", () => {
-    const [old = {}, last = {}] = replicaSet("a", { replicas: 0 });
+    const [old = {}, lastPod = {}] = replicaSet("a", { replicas: 0 });
     const status = { ...objectAt(old, "status"), replicas: 1 };
-    const rollout = owning(ROLLOUT, [
+    const rollout = rolloutOwning(ROLLOUT, [
       { ...old, status },
-      { ...last, status: yaml(CRASHING) },
+      { ...lastPod, status: yaml(CRASHING) },
     ]);
-    expect(judge(rollout)).toBe("RollingOut: ReplicaSet a: 1 old pod remaining");
+    expect(healthOf(rollout)).toBe("RollingOut: ReplicaSet a: 1 old pod remaining");
     expect(findStallCause(rollout)).toBeUndefined();
   });
 
   test("may keep a ReplicaSet for a rollback", () => {
     const kept = replicaSet("a", { metadata: "{annotations: {scale-down-deadline: soon}}" });
-    const rollout = owning(ROLLOUT, [...kept, ...replicaSet("b")]);
-    expect(judge(rollout)).toBe("ok");
-    expect(findKeptPods(rollout)).toEqual([kept[1]]);
+    const rollout = rolloutOwning(ROLLOUT, [...kept, ...replicaSet("b")]);
+    expect(healthOf(rollout)).toBe("ok");
+    expect(findRollbackPods(rollout)).toEqual([kept[1]]);
   });
 
   test("waits while its workloads cannot be read, unless a permission is missing", () => {
-    expect(judge(owning(THING, [], { isPartial: true }))).toBe("ok");
-    expect(judge(owning(THING, [], { isPartial: true, unreadable: "timeout" }))).toBe(
+    expect(healthOf(rolloutOwning(THING, [], { isPartial: true }))).toBe("ok");
+    expect(healthOf(rolloutOwning(THING, [], { isPartial: true, unreadable: "timeout" }))).toBe(
       "Unreadable: its workloads could not be read: timeout",
     );
   });
 
   test("is assessed by its labelled pods if listing workloads is forbidden", () => {
     const pods = [pod(`status: ${CRASHING}`)];
-    expect(judge({ ...owning(THING, [], { isPartial: true }), pods })).toContain(
+    expect(healthOf({ ...rolloutOwning(THING, [], { isPartial: true }), pods })).toContain(
       "CrashLoopBackOff",
     );
   });
 });
 
 test("a resource without a status whose pods are not ready does not count as unknown", () => {
-  const silent = liveObject("Thing.example.com/shop/thing");
-  expect(isHealthUnknown(owning(silent, [pod(RUNNING)]))).toBe(true);
-  expect(isHealthUnknown(owning(silent, [pod("status: {phase: Pending}")]))).toBe(false);
+  const withoutStatus = liveObject("Thing.example.com/shop/thing");
+  expect(isHealthUnknown(rolloutOwning(withoutStatus, [pod(RUNNING)]))).toBe(true);
+  expect(isHealthUnknown(rolloutOwning(withoutStatus, [pod("status: {phase: Pending}")]))).toBe(
+    false,
+  );
 });
 
 test("a new pod that never becomes ready is named as the cause of a stall", () => {
-  const rollout = owning(THING, running("Deployment", OLD, NEW));
+  const rollout = rolloutOwning(THING, workloadObjects("Deployment", OLD, NEW));
   expect(findStallCause(rollout)).toMatchObject({ pod: "x-1", reason: "NotReady" });
 });
 
@@ -177,21 +182,21 @@ describe("a resource that takes its template from a Deployment", () => {
     "spec: {template: {spec: {containers: [{name: api, image: api, envFrom: [{configMapRef: {name: c2}}]}]}}}",
   );
   const canary = liveObject("Canary.flagger.app/shop/api", "status: {phase: Succeeded}");
-  const older = "RollingOut: ReplicaSet a has an older template than Deployment api";
+  const olderTemplateVerdict = "RollingOut: ReplicaSet a has an older template than Deployment api";
   test.each([
     ["Thing", "c2", "ok"],
-    ["Thing", "c1", older],
-    ["Thing", "c2-primary", older],
+    ["Thing", "c1", olderTemplateVerdict],
+    ["Thing", "c2-primary", olderTemplateVerdict],
     ["Canary", "c2-primary", "ok"],
-    ["Canary", "c1-primary", older],
+    ["Canary", "c1-primary", olderTemplateVerdict],
   ])(
     "the verdict for a %s whose copy of the template uses the ConfigMap %s",
     (kind, name, expected) => {
       const object = kind === "Canary" ? canary : THING;
       const container = `{name: api, image: api, tty: true, envFrom: [{configMapRef: {name: ${name}}}]}`;
-      expect(judge(owning(object, replicaSet("a", { container }), { templateWorkload }))).toBe(
-        expected,
-      );
+      expect(
+        healthOf(rolloutOwning(object, replicaSet("a", { container }), { templateWorkload })),
+      ).toBe(expected);
     },
   );
 
@@ -202,43 +207,45 @@ describe("a resource that takes its template from a Deployment", () => {
     "is ready only if it has observed the Deployment's generation 2 (observed: %s)",
     (workloadObservedGeneration, expected) => {
       const status = { phase: "Healthy", workloadObservedGeneration };
-      expect(judge(owning({ ...ROLLOUT, status }, [], { templateWorkload }))).toBe(expected);
+      expect(healthOf(rolloutOwning({ ...ROLLOUT, status }, [], { templateWorkload }))).toBe(
+        expected,
+      );
     },
   );
 });
 
 describe("after a change of the spec", () => {
-  const before = owning(THING, replicaSet("a"));
-  const written = { ...THING, metadata: { ...objectAt(THING, "metadata"), generation: 3 } };
+  const before = rolloutOwning(THING, replicaSet("a"));
+  const updated = { ...THING, metadata: { ...objectAt(THING, "metadata"), generation: 3 } };
 
   test("the operator has ten seconds to update a workload", () => {
-    const awaited = findAwaitedReaction(expectReaction(before, written), before, 0);
-    expect(findAwaitedReaction(awaited, before, 9_999)?.untilMs).toBe(10_000);
-    expect(findAwaitedReaction(awaited, before, 10_000)).toBeUndefined();
-    expect(findAwaitedReaction(awaited, owning(THING, replicaSet("b")), 1)).toBeUndefined();
+    const reaction = findAwaitedReaction(expectReaction(before, updated), before, 0);
+    expect(findAwaitedReaction(reaction, before, 9_999)?.untilMs).toBe(10_000);
+    expect(findAwaitedReaction(reaction, before, 10_000)).toBeUndefined();
+    expect(findAwaitedReaction(reaction, rolloutOwning(THING, replicaSet("b")), 1)).toBeUndefined();
   });
 
   test("there is no wait if the resource has no workloads, or only its metadata changed", () => {
-    expect(expectReaction(readingOf(THING), written)).toBeUndefined();
+    expect(expectReaction(rolloutStatusOf(THING), updated)).toBeUndefined();
     expect(expectReaction(before, THING)).toBeUndefined();
   });
 });
 
-function failing(kind: string, status: string, statusSecond: number): JsonObject {
+function failedResource(kind: string, status: string, statusSecond: number): JsonObject {
   const managedFields = [
     { time: "2026-01-01T00:00:05Z", fieldsV1: { "f:spec": {} } },
     { time: `2026-01-01T00:00:0${statusSecond}Z`, fieldsV1: { "f:status": {} } },
   ];
-  const members = {
+  const fields = {
     metadata: { managedFields },
     status: yaml(`{observedGeneration: 1, ${status}}`),
   };
-  return liveObject(`${kind}/shop/x`, JSON.stringify(members));
+  return liveObject(`${kind}/shop/x`, JSON.stringify(fields));
 }
 
 function rabbit(reason: string): JsonObject {
   const conditions = `conditions: [{type: ReconcileSuccess, status: "False", reason: ${reason}}]`;
-  return failing("RabbitmqCluster.rabbitmq.com", conditions, 1);
+  return failedResource("RabbitmqCluster.rabbitmq.com", conditions, 1);
 }
 
 describe("a failure in a status with an old generation", () => {
@@ -251,19 +258,21 @@ describe("a failure in a status with an old generation", () => {
   ])(
     "counts only if it is not older than the spec of second 5 (written at second %i)",
     (second, expected) => {
-      expect(judge(readingOf(failing("Thing.example.com", "phase: Failed", second)))).toBe(
-        expected,
-      );
+      expect(
+        healthOf(rolloutStatusOf(failedResource("Thing.example.com", "phase: Failed", second))),
+      ).toBe(expected);
     },
   );
 
   test.each(["FailedReconcilePVC", "UnsupportedOperation", "TLSError"])(
     "counts for RabbitMQ's %s, unless its pods are being replaced",
     (reason) => {
-      expect(judge(readingOf(rabbit(reason)))).toBe(`failed: ReconcileSuccess is False: ${reason}`);
-      expect(judge(owning(rabbit(reason), running("StatefulSet", NEW, OLD)))).toMatch(
-        /^NotObserved/,
+      expect(healthOf(rolloutStatusOf(rabbit(reason)))).toBe(
+        `failed: ReconcileSuccess is False: ${reason}`,
       );
+      expect(
+        healthOf(rolloutOwning(rabbit(reason), workloadObjects("StatefulSet", NEW, OLD))),
+      ).toMatch(/^NotObserved/);
     },
   );
 });

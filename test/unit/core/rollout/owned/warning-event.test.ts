@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { quoteLastWarning } from "../../../../../src/core/rollout/owned/warning-event.ts";
 
-function warning(reason: string, second: number, more: JsonObject = {}): JsonObject {
+function warning(reason: string, second: number, overrides: JsonObject = {}): JsonObject {
   const metadata = { creationTimestamp: `2026-01-01T00:00:0${second}Z` };
-  return { type: "Warning", reason, message: "m", metadata, ...more };
+  return { type: "Warning", reason, message: "m", metadata, ...overrides };
 }
 
 const LATER = "2026-01-01T00:00:09.000000Z";

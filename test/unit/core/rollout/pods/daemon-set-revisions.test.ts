@@ -3,13 +3,13 @@ import { type JsonObject, objectAt } from "../../../../../src/core/model/object/
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import {
   briefVerdict,
-  type WrittenPod,
+  type PodOptions,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
-const NEW: WrittenPod = { version: "9.1.0" };
-const OLD: WrittenPod = { ...NEW, revision: "old" };
-const DYING: WrittenPod = { ...OLD, isTerminating: true };
+const NEW: PodOptions = { version: "9.1.0" };
+const OLD: PodOptions = { ...NEW, revision: "old" };
+const TERMINATING: PodOptions = { ...OLD, isTerminating: true };
 
 /** Labels a pod as created from the first template generation. */
 function ofFirstGeneration(pod: JsonObject): JsonObject {
@@ -21,11 +21,11 @@ function ofFirstGeneration(pod: JsonObject): JsonObject {
  * The verdict on a DaemonSet whose template was changed and rolled back before any pod was
  * replaced.
  */
-function verdictOf(written: {
-  readonly pods: readonly WrittenPod[];
+function verdictOf(options: {
+  readonly pods: readonly PodOptions[];
   readonly status?: string;
 }): string {
-  const rollout = workload("DaemonSet", "9.1.0", written);
+  const rollout = workload("DaemonSet", "9.1.0", options);
   const annotations = { "deprecated.daemonset.template.generation": "3" };
   const metadata = { ...objectAt(rollout.object, "metadata"), annotations };
   const pods = rollout.pods.map(ofFirstGeneration);
@@ -51,9 +51,9 @@ test.each([
   ],
   [
     "one of the other revision terminating",
-    { pods: [NEW, NEW, NEW, DYING] },
+    { pods: [NEW, NEW, NEW, TERMINATING] },
     "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
   ],
-])("after a template is rolled back, %s", (_name, written, expected) => {
-  expect(verdictOf(written)).toBe(expected);
+])("after a template is rolled back, %s", (_name, options, expected) => {
+  expect(verdictOf(options)).toBe(expected);
 });

@@ -6,7 +6,7 @@ import { OwnerIndex } from "../../../../../src/core/rollout/pods/owner-index.ts"
 import { liveObject } from "../../../../support/rollout/rollout-builders.ts";
 import { suiteSize } from "../../../../support/runner/soak.ts";
 
-function owned(id: string, kind: string, name: string): JsonObject {
+function ownedObject(id: string, kind: string, name: string): JsonObject {
   const apiVersion = ["App", "Part"].includes(kind) ? "example.com/v1" : "apps/v1";
   const ownerReferences = [{ apiVersion, kind, name, uid: `uid-${name}` }];
   return liveObject(id, JSON.stringify({ metadata: { ownerReferences } }));
@@ -18,37 +18,37 @@ function indexOf(...objects: readonly JsonObject[]): OwnerIndex {
   return index;
 }
 
-function namesUnder(index: OwnerIndex, name: string): readonly string[] {
+function descendantNames(index: OwnerIndex, name: string): readonly string[] {
   return index.findDescendants(`uid-${name}`).map((each) => idOf(each).name);
 }
 
-const PART = owned("Part.example.com/n/part", "App", "app");
-const DEPLOYMENT = owned("Deployment.apps/n/web", "Part", "part");
-const POD = owned("Pod/n/web-1-a", "ReplicaSet", "web-1");
+const PART = ownedObject("Part.example.com/n/part", "App", "app");
+const DEPLOYMENT = ownedObject("Deployment.apps/n/web", "Part", "part");
+const POD = ownedObject("Pod/n/web-1-a", "ReplicaSet", "web-1");
 
 test("follows owner references down and up at any depth", () => {
   const index = indexOf(
     POD,
-    owned("ReplicaSet.apps/n/web-1", "Deployment", "web"),
+    ownedObject("ReplicaSet.apps/n/web-1", "Deployment", "web"),
     DEPLOYMENT,
     PART,
   );
-  expect(namesUnder(index, "app")).toEqual(["web", "part", "web-1-a", "web-1"]);
+  expect(descendantNames(index, "app")).toEqual(["web", "part", "web-1-a", "web-1"]);
   expect(index.findAncestors(objectKey(idOf(POD)))).toContain("uid-app");
 });
 
 test("a pod whose ReplicaSet is deleted still belongs to its Deployment", () => {
-  expect(namesUnder(indexOf(POD, DEPLOYMENT), "part")).toEqual(["web", "web-1-a"]);
+  expect(descendantNames(indexOf(POD, DEPLOYMENT), "part")).toEqual(["web", "web-1-a"]);
 });
 
 test("a pod does not belong to a Deployment that only shares its ReplicaSet's name", () => {
-  const index = indexOf(POD, DEPLOYMENT, owned("ReplicaSet.apps/n/web-1", "App", "app"));
-  expect(namesUnder(index, "part")).toEqual(["web"]);
+  const index = indexOf(POD, DEPLOYMENT, ownedObject("ReplicaSet.apps/n/web-1", "App", "app"));
+  expect(descendantNames(index, "part")).toEqual(["web"]);
 });
 
 test("a cycle of owners does not loop forever", () => {
-  const index = indexOf(PART, owned("App.example.com/n/app", "Part", "part"));
-  expect(namesUnder(index, "app")).toEqual(["app", "part"]);
+  const index = indexOf(PART, ownedObject("App.example.com/n/app", "Part", "part"));
+  expect(descendantNames(index, "app")).toEqual(["app", "part"]);
   expect([...index.findAncestors(objectKey(idOf(PART)))]).toEqual(["uid-app", "uid-part"]);
 });
 
@@ -65,12 +65,12 @@ test("reports when a custom owner appears, and when its last object is removed",
 test("finds the pod of each of thousands of owners", () => {
   // At the soak size, a linear search per owner would time out.
   const length = suiteSize({ sample: 2_000, soak: 50_000 });
-  const names = Array.from({ length }, (_, at) => `n${at}`);
+  const names = Array.from({ length }, (_, position) => `n${position}`);
   const index = new OwnerIndex();
   for (const name of names) {
     const ownerReferences = [{ apiVersion: "example.com/v1", kind: "App", uid: `uid-${name}` }];
     const pod = { apiVersion: "v1", kind: "Pod", metadata: { name, uid: name, ownerReferences } };
     index.set(objectKey(idOf(pod)), pod);
   }
-  expect(names.flatMap((name) => namesUnder(index, name))).toEqual(names);
+  expect(names.flatMap((name) => descendantNames(index, name))).toEqual(names);
 });

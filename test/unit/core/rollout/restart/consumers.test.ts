@@ -7,7 +7,7 @@ import { rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const SOURCE = { group: "", kind: "Secret", namespace: "shop", name: "db" };
 const POD = { containers: [{ name: "web", envFrom: [{ secretRef: { name: "db" } }] }] };
-const PULL = { containers: [{ name: "web" }], imagePullSecrets: [{ name: "db" }] };
+const POD_WITH_PULL_SECRET = { containers: [{ name: "web" }], imagePullSecrets: [{ name: "db" }] };
 
 interface Row {
   readonly what: string;
@@ -78,7 +78,7 @@ test.each<Row>([
   {
     what: "an image pull secret",
     kind: "apps/v1 Deployment",
-    body: { spec: { template: { spec: PULL } } },
+    body: { spec: { template: { spec: POD_WITH_PULL_SECRET } } },
     restarts: { watch: "all" },
     expected:
       "none: it is only used as an image pull secret, and secrets.imagePullSecrets is false",
@@ -135,14 +135,14 @@ test.each<Row>([
   const [apiVersion = "", name = ""] = kind.split(" ");
   const metadata = { name: "web", namespace: "shop", annotations };
   const object = { apiVersion, kind: name, metadata, ...body };
-  const place = { file: "web.yaml", line: 1, column: 1 };
-  const written = { id: idOf(object), apiVersion, body: object, location: place };
+  const location = { file: "web.yaml", line: 1, column: 1 };
+  const manifest = { id: idOf(object), apiVersion, body: object, location };
   const rules = rulesOf();
-  const found = describeConsumers(SOURCE, [written], {
+  const consumers = describeConsumers(SOURCE, [manifest], {
     agent: "lockstep",
     restarts: { ...rules.restarts, ...restarts },
     observation: { kind: "present", object: { metadata: { labels } } },
     modeOf: () => (annotations["lockstep.dev/mode"] === "observe" ? "observe" : "enforce"),
   });
-  expect(found.map(({ effect, why }) => `${effect}: ${why}`)).toEqual([expected]);
+  expect(consumers.map(({ effect, why }) => `${effect}: ${why}`)).toEqual([expected]);
 });

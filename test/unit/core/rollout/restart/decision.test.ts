@@ -6,7 +6,7 @@ import {
   decideMarks,
 } from "../../../../../src/core/rollout/restart/decision.ts";
 import {
-  marksText,
+  formatMarks,
   type RestartMark,
   type RestartMarks,
   slotOf,
@@ -19,8 +19,8 @@ import { digest } from "../../../../support/plan/snapshot-builder.ts";
  */
 const KEYS: ContentKeys = {
   digest: (object) => `k2.${contentOf(object)}`,
-  isSame(object, written) {
-    const [key, content] = written.split(".");
+  isSame(object, storedDigest) {
+    const [key, content] = storedDigest.split(".");
     return key === "k1" || key === "k2" ? content === contentOf(object) : undefined;
   },
 };
@@ -29,7 +29,7 @@ function contentOf(object: JsonObject): string {
   return typeof object["data"] === "string" ? object["data"] : "";
 }
 
-function present(content: string, uid = ""): ConfigSourceState {
+function presentSource(content: string, uid = ""): ConfigSourceState {
   return { kind: "present", object: { data: content, metadata: { uid } }, isLive: true };
 }
 
@@ -39,12 +39,12 @@ function source(state: ConfigSourceState, isOptional = false): ConfigSource {
   return { kind: "Secret", name: "db", slot: SLOT, isOptional, state };
 }
 
-function carrying(mark: RestartMark | undefined, uids: readonly string[] = []): RestartMarks {
+function marksWith(mark: RestartMark | undefined, uids: readonly string[] = []): RestartMarks {
   return { bySlot: new Map(mark === undefined ? [] : [[SLOT, mark]]), uids: new Set(uids) };
 }
 
 function text(marks: RestartMarks): string {
-  return marksText(marks).replaceAll(`${SLOT} `, "");
+  return formatMarks(marks).replaceAll(`${SLOT} `, "");
 }
 
 interface Row {
@@ -58,61 +58,70 @@ interface Row {
   readonly restarted?: string;
 }
 
-const GIVEN = { baseline: "k2.one", content: "k2.one" };
-const BARE = { baseline: "k2.one", content: undefined };
+const MARK_WITH_CONTENT = { baseline: "k2.one", content: "k2.one" };
+const BASELINE_ONLY = { baseline: "k2.one", content: undefined };
 
 describe("the mark of a live workload for one source", () => {
   test.each<Row>([
-    { what: "a source that is seen for the first time", state: present("one"), recorded: "k2.one" },
-    { what: "the same content", mark: GIVEN, state: present("one"), recorded: "k2.one k2.one" },
+    {
+      what: "a source that is seen for the first time",
+      state: presentSource("one"),
+      recorded: "k2.one",
+    },
+    {
+      what: "the same content",
+      mark: MARK_WITH_CONTENT,
+      state: presentSource("one"),
+      recorded: "k2.one k2.one",
+    },
     {
       what: "the same content, without a template annotation",
-      mark: BARE,
-      state: present("one"),
+      mark: BASELINE_ONLY,
+      state: presentSource("one"),
       recorded: "k2.one",
     },
     {
       what: "changed content",
-      mark: BARE,
-      state: present("two"),
+      mark: BASELINE_ONLY,
+      state: presentSource("two"),
       recorded: "k2.one",
       restarted: "k2.two k2.two",
     },
     {
       what: "content that changed again",
-      mark: GIVEN,
-      state: present("two"),
+      mark: MARK_WITH_CONTENT,
+      state: presentSource("two"),
       recorded: "k2.one k2.one",
       restarted: "k2.two k2.two",
     },
     {
       what: "a rotated key does not change the template",
       mark: { baseline: "k1.one", content: "k1.one" },
-      state: present("one"),
+      state: presentSource("one"),
       recorded: "k2.one k1.one",
     },
     {
       what: "changed content under an older key",
       mark: { baseline: "k1.one", content: undefined },
-      state: present("two"),
+      state: presentSource("two"),
       recorded: "k1.one",
       restarted: "k2.two k2.two",
     },
     {
       what: "a lost key records a new baseline",
       mark: { baseline: "k7.one", content: "k7.one" },
-      state: present("two"),
+      state: presentSource("two"),
       recorded: "k2.two k7.one",
     },
     {
       what: "a malformed digest records a new baseline",
       mark: { baseline: "x y", content: undefined },
-      state: present("two"),
+      state: presentSource("two"),
       recorded: "k2.two",
     },
     {
       what: "a deleted source keeps its mark",
-      mark: GIVEN,
+      mark: MARK_WITH_CONTENT,
       state: { kind: "absent" },
       recorded: "k2.one k2.one",
     },
@@ -126,43 +135,43 @@ describe("the mark of a live workload for one source", () => {
     {
       what: "a source that is created later",
       mark: { baseline: "absent", content: undefined },
-      state: present("one"),
+      state: presentSource("one"),
       recorded: "absent",
       restarted: "k2.one k2.one",
     },
     {
       what: "a source that is no longer watched",
-      mark: GIVEN,
+      mark: MARK_WITH_CONTENT,
       state: { kind: "unwatched" },
       recorded: "none k2.one",
     },
     {
       what: "an unwatched source without a template annotation",
-      mark: BARE,
+      mark: BASELINE_ONLY,
       state: { kind: "unwatched" },
       recorded: "",
     },
     {
       what: "a source that is watched again records a new baseline",
       mark: { baseline: "none", content: "k2.one" },
-      state: present("two"),
+      state: presentSource("two"),
       recorded: "k2.two k2.one",
     },
     {
       what: "an unreadable source keeps its mark",
-      mark: GIVEN,
+      mark: MARK_WITH_CONTENT,
       state: { kind: "unknown" },
       recorded: "k2.one k2.one",
     },
     { what: "a source that has never been read", state: { kind: "unknown" }, recorded: "" },
   ])("$what", ({ mark, state, isOptional = false, recorded, restarted = recorded }) => {
-    const decided = decideMarks([source(state, isOptional)], {
-      present: carrying(mark),
+    const decision = decideMarks([source(state, isOptional)], {
+      liveMarks: marksWith(mark),
       keys: KEYS,
       isTemplateChanging: false,
     });
-    expect([text(decided.recorded), text(decided.restarted)]).toEqual([recorded, restarted]);
-    expect(decided.changed).toHaveLength(restarted === recorded ? 0 : 1);
+    expect([text(decision.recorded), text(decision.restarted)]).toEqual([recorded, restarted]);
+    expect(decision.changed).toHaveLength(restarted === recorded ? 0 : 1);
   });
 });
 
@@ -170,9 +179,9 @@ describe("the marks of a whole workload", () => {
   const inputs = { keys: KEYS, isTemplateChanging: false };
 
   test("a new workload gets the digests on its pod template at once", () => {
-    const { recorded, restarted, changed } = decideMarks([source(present("one", "u1"))], {
+    const { recorded, restarted, changed } = decideMarks([source(presentSource("one", "u1"))], {
       ...inputs,
-      present: undefined,
+      liveMarks: undefined,
     });
     expect([text(recorded), text(restarted), changed]).toEqual([
       "k2.one k2.one\nu1",
@@ -187,24 +196,37 @@ describe("the marks of a whole workload", () => {
   ])(
     "the mark of an unreferenced source is removed only when the template changes (%s)",
     (isTemplateChanging, expected) => {
-      const decided = decideMarks([], { ...inputs, isTemplateChanging, present: carrying(GIVEN) });
-      expect(text(decided.recorded)).toBe(expected);
+      const decision = decideMarks([], {
+        ...inputs,
+        isTemplateChanging,
+        liveMarks: marksWith(MARK_WITH_CONTENT),
+      });
+      expect(text(decision.recorded)).toBe(expected);
     },
   );
 
   test("marks are kept while the digest keys are unavailable", () => {
-    const { recorded, changed } = decideMarks([source(present("two"))], {
+    const { recorded, changed } = decideMarks([source(presentSource("two"))], {
       ...inputs,
       keys: undefined,
-      present: carrying(GIVEN),
+      liveMarks: marksWith(MARK_WITH_CONTENT),
     });
     expect([text(recorded), changed]).toEqual(["k2.one k2.one", []]);
   });
 
   test("uid labels follow the existing sources, but none is removed while a source is unreadable", () => {
-    const before = carrying(BARE, ["old"]);
-    const seen = decideMarks([source(present("one", "new"))], { ...inputs, present: before });
-    const unseen = decideMarks([source({ kind: "unknown" })], { ...inputs, present: before });
-    expect([[...seen.recorded.uids], [...unseen.recorded.uids]]).toEqual([["new"], ["old"]]);
+    const before = marksWith(BASELINE_ONLY, ["old"]);
+    const whenReadable = decideMarks([source(presentSource("one", "new"))], {
+      ...inputs,
+      liveMarks: before,
+    });
+    const whenUnreadable = decideMarks([source({ kind: "unknown" })], {
+      ...inputs,
+      liveMarks: before,
+    });
+    expect([[...whenReadable.recorded.uids], [...whenUnreadable.recorded.uids]]).toEqual([
+      ["new"],
+      ["old"],
+    ]);
   });
 });

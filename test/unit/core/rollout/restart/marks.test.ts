@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { marksText, readMarks } from "../../../../../src/core/rollout/restart/marks.ts";
+import { formatMarks, readMarks } from "../../../../../src/core/rollout/restart/marks.ts";
 
 const KEY = "lockstep.dev/seen-0123456789abcdef";
 
@@ -32,9 +32,9 @@ describe("which marks count as Lockstep's", () => {
   ])("if $what, the mark counts: $isOurs", ({ owners, isOurs }) => {
     const live = { metadata: { annotations: { [KEY]: "k1.one" }, managedFields: owners } };
     const marks = readMarks(live, {
-      names: ["lockstep", "oldstep"],
-      template: ["spec", "template"],
+      managers: ["lockstep", "oldstep"],
+      templatePath: ["spec", "template"],
     });
-    expect(marksText(marks)).toBe(isOurs ? "0123456789abcdef k1.one" : "");
+    expect(formatMarks(marks)).toBe(isOurs ? "0123456789abcdef k1.one" : "");
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { NO_FIGHTS } from "../../../../../src/core/drift/fights/fight.ts";
 import {
   findDeferredUntil,
-  listSlowed,
+  listRateLimitedSources,
   type RestartRateLimit,
   rateLimitRules,
   recordChangedSources,
@@ -17,9 +17,9 @@ const LOGIN = keyFrom("Secret/shop/login");
 
 /** The history after restarts for the Secret at these minutes. */
 function restartedAt(...minutes: readonly number[]): RestartRateLimit {
-  return minutes.reduce<RestartRateLimit>((pace, minute) => {
-    const at = { rules: RULES, nowMs: minute * MINUTE_MS };
-    return recordRestart(recordChangedSources(pace, [DB], at), [DB], at);
+  return minutes.reduce<RestartRateLimit>((rateLimit, minute) => {
+    const context = { rules: RULES, nowMs: minute * MINUTE_MS };
+    return recordRestart(recordChangedSources(rateLimit, [DB], context), [DB], context);
   }, NO_FIGHTS);
 }
 
@@ -40,39 +40,44 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     { what: "spread over more than a window", minutes: [0, 6, 12, 18], now: 18, next: undefined },
     { what: "a whole window without restarts", minutes: [0, 1, 2], now: 12, next: undefined },
   ])("$what: the next restart is deferred until minute $next", ({ minutes, now, next }) => {
-    const at = { rules: RULES, nowMs: now * MINUTE_MS };
-    const pace = recordChangedSources(restartedAt(...minutes), [DB], at);
-    const deferredUntil = findDeferredUntil(pace, [DB], at);
+    const context = { rules: RULES, nowMs: now * MINUTE_MS };
+    const rateLimit = recordChangedSources(restartedAt(...minutes), [DB], context);
+    const deferredUntil = findDeferredUntil(rateLimit, [DB], context);
     expect(deferredUntil === undefined ? undefined : deferredUntil / MINUTE_MS).toBe(next);
   });
 
   test("a change to another source allows an immediate restart for both", () => {
-    const at = { rules: RULES, nowMs: 2 * MINUTE_MS };
-    expect(findDeferredUntil(restartedAt(0, 1, 2), [DB, LOGIN], at)).toBeUndefined();
+    const context = { rules: RULES, nowMs: 2 * MINUTE_MS };
+    expect(findDeferredUntil(restartedAt(0, 1, 2), [DB, LOGIN], context)).toBeUndefined();
   });
 
   test("many sources that change in turn share a budget four times as large", () => {
     const names = Array.from({ length: 12 }, (_, index) => keyFrom(`Secret/shop/s${index}`));
-    const at = { rules: RULES, nowMs: 0 };
-    const pace = names.reduce((before, name) => recordRestart(before, [name], at), NO_FIGHTS);
-    expect(findDeferredUntil(pace, [LOGIN], at)).toBe(MINUTE_MS);
-    expect(listSlowed(pace, at)).toEqual([
+    const context = { rules: RULES, nowMs: 0 };
+    const rateLimit = names.reduce(
+      (before, name) => recordRestart(before, [name], context),
+      NO_FIGHTS,
+    );
+    expect(findDeferredUntil(rateLimit, [LOGIN], context)).toBe(MINUTE_MS);
+    expect(listRateLimitedSources(rateLimit, context)).toEqual([
       { source: "", count: 12, firstMs: 0, endsMs: 10 * MINUTE_MS },
     ]);
   });
 
   test("a slowed source is reported with its count until a quiet window has passed", () => {
-    const pace = restartedAt(0, 1, 2);
-    const told = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
-    expect(listSlowed(pace, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([told]);
+    const rateLimit = restartedAt(0, 1, 2);
+    const slowedSource = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
+    expect(listRateLimitedSources(rateLimit, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([
+      slowedSource,
+    ]);
     const later = { rules: RULES, nowMs: 12 * MINUTE_MS };
-    expect(listSlowed(pace, later)).toEqual([]);
-    expect(recordChangedSources(pace, [], later)).toBe(NO_FIGHTS);
+    expect(listRateLimitedSources(rateLimit, later)).toEqual([]);
+    expect(recordChangedSources(rateLimit, [], later)).toBe(NO_FIGHTS);
   });
 
   test("a check that finds nothing new returns the same history object", () => {
-    const at = { rules: RULES, nowMs: 3 * MINUTE_MS };
-    const pace = recordChangedSources(restartedAt(0, 1, 2), [], at);
-    expect(recordChangedSources(pace, [], at)).toBe(pace);
+    const context = { rules: RULES, nowMs: 3 * MINUTE_MS };
+    const rateLimit = recordChangedSources(restartedAt(0, 1, 2), [], context);
+    expect(recordChangedSources(rateLimit, [], context)).toBe(rateLimit);
   });
 });

@@ -3,18 +3,18 @@ import {
   readVersions,
   type VersionStatus,
 } from "../../../../../src/core/rollout/versions/running.ts";
-import { liveObject, readingOf } from "../../../../support/rollout/rollout-builders.ts";
+import { liveObject, rolloutStatusOf } from "../../../../support/rollout/rollout-builders.ts";
 
 /** The versions of a custom resource. Each pod is given as `<container name>=<image>`. */
-function versionsOf(kind: string, members: string, pods: readonly string[]): VersionStatus {
-  const related = pods.map((text, at) => {
+function versionsOf(kind: string, fields: string, pods: readonly string[]): VersionStatus {
+  const related = pods.map((text, index) => {
     const [name, image] = text.split("=");
     return liveObject(
-      `Pod/shop/p${at}`,
+      `Pod/shop/p${index}`,
       JSON.stringify({ spec: { containers: [{ name, image }] } }),
     );
   });
-  return readVersions(readingOf(liveObject(`${kind}/shop/main`, members), { related }), {
+  return readVersions(rolloutStatusOf(liveObject(`${kind}/shop/main`, fields), { related }), {
     paths: new Map(),
     trust: "status",
   });
@@ -52,8 +52,8 @@ test.each([
     [],
   ],
   ["Store.example.org", "{spec: {version: '2.0'}, status: {version: '1.0'}}", ["a=a:2.0"], ["1.0"]],
-])("%s %s with the pods %j runs %j", (kind, members, pods, running) => {
-  expect(versionsOf(kind, members, pods)).toMatchObject({ declared: "2.0", running });
+])("%s %s with the pods %j runs %j", (kind, fields, pods, running) => {
+  expect(versionsOf(kind, fields, pods)).toMatchObject({ declared: "2.0", running });
 });
 
 test("a pod without a version makes the lowest one unknown", () => {
@@ -72,9 +72,9 @@ test.each([
       ["postgres", "16"],
       ["postgres", "17"],
       ["logical-backup", "15"],
-    ].map(([name, value], at) =>
+    ].map(([name, value], index) =>
       liveObject(
-        `Pod/shop/p${at}`,
+        `Pod/shop/p${index}`,
         JSON.stringify({
           metadata: { labels: { "cluster-name": "main" } },
           spec: {
@@ -88,7 +88,7 @@ test.each([
       `{spec: {postgresql: {version: '17'}, maintenanceWindows: ${windows}}}`,
     );
     expect(
-      readVersions(readingOf(object, { pods }), { paths: new Map(), trust: "status" }),
+      readVersions(rolloutStatusOf(object, { pods }), { paths: new Map(), trust: "status" }),
     ).toMatchObject(expected);
   },
 );

@@ -4,23 +4,23 @@ import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-stat
 import { readVersions } from "../../../../../src/core/rollout/versions/running.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
-  elastic,
+  elasticRollout,
   liveObject,
-  readingOf,
-  shapeOf,
+  rolloutStatusOf,
+  podTemplateAt,
   workload,
 } from "../../../../support/rollout/rollout-builders.ts";
 
 /** Formats the versions. `running` has those of the pods or the status, and `all` adds the spec's. */
-function brief(rollout: RolloutStatus, trust: "status" | "pods" = "status"): string {
-  const seen = readVersions(rollout, { paths: new Map(), trust });
+function formatVersions(rollout: RolloutStatus, trust: "status" | "pods" = "status"): string {
+  const versions = readVersions(rollout, { paths: new Map(), trust });
   return [
-    `declared ${seen.declared ?? "none"}`,
-    `running ${seen.running.join(",") || "none"}`,
-    `all ${seen.all.join(",") || "none"}`,
-    ...(seen.unknown.length === 0 ? [] : [`unknown ${seen.unknown.join(",")}`]),
-    ...(seen.statusBehindPods ? ["status behind pods"] : []),
-    ...(seen.isScaledDown ? ["nothing runs"] : []),
+    `declared ${versions.declared ?? "none"}`,
+    `running ${versions.running.join(",") || "none"}`,
+    `all ${versions.all.join(",") || "none"}`,
+    ...(versions.unknown.length === 0 ? [] : [`unknown ${versions.unknown.join(",")}`]),
+    ...(versions.statusBehindPods ? ["status behind pods"] : []),
+    ...(versions.isScaledDown ? ["nothing runs"] : []),
   ].join("; ");
 }
 
@@ -29,8 +29,8 @@ const NEW = { version: "9.1.0" } as const;
 
 /** The same rollout status with one pod changed. */
 function withPod(rollout: RolloutStatus, index: number, change: JsonObject): RolloutStatus {
-  const pods = rollout.pods.map((pod, at) => {
-    if (at !== index) return pod;
+  const pods = rollout.pods.map((pod, position) => {
+    if (position !== index) return pod;
     return {
       ...pod,
       ...change,
@@ -62,11 +62,11 @@ describe("a workload's versions are those of all its live pods", () => {
     ],
   ])("%s", (_name, pods, expected) => {
     const kinds = ["Deployment", "StatefulSet", "DaemonSet"] as const;
-    const seen = kinds.map((kind) => brief(workload(kind, "9.1.0", { pods })));
-    expect(new Set(seen)).toEqual(new Set([`declared 9.1.0; ${expected}`]));
+    const versions = kinds.map((kind) => formatVersions(workload(kind, "9.1.0", { pods })));
+    expect(new Set(versions)).toEqual(new Set([`declared 9.1.0; ${expected}`]));
   });
 
-  const rolling = workload("Deployment", "9.1.0", { pods: [OLD, NEW] });
+  const midRollout = workload("Deployment", "9.1.0", { pods: [OLD, NEW] });
   const all = "declared 9.1.0; running 8.19.2,9.1.0; all 8.19.2,9.1.0";
   const newOnly = "declared 9.1.0; running 9.1.0; all 9.1.0";
   test.each([
@@ -80,8 +80,8 @@ describe("a workload's versions are those of all its live pods", () => {
       ...liveObject("ReplicaSet.apps/shop/other"),
       metadata: { name: "other", uid: "uid-other", ...ownerReferences("Deployment", "y") },
     };
-    const rollout = { ...rolling, replicaSets: [...rolling.replicaSets, other] };
-    expect(brief(withPod(rollout, 0, change))).toBe(expected);
+    const rollout = { ...midRollout, replicaSets: [...midRollout.replicaSets, other] };
+    expect(formatVersions(withPod(rollout, 0, change))).toBe(expected);
   });
 });
 
@@ -99,7 +99,7 @@ describe("a CronJob's pods count for version skew, but not as running versions",
       "CronJob.batch/shop/x",
       `{status: {active: [{kind: Job, name: by-hand, uid: uid-by-hand}]}}`,
     ),
-    spec: { jobTemplate: { spec: { template: shapeOf("9.1.0") } } },
+    spec: { jobTemplate: { spec: { template: podTemplateAt("9.1.0") } } },
   };
   const [pod = {}] = workload("StatefulSet", "8.19.2", { pods: [OLD] }).pods;
 
@@ -110,8 +110,8 @@ describe("a CronJob's pods count for version skew, but not as running versions",
     ["an unrelated Job with a similar name", "x-2", "9.1.0"],
   ])("%s", (_name, job, all) => {
     const metadata = { ...objectAt(pod, "metadata"), ...ownerReferences("Job", job) };
-    const ofJob = { ...pod, metadata };
-    expect(brief(readingOf(object, { pods: [ofJob] }))).toBe(
+    const jobPod = { ...pod, metadata };
+    expect(formatVersions(rolloutStatusOf(object, { pods: [jobPod] }))).toBe(
       `declared 9.1.0; running none; all ${all}`,
     );
   });
@@ -119,7 +119,7 @@ describe("a CronJob's pods count for version skew, but not as running versions",
 
 describe("declared and running versions are read from the same field", () => {
   const labelled = {
-    ...shapeOf("1.0.0"),
+    ...podTemplateAt("1.0.0"),
     metadata: { labels: { app: "x", "app.kubernetes.io/version": "9.1.0" } },
   };
   const spec = { replicas: 1, selector: { matchLabels: { app: "x" } }, template: labelled };
@@ -127,7 +127,7 @@ describe("declared and running versions are read from the same field", () => {
   test("a pod without its template's version label is unknown, whatever its image", () => {
     const rollout = workload("StatefulSet", "1.0.0", { pods: [{ version: "1.0.0" }] });
     const object = { ...rollout.object, spec };
-    expect(brief({ ...rollout, object })).toBe(
+    expect(formatVersions({ ...rollout, object })).toBe(
       "declared 9.1.0; running none; all 9.1.0; unknown x-0",
     );
   });
@@ -138,7 +138,7 @@ describe("declared and running versions are read from the same field", () => {
       { name: "proxy", image: "proxy:1.20.0" },
       { name: "app", image: "app:9.1.0" },
     ];
-    expect(brief(withPod(rollout, 0, { spec: { containers } }))).toBe(
+    expect(formatVersions(withPod(rollout, 0, { spec: { containers } }))).toBe(
       "declared 9.1.0; running 9.1.0; all 9.1.0",
     );
   });
@@ -148,7 +148,9 @@ describe("declared and running versions are read from the same field", () => {
     const status = yaml(
       `{phase: Running, containerStatuses: [{name: app, image: "app:8.0.0", imageID: "x@sha256:a"}]}`,
     );
-    expect(brief(withPod(rollout, 0, { status }))).toBe("declared 9.1.0; running 9.1.0; all 9.1.0");
+    expect(formatVersions(withPod(rollout, 0, { status }))).toBe(
+      "declared 9.1.0; running 9.1.0; all 9.1.0",
+    );
   });
 });
 
@@ -169,28 +171,28 @@ describe("an object scaled to zero", () => {
     ],
     [
       "count 0 of an Elastic kind, old status.version",
-      counted(0, "{observedGeneration: 2}"),
+      kibanaWithCount(0, "{observedGeneration: 2}"),
       "declared 9.1.0; running none; all 9.1.0; nothing runs",
     ],
     [
       "count 0 that its operator has not observed",
-      counted(0, "{observedGeneration: 1}"),
+      kibanaWithCount(0, "{observedGeneration: 1}"),
       "declared 9.1.0; running 8.19.2; all 8.19.2,9.1.0",
     ],
     [
       "count 0 while nodes are still available",
-      counted(0, "{observedGeneration: 2, availableNodes: 1}"),
+      kibanaWithCount(0, "{observedGeneration: 2, availableNodes: 1}"),
       "declared 9.1.0; running 8.19.2; all 8.19.2,9.1.0",
     ],
   ])("%s", (_name, rollout, expected) => {
-    expect(brief(rollout)).toBe(expected);
+    expect(formatVersions(rollout)).toBe(expected);
   });
 });
 
-function counted(count: number, more: string): RolloutStatus {
-  const rollout = elastic("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", {
+function kibanaWithCount(count: number, statusYaml: string): RolloutStatus {
+  const rollout = elasticRollout("Kibana.kibana.k8s.elastic.co/n/kb", "9.1.0", {
     version: "8.19.2",
-    more,
+    more: statusYaml,
   });
   return { ...rollout, object: { ...rollout.object, spec: { version: "9.1.0", count } } };
 }
@@ -200,30 +202,33 @@ describe("kinds that report their version in their status", () => {
   test.each([
     [
       "status.version",
-      elastic(es, "9.1.0", { version: "8.19.2" }),
+      elasticRollout(es, "9.1.0", { version: "8.19.2" }),
       "running 8.19.2; all 8.19.2,9.1.0",
     ],
-    ["no status.version", elastic(es, "9.1.0"), "running none; all 9.1.0; unknown status"],
+    ["no status.version", elasticRollout(es, "9.1.0"), "running none; all 9.1.0; unknown status"],
   ])("%s", (_name, rollout, expected) => {
-    expect(brief(rollout)).toBe(`declared 9.1.0; ${expected}`);
+    expect(formatVersions(rollout)).toBe(`declared 9.1.0; ${expected}`);
   });
 
   test("a kind that declares no version need not report one", () => {
-    expect(brief(readingOf(liveObject("ConfigMap/n/x")))).toBe(
+    expect(formatVersions(rolloutStatusOf(liveObject("ConfigMap/n/x")))).toBe(
       "declared none; running none; all none",
     );
   });
 
   const pod = {
-    ...shapeOf("9.1.0"),
+    ...podTemplateAt("9.1.0"),
     metadata: { name: "es-0", labels: { "elasticsearch.k8s.elastic.co/cluster-name": "es" } },
   };
   test.each([
     ["status", "running 8.19.2; all 8.19.2,9.1.0; status behind pods"],
     ["pods", "running 9.1.0; all 9.1.0; status behind pods"],
   ] as const)("status.version behind the visible pods, trust %s", (trust, expected) => {
-    const unrelated = { ...shapeOf("1.0.0"), metadata: { name: "stranger", labels: {} } };
-    const rollout = { ...elastic(es, "9.1.0", { version: "8.19.2" }), pods: [pod, unrelated] };
-    expect(brief(rollout, trust)).toBe(`declared 9.1.0; ${expected}`);
+    const unrelated = { ...podTemplateAt("1.0.0"), metadata: { name: "stranger", labels: {} } };
+    const rollout = {
+      ...elasticRollout(es, "9.1.0", { version: "8.19.2" }),
+      pods: [pod, unrelated],
+    };
+    expect(formatVersions(rollout, trust)).toBe(`declared 9.1.0; ${expected}`);
   });
 });

@@ -72,9 +72,9 @@ describe("the order of versions", () => {
     8.19.9         | < | 9.0.0  | minor
     9.2.0          | > | 9.1.9  | minor
     `),
-  )("%s %s %s when compared by %s version", (left, ...[sign, right, by]) => {
+  )("%s %s %s when compared by %s version", (left, ...[sign, right, precision]) => {
     const [a, b] = [parseVersion(left), parseVersion(right)];
-    const order = a && b && compareVersions(a, b, by === "minor" ? "minor" : "full");
+    const order = a && b && compareVersions(a, b, precision === "minor" ? "minor" : "full");
     const signs = new Map([
       [-1, "<"],
       [0, "="],

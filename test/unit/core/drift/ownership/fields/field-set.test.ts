@@ -27,44 +27,44 @@ function setFrom(json: Json): ReturnType<typeof fieldSetOf> {
 }
 
 describe("parseFieldSet, then formatFieldSet", () => {
-  test.each<{ what: string; json: Json; out: string }>([
-    { what: "a leaf", json: { "f:a": {} }, out: `{"f:a":{}}` },
+  test.each<{ what: string; json: Json; expected: string }>([
+    { what: "a leaf", json: { "f:a": {} }, expected: `{"f:a":{}}` },
     {
       what: "a container that is not a member",
       json: { "f:a": { "f:b": {} } },
-      out: `{"f:a":{"f:b":{}}}`,
+      expected: `{"f:a":{"f:b":{}}}`,
     },
     {
       what: "a container that is a member",
       json: { "f:a": { "f:b": {}, ".": {} } },
-      out: `{"f:a":{".":{},"f:b":{}}}`,
+      expected: `{"f:a":{".":{},"f:b":{}}}`,
     },
-    { what: "a leaf with a dot", json: { "f:a": { ".": {} } }, out: `{"f:a":{}}` },
-    { what: "a dot at the root", json: { ".": {} }, out: `{}` },
+    { what: "a leaf with a dot", json: { "f:a": { ".": {} } }, expected: `{"f:a":{}}` },
+    { what: "a dot at the root", json: { ".": {} }, expected: `{}` },
     {
       what: "names with dots or spaces, and the empty name",
       json: { "f:a.b c\\d": {}, "f:": {} },
-      out: `{"f:":{},"f:a.b c\\\\d":{}}`,
+      expected: `{"f:":{},"f:a.b c\\\\d":{}}`,
     },
     {
       what: "the name __proto__",
       json: Object.fromEntries([["f:__proto__", {}]]),
-      out: `{"f:__proto__":{}}`,
+      expected: `{"f:__proto__":{}}`,
     },
     {
       what: "keys in another order, with space",
       json: { 'k: {"b" : 2, "a":"x"} ': { ".": {} } },
-      out: `{"k:{\\"a\\":\\"x\\",\\"b\\":2}":{}}`,
+      expected: `{"k:{\\"a\\":\\"x\\",\\"b\\":2}":{}}`,
     },
     {
       what: "two spellings of one item",
       json: { 'k:{"a":1,"b":2}': { "f:x": {} }, 'k:{"b":2,"a":1.0}': { "f:y": {} } },
-      out: `{"k:{\\"a\\":1,\\"b\\":2}":{"f:x":{},"f:y":{}}}`,
+      expected: `{"k:{\\"a\\":1,\\"b\\":2}":{"f:x":{},"f:y":{}}}`,
     },
     {
       what: "set values, an index",
       json: { "i:3": {}, 'v:"x"': {}, "v:1": {} },
-      out: `{"v:1":{},"v:\\"x\\"":{},"i:3":{}}`,
+      expected: `{"v:1":{},"v:\\"x\\"":{},"i:3":{}}`,
     },
     {
       what: "values in the server's order",
@@ -77,71 +77,75 @@ describe("parseFieldSet, then formatFieldSet", () => {
         "v:2.5": {},
         "v:10": {},
       },
-      out: `{"v:2.5":{},"v:10":{},"v:\\"a\\"":{},"v:false":{},"v:[1]":{},"v:{}":{},"v:null":{}}`,
+      expected: `{"v:2.5":{},"v:10":{},"v:\\"a\\"":{},"v:false":{},"v:[1]":{},"v:{}":{},"v:null":{}}`,
     },
     {
       what: "fields around U+FFFD sort by their bytes",
       json: { "f:\u{1F600}": {}, "f:\uFFFD": {} },
-      out: `{"f:\uFFFD":{},"f:\u{1F600}":{}}`,
+      expected: `{"f:\uFFFD":{},"f:\u{1F600}":{}}`,
     },
-    { what: "an unknown prefix", json: { "z:a": { "f:b": {} }, "f:c": {} }, out: `{"f:c":{}}` },
+    {
+      what: "an unknown prefix",
+      json: { "z:a": { "f:b": {} }, "f:c": {} },
+      expected: `{"f:c":{}}`,
+    },
     {
       what: "a field whose only child has an unknown prefix",
       json: { "f:c": { "z:a": {} } },
-      out: `{"f:c":{}}`,
+      expected: `{"f:c":{}}`,
     },
     {
       what: "no colon",
       json: { fa: {} },
-      out: `refused: "fa" has no colon as its second character`,
+      expected: `refused: "fa" has no colon as its second character`,
     },
     {
       what: "one character",
       json: { f: {} },
-      out: `refused: "f" has no colon as its second character`,
+      expected: `refused: "f" has no colon as its second character`,
     },
     {
       what: "broken JSON",
       json: { "k:{": {} },
-      out: `refused: "k:{" does not contain a supported JSON object`,
+      expected: `refused: "k:{" does not contain a supported JSON object`,
     },
     {
       what: "something after the JSON",
       json: { "v:1 2": {} },
-      out: `refused: "v:1 2" does not contain a supported JSON value`,
+      expected: `refused: "v:1 2" does not contain a supported JSON value`,
     },
     {
       what: "a key given twice",
       json: { 'k:{"a":1,"a":2}': {} },
-      out: `refused: "k:{\\"a\\":1,\\"a\\":2}" does not contain a supported JSON object`,
+      expected: `refused: "k:{\\"a\\":1,\\"a\\":2}" does not contain a supported JSON object`,
     },
     {
       what: "an index with a space",
       json: { "i: 0": {} },
-      out: `refused: "i: 0" is not a valid index`,
+      expected: `refused: "i: 0" is not a valid index`,
     },
     {
       what: "a non-numeric index",
       json: { "i:x": {} },
-      out: `refused: "i:x" is not a valid index`,
+      expected: `refused: "i:x" is not a valid index`,
     },
     {
       what: "an integer beyond 2^53",
       json: { "v:9007199254740993": {} },
-      out: `refused: "v:9007199254740993" does not contain a supported JSON value`,
+      expected: `refused: "v:9007199254740993" does not contain a supported JSON value`,
     },
     {
       what: "a child that is not an object",
       json: { "f:a": 1 },
-      out: "refused: a field set is not an object",
+      expected: "refused: a field set is not an object",
     },
     {
       what: "a root that is not an object",
       json: null,
-      out: "refused: a field set is not an object",
+      expected: "refused: a field set is not an object",
     },
-  ])("$what → $expected", ({ json, out }) => {
-    expect(brief(json)).toBe(out);
+  ])("$what → $expected", ({ json, expected }) => {
+    expect(brief(json)).toBe(expected);
   });
 
   test("rejects extremely deep nesting without overflowing the stack", () => {
@@ -160,13 +164,13 @@ describe("sets", () => {
     {
       what: "union",
       set: unionSets(a, b),
-      out: { "f:w": {}, "f:x": { ".": {}, "f:y": {}, "f:z": {} } },
+      expected: { "f:w": {}, "f:x": { ".": {}, "f:y": {}, "f:z": {} } },
     },
-    { what: "difference", set: differenceSets(a, b), out: { "f:x": { ".": {}, "f:z": {} } } },
-    { what: "difference with the container", set: differenceSets(b, a), out: { "f:w": {} } },
-    { what: "intersection", set: intersectSets(a, b), out: { "f:x": { "f:y": {} } } },
-  ])("$what treats a container and its children as separate members", ({ set, out }) => {
-    expect(formatFieldSet(set)).toEqual(out);
+    { what: "difference", set: differenceSets(a, b), expected: { "f:x": { ".": {}, "f:z": {} } } },
+    { what: "difference with the container", set: differenceSets(b, a), expected: { "f:w": {} } },
+    { what: "intersection", set: intersectSets(a, b), expected: { "f:x": { "f:y": {} } } },
+  ])("$what treats a container and its children as separate members", ({ set, expected }) => {
+    expect(formatFieldSet(set)).toEqual(expected);
   });
 
   test("members and leaves come in canonical order, a container before its contents", () => {

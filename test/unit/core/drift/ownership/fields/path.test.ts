@@ -46,24 +46,32 @@ describe("formatPath", () => {
 
 describe("matchesPattern", () => {
   test.each([
-    { pattern: "/spec/replicas", path: "/spec/replicas", is: true },
-    { pattern: "/spec/replicas", path: "/spec/replicasMax", is: false },
-    { pattern: "/spec/replicas", path: "/spec", is: false },
-    { pattern: "/spec", path: "/spec/replicas", is: true },
-    { pattern: "/spec/*/image", path: "/spec/a/image", is: true },
-    { pattern: "/spec/*/image", path: "/spec/a/b/image", is: false },
+    { pattern: "/spec/replicas", path: "/spec/replicas", expected: true },
+    { pattern: "/spec/replicas", path: "/spec/replicasMax", expected: false },
+    { pattern: "/spec/replicas", path: "/spec", expected: false },
+    { pattern: "/spec", path: "/spec/replicas", expected: true },
+    { pattern: "/spec/*/image", path: "/spec/a/image", expected: true },
+    { pattern: "/spec/*/image", path: "/spec/a/b/image", expected: false },
     {
       pattern: "/spec/containers/[name=web]/image",
       path: "/spec/containers/[name=web]/image",
-      is: true,
+      expected: true,
     },
-    { pattern: "/spec/env/[name=STAKATER_*]", path: "/spec/env/[name=STAKATER_X]/value", is: true },
-    { pattern: "/spec/env/[name=STAKATER_*]", path: "/spec/env/[name=OTHER]", is: false },
-    { pattern: "/metadata/annotations/x.io~1*", path: "/metadata/annotations/x.io~1a", is: true },
-    { pattern: "/a/x*b*c", path: "/a/x1b2b3c", is: true },
-    { pattern: "/a/x*xc", path: "/a/xc", is: false },
-  ])("$pattern matches $path: $expected", ({ pattern, path, is }) => {
-    expect(matchesPattern(pattern, path)).toBe(is);
+    {
+      pattern: "/spec/env/[name=STAKATER_*]",
+      path: "/spec/env/[name=STAKATER_X]/value",
+      expected: true,
+    },
+    { pattern: "/spec/env/[name=STAKATER_*]", path: "/spec/env/[name=OTHER]", expected: false },
+    {
+      pattern: "/metadata/annotations/x.io~1*",
+      path: "/metadata/annotations/x.io~1a",
+      expected: true,
+    },
+    { pattern: "/a/x*b*c", path: "/a/x1b2b3c", expected: true },
+    { pattern: "/a/x*xc", path: "/a/xc", expected: false },
+  ])("$pattern matches $path: $expected", ({ pattern, path, expected }) => {
+    expect(matchesPattern(pattern, path)).toBe(expected);
   });
 
   test("a pattern with many wildcards does not backtrack", () => {
@@ -90,101 +98,101 @@ describe("resolvePath and setsPath", () => {
     },
   };
   const spec = field("spec");
-  test.each<{ what: string; path: FieldPath; value: Json | undefined; sets: boolean }>([
-    { what: "a field", path: [spec, field("scalar")], value: 1, sets: true },
+  test.each<{ what: string; path: FieldPath; value: Json | undefined; isSet: boolean }>([
+    { what: "a field", path: [spec, field("scalar")], value: 1, isSet: true },
     {
       what: "an item whose protocol is left out",
       path: [spec, field("ports"), item({ port: 80, protocol: "TCP" }), field("name")],
       value: "a",
-      sets: true,
+      isSet: true,
     },
     {
       what: "an item of another protocol does not match",
       path: [spec, field("ports"), item({ port: 80, protocol: "UDP" })],
       value: undefined,
-      sets: false,
+      isSet: false,
     },
     {
       what: "an item by all its keys",
       path: [spec, field("ports"), item({ port: 443, protocol: "UDP" }), field("name")],
       value: "b",
-      sets: true,
+      isSet: true,
     },
     {
       what: "the only item that matches without an omitted key",
       path: [spec, field("dup"), item({ region: "eu", zone: "1" }), field("a")],
       value: 1,
-      sets: true,
+      isSet: true,
     },
     {
       what: "two items that match without an omitted key are ambiguous",
       path: [spec, field("twice"), item({ region: "eu", zone: "1" })],
       value: undefined,
-      sets: false,
+      isSet: false,
     },
     {
       what: "a missing item",
       path: [spec, field("ports"), item({ port: 1, protocol: "TCP" }), field("name")],
       value: undefined,
-      sets: false,
+      isSet: false,
     },
     {
       what: "a set value",
       path: [spec, field("list"), { kind: "value", value: "y" }],
       value: "y",
-      sets: true,
+      isSet: true,
     },
     {
       what: "an absent set value",
       path: [spec, field("list"), { kind: "value", value: "z" }],
       value: undefined,
-      sets: false,
+      isSet: false,
     },
     {
       what: "an index",
       path: [spec, field("list"), { kind: "index", index: 1 }],
       value: "y",
-      sets: true,
+      isSet: true,
     },
     {
       what: "a path below null",
       path: [spec, field("none"), field("a")],
       value: undefined,
-      sets: true,
+      isSet: true,
     },
     {
       what: "a path below a scalar",
       path: [spec, field("scalar"), field("a")],
       value: undefined,
-      sets: true,
+      isSet: true,
     },
     {
       what: "a field below a list",
       path: [spec, field("list"), field("a")],
       value: undefined,
-      sets: true,
+      isSet: true,
     },
     {
       what: "an item below a map",
       path: [spec, field("empty"), item({ name: "a" })],
       value: undefined,
-      sets: true,
+      isSet: true,
     },
     {
       what: "a path below an empty map",
       path: [spec, field("empty"), field("a")],
       value: undefined,
-      sets: false,
+      isSet: false,
     },
     {
       what: "a property inherited from Object",
       path: [spec, field("toString")],
       value: undefined,
-      sets: false,
+      isSet: false,
     },
-  ])("$what", ({ path, value, sets }) => {
+  ])("$what", ({ path, value, isSet }) => {
     const found = resolvePath(body, path);
     expect(found.kind === "found" ? found.value : undefined).toEqual(value);
-    expect(setsPath(body, path)).toBe(sets);
+    expect(setsPath(body, path)).toBe(isSet);
   });
 });

@@ -39,36 +39,36 @@ function id(text: string): NonNullable<ReturnType<typeof parseObjectId>> {
 
 describe("managerRoleOf", () => {
   test.each([
-    { who: "lockstep/Apply", standing: "own" },
-    { who: "lockstep/Update", standing: "other" },
-    { who: "lockstep/Apply/status", standing: "subresource" },
-    { who: "kubectl-edit/Update", standing: "other" },
-    { who: "kubectl/Update/scale", standing: "other" },
-    { who: "kubelet/Update/status", standing: "subresource" },
-    { who: "kubectl/Update/ephemeralcontainers", standing: "subresource" },
-    { who: "kubectl-client-side-apply/Update", standing: "legacy" },
-    { who: "kubectl-client-side-apply/Apply", standing: "other" },
-    { who: "before-first-apply/Update", standing: "legacy" },
-    { who: "ancient-changes/Update", standing: "other" },
-  ])("$writer has the role $role", ({ who, standing }) => {
-    expect(managerRoleOf(entry(who), rules())).toBe(standing);
+    { writer: "lockstep/Apply", role: "own" },
+    { writer: "lockstep/Update", role: "other" },
+    { writer: "lockstep/Apply/status", role: "subresource" },
+    { writer: "kubectl-edit/Update", role: "other" },
+    { writer: "kubectl/Update/scale", role: "other" },
+    { writer: "kubelet/Update/status", role: "subresource" },
+    { writer: "kubectl/Update/ephemeralcontainers", role: "subresource" },
+    { writer: "kubectl-client-side-apply/Update", role: "legacy" },
+    { writer: "kubectl-client-side-apply/Apply", role: "other" },
+    { writer: "before-first-apply/Update", role: "legacy" },
+    { writer: "ancient-changes/Update", role: "other" },
+  ])("$writer has the role $role", ({ writer, role }) => {
+    expect(managerRoleOf(entry(writer), rules())).toBe(role);
   });
 
   test.each([
-    { who: "old/Apply", standing: "legacy" },
-    { who: "old/Update", standing: "legacy" },
-    { who: "lockstep/Update", standing: "legacy" },
-    { who: "lockstep/Apply", standing: "own" },
-  ])("with renamedFrom [old, lockstep], $writer has the role $role", ({ who, standing }) => {
-    expect(managerRoleOf(entry(who), rules([], ["old", "lockstep"]))).toBe(standing);
+    { writer: "old/Apply", role: "legacy" },
+    { writer: "old/Update", role: "legacy" },
+    { writer: "lockstep/Update", role: "legacy" },
+    { writer: "lockstep/Apply", role: "own" },
+  ])("with renamedFrom [old, lockstep], $writer has the role $role", ({ writer, role }) => {
+    expect(managerRoleOf(entry(writer), rules([], ["old", "lockstep"]))).toBe(role);
   });
 });
 
 describe("isAllowed", () => {
-  const any = { operation: undefined, kinds: [], paths: [] };
-  const exact: AllowRule = { ...any, manager: { kind: "exact", text: "vpa" } };
-  const prefix: AllowRule = { ...any, manager: { kind: "prefix", text: "vpa" } };
-  const regex: AllowRule = { ...any, manager: { kind: "regex", pattern: /^v.a$/g } };
+  const unrestricted = { operation: undefined, kinds: [], paths: [] };
+  const exact: AllowRule = { ...unrestricted, manager: { kind: "exact", text: "vpa" } };
+  const prefix: AllowRule = { ...unrestricted, manager: { kind: "prefix", text: "vpa" } };
+  const regex: AllowRule = { ...unrestricted, manager: { kind: "regex", pattern: /^v.a$/g } };
   const narrow: AllowRule = {
     manager: { kind: "exact", text: "vpa" },
     operation: "Apply",
@@ -77,143 +77,143 @@ describe("isAllowed", () => {
   };
   const resources = "/spec/template/spec/containers/[name=web]/resources/limits/cpu";
   test.each([
-    { what: "exact", rule: exact, who: "vpa/Update", path: "/spec", is: true },
-    { what: "exact", rule: exact, who: "vpa2/Update", path: "/spec", is: false },
-    { what: "prefix", rule: prefix, who: "vpa2/Update", path: "/spec", is: true },
-    { what: "regex", rule: regex, who: "vpa/Update", path: "/spec", is: true },
-    { what: "regex", rule: regex, who: "vpa/Update", path: "/spec/again", is: true },
-    { what: "regex", rule: regex, who: "vpax/Update", path: "/spec", is: false },
-    { what: "a narrow rule", rule: narrow, who: "vpa/Apply", path: resources, is: true },
+    { what: "exact", rule: exact, writer: "vpa/Update", path: "/spec", expected: true },
+    { what: "exact", rule: exact, writer: "vpa2/Update", path: "/spec", expected: false },
+    { what: "prefix", rule: prefix, writer: "vpa2/Update", path: "/spec", expected: true },
+    { what: "regex", rule: regex, writer: "vpa/Update", path: "/spec", expected: true },
+    { what: "regex", rule: regex, writer: "vpa/Update", path: "/spec/again", expected: true },
+    { what: "regex", rule: regex, writer: "vpax/Update", path: "/spec", expected: false },
+    { what: "a narrow rule", rule: narrow, writer: "vpa/Apply", path: resources, expected: true },
     {
       what: "a narrow rule, another operation",
       rule: narrow,
-      who: "vpa/Update",
+      writer: "vpa/Update",
       path: resources,
-      is: false,
+      expected: false,
     },
     {
       what: "a narrow rule, another path",
       rule: narrow,
-      who: "vpa/Apply",
+      writer: "vpa/Apply",
       path: "/spec/replicas",
-      is: false,
+      expected: false,
     },
     {
       what: "a built-in rule",
       rule: exact,
-      who: "kube-controller-manager/Update",
+      writer: "kube-controller-manager/Update",
       path: "/spec/x",
-      is: true,
+      expected: true,
     },
     {
       what: "a built-in rule, through scale",
       rule: exact,
-      who: "kube-controller-manager/Update/scale",
+      writer: "kube-controller-manager/Update/scale",
       path: "/spec/replicas",
-      is: false,
+      expected: false,
     },
     {
       what: "a configured rule, through scale",
       rule: exact,
-      who: "vpa/Update/scale",
+      writer: "vpa/Update/scale",
       path: "/spec/replicas",
-      is: true,
+      expected: true,
     },
-  ])("$what: $writer may write $path: $expected", ({ rule, who, path, is }) => {
-    expect(isAllowed(entry(who), { id: id("Deployment.apps/shop/web"), path }, rules([rule]))).toBe(
-      is,
-    );
+  ])("$what: $writer may write $path: $expected", ({ rule, writer, path, expected }) => {
+    expect(
+      isAllowed(entry(writer), { id: id("Deployment.apps/shop/web"), path }, rules([rule])),
+    ).toBe(expected);
   });
 
   test("a rule for a kind does not apply to a kind of the same name in another group", () => {
-    const where = { id: id("Deployment.example.org/shop/web"), path: resources };
-    expect(isAllowed(entry("vpa/Apply"), where, rules([narrow]))).toBe(false);
+    const target = { id: id("Deployment.example.org/shop/web"), path: resources };
+    expect(isAllowed(entry("vpa/Apply"), target, rules([narrow]))).toBe(false);
   });
 });
 
 describe("isNeverTouched", () => {
   test.each([
-    { kind: "Deployment.apps", path: '/metadata/finalizers/[="x"]', is: true },
-    { kind: "Deployment.apps", path: "/metadata/ownerReferences/[uid=1]/name", is: true },
+    { kind: "Deployment.apps", path: '/metadata/finalizers/[="x"]', expected: true },
+    { kind: "Deployment.apps", path: "/metadata/ownerReferences/[uid=1]/name", expected: true },
     {
       kind: "Deployment.apps",
       path: "/metadata/annotations/deployment.kubernetes.io~1revision",
-      is: true,
+      expected: true,
     },
     {
       kind: "Deployment.apps",
       path: "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt",
-      is: true,
+      expected: true,
     },
     {
       kind: "CronJob.batch",
       path: "/spec/jobTemplate/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt",
-      is: true,
+      expected: true,
     },
     {
       kind: "Deployment.apps",
       path: "/metadata/annotations/kubectl.kubernetes.io~1restartedAt",
-      is: false,
+      expected: false,
     },
     {
       kind: "Deployment.apps",
       path: "/spec/template/spec/containers/[name=web]/env/[name=STAKATER_DB_SECRET]/value",
-      is: true,
+      expected: true,
     },
     {
       kind: "Deployment.apps",
       path: "/spec/template/metadata/annotations/reloader.stakater.com~1last-reloaded-from",
-      is: true,
+      expected: true,
     },
     {
       kind: "Deployment.apps",
       path: "/metadata/labels/lockstep.dev~1skip-reconciliation",
-      is: true,
+      expected: true,
     },
-    { kind: "Deployment.apps", path: "/metadata/annotations/lockstep.dev~1revert", is: true },
-    { kind: "Deployment.apps", path: "/metadata/labels/team-skip", is: true },
-    { kind: "Deployment.apps", path: "/metadata/labels/team", is: false },
-    { kind: "Deployment.apps", path: "/status/replicas", is: true },
-    { kind: "Service", path: "/spec/clusterIP", is: true },
-    { kind: "Service", path: "/spec/clusterIPs", is: true },
-    { kind: "Service", path: "/spec/ports/[port=80,protocol=TCP]/nodePort", is: true },
-    { kind: "Service", path: "/spec/ports/[port=80,protocol=TCP]/name", is: false },
-    { kind: "Service.serving.knative.dev", path: "/spec/clusterIP", is: false },
-    { kind: "Namespace", path: "/metadata/labels/kubernetes.io~1metadata.name", is: true },
-    { kind: "Namespace", path: "/spec/finalizers", is: true },
-    { kind: "ConfigMap", path: "/metadata/labels/kubernetes.io~1metadata.name", is: false },
-    { kind: "PersistentVolumeClaim", path: "/spec/volumeName", is: true },
+    { kind: "Deployment.apps", path: "/metadata/annotations/lockstep.dev~1revert", expected: true },
+    { kind: "Deployment.apps", path: "/metadata/labels/team-skip", expected: true },
+    { kind: "Deployment.apps", path: "/metadata/labels/team", expected: false },
+    { kind: "Deployment.apps", path: "/status/replicas", expected: true },
+    { kind: "Service", path: "/spec/clusterIP", expected: true },
+    { kind: "Service", path: "/spec/clusterIPs", expected: true },
+    { kind: "Service", path: "/spec/ports/[port=80,protocol=TCP]/nodePort", expected: true },
+    { kind: "Service", path: "/spec/ports/[port=80,protocol=TCP]/name", expected: false },
+    { kind: "Service.serving.knative.dev", path: "/spec/clusterIP", expected: false },
+    { kind: "Namespace", path: "/metadata/labels/kubernetes.io~1metadata.name", expected: true },
+    { kind: "Namespace", path: "/spec/finalizers", expected: true },
+    { kind: "ConfigMap", path: "/metadata/labels/kubernetes.io~1metadata.name", expected: false },
+    { kind: "PersistentVolumeClaim", path: "/spec/volumeName", expected: true },
     {
       kind: "PersistentVolumeClaim",
       path: "/metadata/annotations/pv.kubernetes.io~1bind-completed",
-      is: true,
+      expected: true,
     },
     {
       kind: "PersistentVolumeClaim",
       path: "/metadata/annotations/volume.beta.kubernetes.io~1storage-provisioner",
-      is: true,
+      expected: true,
     },
-    { kind: "Job.batch", path: "/spec/selector", is: true },
+    { kind: "Job.batch", path: "/spec/selector", expected: true },
     {
       kind: "Job.batch",
       path: "/spec/template/metadata/labels/batch.kubernetes.io~1controller-uid",
-      is: true,
+      expected: true,
     },
-    { kind: "Deployment.apps", path: "/spec/selector", is: false },
+    { kind: "Deployment.apps", path: "/spec/selector", expected: false },
     {
       kind: "MutatingWebhookConfiguration.admissionregistration.k8s.io",
       path: "/webhooks/[name=a.b]/clientConfig/caBundle",
-      is: true,
+      expected: true,
     },
     {
       kind: "CustomResourceDefinition.apiextensions.k8s.io",
       path: "/spec/conversion/webhook/clientConfig/caBundle",
-      is: true,
+      expected: true,
     },
-    { kind: "APIService.apiregistration.k8s.io", path: "/spec/caBundle", is: true },
-  ])("$path of a $kind is never touched: $expected", ({ kind, path, is }) => {
+    { kind: "APIService.apiregistration.k8s.io", path: "/spec/caBundle", expected: true },
+  ])("$path of a $kind is never touched: $expected", ({ kind, path, expected }) => {
     const options = { revert: [], labels: ["team-skip"] };
-    expect(isNeverTouched(id(`${kind}/x`), path, options)).toBe(is);
+    expect(isNeverTouched(id(`${kind}/x`), path, options)).toBe(expected);
   });
 
   test("ownership.revert overrides the list", () => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { ScopeOf } from "../../../../../../src/core/manifests/manifest.ts";
 import { objectKey } from "../../../../../../src/core/model/object/object-id.ts";
 import { parseAfter } from "../../../../../../src/core/rollout/graph/annotations/after.ts";
-import { gateText } from "../../../../../../src/core/rollout/graph/model/edge.ts";
+import { formatGate } from "../../../../../../src/core/rollout/graph/model/edge.ts";
 import { idFrom } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
@@ -15,11 +15,11 @@ function scopeOf({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {
 }
 
 /** Formats each parsed item as `<id> [<gate>]`, and each error as `! <message>`. */
-function brief(object: string, value: string): string {
+function parseAndFormat(object: string, value: string): string {
   const { items, errors } = parseAfter({ object: idFrom(object), value, scopeOf });
   return [
     ...items.map(({ target, gate }) => {
-      return `${objectKey(target)} [${gate.kind === "none" ? "none" : gateText(gate)}]`;
+      return `${objectKey(target)} [${gate.kind === "none" ? "none" : formatGate(gate)}]`;
     }),
     ...errors.map(({ what }) => `! ${what}`),
   ].join(", ");
@@ -65,18 +65,18 @@ describe("parseAfter, on Deployment.apps/shop/web", () => {
     Deployment.apps/db@Ready                      | ! has the item "Deployment.apps/db@Ready", whose suffix is neither a gate nor a semver range; did you mean ready?
     StorageClass.storage.k8s.io/shop/fast         | ! gives StorageClass.storage.k8s.io/fast the namespace shop, but the kind is cluster-scoped
   `);
-  test.each(rows)("%s → %s", (value, want) => {
-    expect(brief("Deployment.apps/shop/web", value ?? "")).toBe(want);
+  test.each(rows)("%s → %s", (value, expected) => {
+    expect(parseAndFormat("Deployment.apps/shop/web", value ?? "")).toBe(expected);
   });
 
   test("an empty annotation is an error", () => {
-    expect(brief("Deployment.apps/shop/web", "")).toBe("! has an empty item");
+    expect(parseAndFormat("Deployment.apps/shop/web", "")).toBe("! has an empty item");
   });
 
   test("items may be on separate lines", () => {
-    expect(brief("Deployment.apps/shop/web", "Namespace/a@exists,\n  Namespace/b@exists\n")).toBe(
-      "Namespace/a [exists], Namespace/b [exists]",
-    );
+    expect(
+      parseAndFormat("Deployment.apps/shop/web", "Namespace/a@exists,\n  Namespace/b@exists\n"),
+    ).toBe("Namespace/a [exists], Namespace/b [exists]");
   });
 });
 
@@ -88,7 +88,7 @@ describe("parseAfter, on an object without a namespace", () => {
       Widget.example.org/w        | Widget.example.org/w [rolled-out]
       Deployment.apps/db          | ! gives no namespace for Deployment.apps/db, and the object itself has none
     `),
-  )("%s → %s", (value, want) => {
-    expect(brief("ClusterRole.rbac.authorization.k8s.io/c", value ?? "")).toBe(want);
+  )("%s → %s", (value, expected) => {
+    expect(parseAndFormat("ClusterRole.rbac.authorization.k8s.io/c", value ?? "")).toBe(expected);
   });
 });

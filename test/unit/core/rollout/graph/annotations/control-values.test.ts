@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { graphOf, manifest } from "../../../../../support/plan/graph-builders.ts";
 
 /** The errors for an annotation on `ConfigMap/n/a`. */
-function errors(key: string, value: string | boolean | null): readonly string[] {
+function errorsFor(key: string, value: string | boolean | null): readonly string[] {
   const { refused } = graphOf([manifest("ConfigMap/n/a", { annotations: { [key]: value } })]);
   return [...refused.values()]
     .flat()
@@ -33,7 +33,7 @@ describe("an annotation with a fixed set of values", () => {
     ["take-over", true, "is not a string; expected the name of the stack that owns the object now"],
   ])("rejects %s: %s", (key, value, text) => {
     const name = `lockstep.dev/${key}`;
-    expect(errors(name, value)).toEqual([
+    expect(errorsFor(name, value)).toEqual([
       `stack.yaml:1:1: ConfigMap/n/a: metadata.annotations["${name}"] ${text}`,
     ]);
   });
@@ -47,7 +47,7 @@ describe("an annotation with a fixed set of values", () => {
     ["take-over", "shop"],
     ["take-over", "applyset-Wx_3-v1"],
   ])("%s: %s is accepted", (key, value) => {
-    expect(errors(`lockstep.dev/${key}`, value)).toEqual([]);
+    expect(errorsFor(`lockstep.dev/${key}`, value)).toEqual([]);
   });
 });
 
@@ -58,17 +58,19 @@ describe("suggestions for an invalid item of lockstep.dev/after", () => {
     ["Deployment.apps/db@redy", "did you mean ready?"],
     ["deployment.apps/db", "did you mean Deployment.apps/db?"],
     ["Deployment.apps/n/DB", "did you mean Deployment.apps/n/db?"],
-  ])("%s gets the suggestion: %s", (value, meant) => {
+  ])("%s gets the suggestion: %s", (value, suggestion) => {
     const { refused } = graphOf([db, manifest("ConfigMap/n/a", { after: value })]);
-    expect([...refused.values()].flat().map(({ what }) => what.split("; ")[1])).toEqual([meant]);
+    expect([...refused.values()].flat().map(({ what }) => what.split("; ")[1])).toEqual([
+      suggestion,
+    ]);
   });
 
   test("a misspelt kind is only a warning, because the cluster may have that kind", () => {
-    const { warnings: lints, refused } = graphOf([
+    const { warnings, refused } = graphOf([
       db,
       manifest("ConfigMap/n/a", { after: "Deploymnt.apps/db" }),
     ]);
-    expect([lints.map(({ what }) => what), refused.size]).toEqual([
+    expect([warnings.map(({ what }) => what), refused.size]).toEqual([
       [
         "ConfigMap/n/a: lockstep.dev/after refers to Deploymnt.apps/n/db, which is not in Git; did you mean Deployment.apps/n/db?",
       ],
@@ -79,8 +81,8 @@ describe("suggestions for an invalid item of lockstep.dev/after", () => {
   test.each(["StatefulSet.apps/db", "Deployment.apps/other", "ConfigMap/db"])(
     "%s gives no warning, because it may be in the cluster",
     (after) => {
-      const { warnings: lints, refused } = graphOf([db, manifest("ConfigMap/n/a", { after })]);
-      expect([lints, refused.size]).toEqual([[], 0]);
+      const { warnings, refused } = graphOf([db, manifest("ConfigMap/n/a", { after })]);
+      expect([warnings, refused.size]).toEqual([[], 0]);
     },
   );
 });

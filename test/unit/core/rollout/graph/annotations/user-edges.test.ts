@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../../src/core/manifests/manifest.ts";
 import type { Json } from "../../../../../../src/core/model/object/json.ts";
 import type { Graph } from "../../../../../../src/core/rollout/graph/model/edge.ts";
-import { briefEdge, graphOf, manifest } from "../../../../../support/plan/graph-builders.ts";
+import { formatEdge, graphOf, manifest } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
 const DEPENDS_ON = "config.kubernetes.io/depends-on";
@@ -11,7 +11,7 @@ const GROUP = "kapp.k14s.io/change-group";
 const RULE = "kapp.k14s.io/change-rule";
 
 /** Formats each dependent as `<name> → <targets>`, and each rejected object as `! <name>`. */
-function brief(graph: Graph): string {
+function formatGraph(graph: Graph): string {
   const targets = new Map<string, string[]>();
   for (const { dependent, target } of graph.edges) {
     targets.set(dependent.name, [...(targets.get(dependent.name) ?? []), target.name]);
@@ -48,26 +48,28 @@ describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
     apps/namespaces/shop/Deployment/                 | ! has the item "apps/namespaces/shop/Deployment/", which is not a valid reference
     /Namespace/n,                                    | Namespace/n [rolled-out], ! has the item "", which is not a valid reference
   `);
-  test.each(rows)("%s → %s", (value, want) => {
+  test.each(rows)("%s → %s", (value, expected) => {
     const graph = graphOf([config("a", { [DEPENDS_ON]: value ?? "" })]);
-    const edges = graph.edges.map((edge) => briefEdge(edge).replace(/^.* → | annotation:.*$/g, ""));
+    const edges = graph.edges.map((edge) =>
+      formatEdge(edge).replace(/^.* → | annotation:.*$/g, ""),
+    );
     const errors = [...graph.refused.values()]
       .flat()
       .map(({ what }) => `! ${what.split('"] ')[1]}`);
-    expect([...edges, ...errors].join(", ")).toBe(want);
+    expect([...edges, ...errors].join(", ")).toBe(expected);
   });
 
   test("it overrides a built-in edge in the opposite direction", () => {
     const kibana = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {name: es}}" });
     const annotations = { [DEPENDS_ON]: "kibana.k8s.elastic.co/namespaces/n/Kibana/kb" };
-    expect(brief(graphOf([kibana, manifest("Elasticsearch/n/es", { annotations })]))).toBe(
+    expect(formatGraph(graphOf([kibana, manifest("Elasticsearch/n/es", { annotations })]))).toBe(
       "es → kb",
     );
   });
 
   test("an empty value and a number are errors", () => {
     const graph = graphOf([config("a", { [DEPENDS_ON]: "" }), config("b", { [DEPENDS_ON]: 1 })]);
-    expect(brief(graph)).toBe("! a, ! b");
+    expect(formatGraph(graph)).toBe("! a, ! b");
   });
 });
 
@@ -95,12 +97,12 @@ describe("argocd.argoproj.io/sync-wave", () => {
       [manifest("Namespace/n"), wave("a", "-1"), config("b")],
       "a → n, b → a n",
     ],
-  ])("%s", (_, manifests, want) => {
-    expect(brief(graphOf(manifests))).toBe(want);
+  ])("%s", (_, manifests, expected) => {
+    expect(formatGraph(graphOf(manifests))).toBe(expected);
   });
 
   test("the edges wait for a rollout and name the annotation", () => {
-    expect(graphOf([wave("a", "-1"), config("b")]).edges.map(briefEdge)).toEqual([
+    expect(graphOf([wave("a", "-1"), config("b")]).edges.map(formatEdge)).toEqual([
       `ConfigMap/n/b → ConfigMap/n/a [rolled-out] annotation:${WAVE}`,
     ]);
   });
@@ -110,13 +112,13 @@ describe("argocd.argoproj.io/sync-wave", () => {
       spec: "{group: example.org, names: {kind: Widget}}",
     });
     const early = manifest("Widget.example.org/n/w", { annotations: { [WAVE]: "-2" } });
-    expect(brief(graphOf([crd, early, config("b")]))).toBe("b → widgets w, w → widgets");
+    expect(formatGraph(graphOf([crd, early, config("b")]))).toBe("b → widgets w, w → widgets");
   });
 
   test("waves win over built-in edges that go the other way, also across a wave", () => {
     const kibana = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {name: es}}" });
     const es = manifest("Elasticsearch/n/es", { annotations: { [WAVE]: "2" } });
-    expect(brief(graphOf([kibana, es, wave("m", "1")]))).toBe("m → kb, es → m");
+    expect(formatGraph(graphOf([kibana, es, wave("m", "1")]))).toBe("m → kb, es → m");
   });
 
   test("a wave that agrees with a reference keeps its version gate", () => {
@@ -124,7 +126,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
       spec: "{elasticsearchRef: {name: es}}",
       annotations: { [WAVE]: "1" },
     });
-    expect(graphOf([kibana, manifest("Elasticsearch/n/es")]).edges.map(briefEdge)).toEqual([
+    expect(graphOf([kibana, manifest("Elasticsearch/n/es")]).edges.map(formatEdge)).toEqual([
       "Kibana/n/kb → Elasticsearch/n/es [lockstep] association:spec.elasticsearchRef",
     ]);
   });
@@ -166,9 +168,9 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
     upsert while upserting data                 | ! a
     upsert after upserting {}                   | ! a
   `);
-  test.each(rows)("%s → %s", (rule, want) => {
+  test.each(rows)("%s → %s", (rule, expected) => {
     const graph = graphOf([database, config("a", { [RULE]: rule ?? "", [GROUP]: "self-{name}" })]);
-    expect(brief(graph)).toBe(want);
+    expect(formatGraph(graph)).toBe(expected);
   });
 
   test("a rule may have a suffix, which appears in the edge's origin", () => {
@@ -177,7 +179,7 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
       [`${RULE}.y`]: "upsert after upserting none",
     };
     const graph = graphOf([database, config("a", rules)]);
-    expect(graph.edges.map(briefEdge)).toEqual([
+    expect(graph.edges.map(formatEdge)).toEqual([
       `ConfigMap/n/a → ConfigMap/n/db [rolled-out] annotation:${RULE}.x`,
     ]);
     expect(graph.warnings.map(({ what }) => what)).toEqual([
@@ -186,7 +188,7 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
   });
 
   test("an invalid group name rejects its object", () => {
-    expect(brief(graphOf([config("a", { [GROUP]: "my group" })]))).toBe("! a");
+    expect(formatGraph(graphOf([config("a", { [GROUP]: "my group" })]))).toBe("! a");
   });
 
   test("rules that contradict each other are a cycle", () => {
@@ -195,7 +197,7 @@ describe("kapp.k14s.io/change-group and change-rule", () => {
       config("a", { [GROUP]: "data", [RULE]: rule }),
       config("b", { [GROUP]: "data", [RULE]: rule }),
     ]);
-    expect(brief(graph)).toBe("a → b, b → a, ! a, ! b");
+    expect(formatGraph(graph)).toBe("a → b, b → a, ! a, ! b");
   });
 });
 
@@ -218,8 +220,8 @@ describe("lockstep.dev/after combined with other tools' annotations", () => {
       ],
       "",
     ],
-  ])("%s", (_, manifests, want) => {
-    expect(graphOf(manifests).edges.map(briefEdge).join()).toBe(want);
+  ])("%s", (_, manifests, expected) => {
+    expect(graphOf(manifests).edges.map(formatEdge).join()).toBe(expected);
   });
 
   test("contradicting annotations form a cycle", () => {

@@ -1,6 +1,11 @@
 import { describe, expect, test } from "vitest";
 import type { Association } from "../../../../../../src/core/rollout/graph/associations/association-index.ts";
-import { briefEdge, graphOf, long, manifest } from "../../../../../support/plan/graph-builders.ts";
+import {
+  formatEdge,
+  graphOf,
+  withElasticGroup,
+  manifest,
+} from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
 describe("each ECK association creates exactly one edge", () => {
@@ -34,11 +39,11 @@ describe("each ECK association creates exactly one edge", () => {
     AutoOpsAgentPolicy      | {resourceSelector: {matchLabels: {app: t}}, namespaceSelector: {}} | Elasticsearch | lockstep informational | spec.resourceSelector
   `);
   test.each(rows)("a %s with %s depends on the %s [%s] through %s", (...row) => {
-    const [kind, spec, target, marks, field] = row;
+    const [kind, spec, target, flags, field] = row;
     const dependent = manifest(`${kind}/shop/d`, { spec: spec ?? "" });
     const graph = graphOf([dependent, manifest(`${target}/shop/t`, { labels: { app: "t" } })]);
-    expect(graph.edges.map(briefEdge)).toEqual([
-      `${kind}/shop/d → ${target}/shop/t [${marks}] association:${field}`,
+    expect(graph.edges.map(formatEdge)).toEqual([
+      `${kind}/shop/d → ${target}/shop/t [${flags}] association:${field}`,
     ]);
     expect([...graph.refused]).toEqual([]);
   });
@@ -50,10 +55,10 @@ describe("each ECK association creates exactly one edge", () => {
 });
 
 describe("configured associations on a Kibana", () => {
-  const configured: Association = {
-    kind: long("Kibana"),
+  const baseAssociation: Association = {
+    kind: withElasticGroup("Kibana"),
     field: "spec.elasticsearchRef",
-    target: long("Elasticsearch"),
+    target: withElasticGroup("Elasticsearch"),
     gate: "lockstep",
     compare: "full",
     informational: false,
@@ -99,13 +104,13 @@ describe("configured associations on a Kibana", () => {
       "Class.example.org/fast [lockstep]",
     ],
   ])("%s", (...row) => {
-    const [, entry, spec, want] = row;
-    const associations = [{ ...configured, ...entry }];
+    const [, entry, spec, expected] = row;
+    const associations = [{ ...baseAssociation, ...entry }];
     const manifests = [manifest("Kibana/shop/kb", { spec }), manifest("Class.example.org/slow")];
     const graph = graphOf(manifests, { associations });
     const targets = graph.edges.map((edge) =>
-      briefEdge(edge).replace(/^.* → | association.*$/g, ""),
+      formatEdge(edge).replace(/^.* → | association.*$/g, ""),
     );
-    expect([...targets, ...(graph.refused.size > 0 ? ["refused"] : [])].join(", ")).toBe(want);
+    expect([...targets, ...(graph.refused.size > 0 ? ["refused"] : [])].join(", ")).toBe(expected);
   });
 });

@@ -3,22 +3,22 @@ import { indexAssociations } from "../../../../../../src/core/rollout/graph/asso
 import { findAssociationEdges } from "../../../../../../src/core/rollout/graph/associations/edges.ts";
 import { indexObjects } from "../../../../../../src/core/rollout/graph/model/object-set.ts";
 import {
-  briefEdge,
+  formatEdge,
   graphObject,
   graphOf,
   manifest,
-  short,
+  withoutElasticGroups,
 } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
 /** The edges and errors of a Kibana in `shop`, when Git also has the Secret `cert`. */
 function readKibana(spec: string): { readonly edges: string[]; readonly problems: string[] } {
-  const set = indexObjects([graphObject("Secret/shop/cert")]);
-  const kibana = graphObject("Kibana/shop/kb", { rest: `{spec: ${spec}}` });
-  const { edges, problems } = findAssociationEdges(kibana, indexAssociations([]), set);
+  const objects = indexObjects([graphObject("Secret/shop/cert")]);
+  const kibana = graphObject("Kibana/shop/kb", { extraFields: `{spec: ${spec}}` });
+  const { edges, problems } = findAssociationEdges(kibana, indexAssociations([]), objects);
   return {
-    edges: edges.map((edge) => briefEdge(edge).replace("Kibana/shop/kb → ", "")),
-    problems: problems.map(({ where, what }) => `${where} ${short(what)}`),
+    edges: edges.map((edge) => formatEdge(edge).replace("Kibana/shop/kb → ", "")),
+    problems: problems.map(({ where, what }) => `${where} ${withoutElasticGroups(what)}`),
   };
 }
 
@@ -37,10 +37,10 @@ describe("findAssociationEdges, targets", () => {
     no reference                      | {count: 1}                                             |
     no spec                           | null                                                   |
   `);
-  test.each(rows)("%s: %s → %s", (_, spec, want) => {
+  test.each(rows)("%s: %s → %s", (_, spec, expected) => {
     const { edges, problems } = readKibana(spec ?? "");
     expect(edges.map((edge) => edge.replace(/ (association|structure):.*/, "")).join(", ")).toBe(
-      want,
+      expected,
     );
     expect(problems).toEqual([]);
   });
@@ -48,7 +48,7 @@ describe("findAssociationEdges, targets", () => {
   test("the same target twice gives one edge", () => {
     const spec =
       "{monitoring: {metrics: {elasticsearchRefs: [{name: m}]}, logs: {elasticsearchRefs: [{name: m}]}}}";
-    expect(graphOf([manifest("Kibana/shop/kb", { spec })]).edges.map(briefEdge)).toEqual([
+    expect(graphOf([manifest("Kibana/shop/kb", { spec })]).edges.map(formatEdge)).toEqual([
       "Kibana/shop/kb → Elasticsearch/shop/m [lockstep informational] association:spec.monitoring.logs.elasticsearchRefs[], association:spec.monitoring.metrics.elasticsearchRefs[]",
     ]);
   });
@@ -56,14 +56,14 @@ describe("findAssociationEdges, targets", () => {
   test("a gated reference wins over a monitoring reference to the same target", () => {
     const spec =
       "{elasticsearchRef: {name: es}, monitoring: {logs: {elasticsearchRefs: [{name: es}]}}}";
-    expect(graphOf([manifest("Kibana/shop/kb", { spec })]).edges.map(briefEdge)).toEqual([
+    expect(graphOf([manifest("Kibana/shop/kb", { spec })]).edges.map(formatEdge)).toEqual([
       "Kibana/shop/kb → Elasticsearch/shop/es [lockstep] association:spec.elasticsearchRef",
     ]);
   });
 
   test("a target that is not in Git still gets an edge", () => {
     const graph = graphOf([manifest("Kibana/shop/kb", { spec: "{elasticsearchRef: {name: es}}" })]);
-    expect(graph.edges.map(briefEdge)).toEqual([
+    expect(graph.edges.map(formatEdge)).toEqual([
       "Kibana/shop/kb → Elasticsearch/shop/es [lockstep] association:spec.elasticsearchRef",
     ]);
     expect([...graph.tiers.values()]).toEqual([0]);
@@ -89,18 +89,18 @@ describe("an invalid reference creates no edge, and its error names the path", (
     {monitoring: true}                                     | spec.monitoring is not an object
     text                                                   | spec is not an object
   `);
-  test.each(rows)("%s → %s", (spec, want) => {
+  test.each(rows)("%s → %s", (spec, expected) => {
     const { edges, problems } = readKibana(spec ?? "");
     expect(
       problems.map((problem) => problem.replace("stack.yaml:1:1 Kibana/shop/kb: ", "")).join(", "),
-    ).toBe(want);
+    ).toBe(expected);
     expect(edges).toEqual([]);
   });
 
   test("an ElasticsearchAutoscaler's reference accepts a name but no namespace", () => {
     const spec = "{elasticsearchRef: {name: es, namespace: data}}";
     const { refused } = graphOf([manifest("ElasticsearchAutoscaler/shop/a", { spec })]);
-    expect([...refused.values()].flat().map(({ what }) => short(what))).toEqual([
+    expect([...refused.values()].flat().map(({ what }) => withoutElasticGroups(what))).toEqual([
       "ElasticsearchAutoscaler/shop/a: spec.elasticsearchRef.namespace is not a field of this reference",
     ]);
   });
@@ -110,16 +110,18 @@ describe("an invalid reference creates no edge, and its error names the path", (
       manifest("Kibana/shop/kb", { spec: "{elasticsearchRef: {namespace: n}}" }),
       manifest("ApmServer/shop/apm", { spec: "{kibanaRef: {name: kb}}" }),
     ]);
-    const refused = [...graph.refused].map(([key, [first]]) => `${short(key)} at ${first?.where}`);
+    const refused = [...graph.refused].map(
+      ([key, [first]]) => `${withoutElasticGroups(key)} at ${first?.where}`,
+    );
     expect(refused).toEqual(["Kibana/shop/kb at stack.yaml:1:1"]);
-    expect(graph.edges.map(briefEdge)).toEqual([
+    expect(graph.edges.map(formatEdge)).toEqual([
       "ApmServer/shop/apm → Kibana/shop/kb [lockstep] association:spec.kibanaRef",
     ]);
   });
 });
 
 describe("findAssociationEdges, label selectors", () => {
-  const set = [
+  const objects = [
     manifest("Elasticsearch/a/hot", { labels: { app: "es", zone: "1" } }),
     manifest("Elasticsearch/b/cold", { labels: { app: "es" } }),
     manifest("Namespace/a", { labels: { team: "x" } }),
@@ -138,13 +140,13 @@ describe("findAssociationEdges, label selectors", () => {
     {resourceSelector: {}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: b}}}    | b/cold
     {resourceSelector: all}                                                                       | refused
   `);
-  test.each(rows)("%s → %s", (spec, want) => {
+  test.each(rows)("%s → %s", (spec, expected) => {
     const { edges, refused } = graphOf([
-      ...set,
+      ...objects,
       manifest("AutoOpsAgentPolicy/ops/p", { spec: spec ?? "" }),
     ]);
     const policy = edges.filter(({ dependent }) => dependent.name === "p");
     const targets = policy.map(({ target }) => `${target.namespace}/${target.name}`);
-    expect([...targets, ...(refused.size > 0 ? ["refused"] : [])].join(", ")).toBe(want);
+    expect([...targets, ...(refused.size > 0 ? ["refused"] : [])].join(", ")).toBe(expected);
   });
 });

@@ -3,13 +3,13 @@ import { objectKey } from "../../../../../../src/core/model/object/object-id.ts"
 import { indexObjects } from "../../../../../../src/core/rollout/graph/model/object-set.ts";
 import { findStructureEdges } from "../../../../../../src/core/rollout/graph/structure/edges.ts";
 import type { PodTemplates } from "../../../../../../src/core/rollout/references/pod-references.ts";
-import { briefEdge, graphObject } from "../../../../../support/plan/graph-builders.ts";
+import { formatEdge, graphObject } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 
 /** The other objects in Git. */
-const OTHERS = `
+const TARGETS = `
   Secret/shop/s  ConfigMap/shop/c  ServiceAccount/shop/a  Service/shop/web  PersistentVolumeClaim/shop/p
   Role.${RBAC}/shop/r  ClusterRole.${RBAC}/r  IngressClass.networking.k8s.io/nginx
   PriorityClass.scheduling.k8s.io/high  StorageClass.storage.k8s.io/fast
@@ -17,7 +17,7 @@ const OTHERS = `
   .trim()
   .split(/\s+/)
   .map((id) => graphObject(id));
-const MAKERS = [
+const WORKLOADS = [
   graphObject("Deployment.apps/shop/db", { spec: "{template: {metadata: {labels: {app: db}}}}" }),
   graphObject("Pod/shop/one", { labels: { app: "db" } }),
   graphObject("Deployment.apps/other/db", { spec: "{template: {metadata: {labels: {app: db}}}}" }),
@@ -25,11 +25,11 @@ const MAKERS = [
 
 /** The targets of one object, each as `<id> [<gate>]`. */
 function targetsOf(id: string, body: string, templates?: PodTemplates): string {
-  const object = graphObject(id, { rest: body });
-  const set = indexObjects([...OTHERS, ...MAKERS, object], undefined, { templates });
-  const edges = findStructureEdges(set);
-  const own = edges.filter(({ dependent }) => objectKey(dependent) === id).map(briefEdge);
-  return own.map((edge) => edge.replace(/^.* → | structure:.*$/g, "")).join(", ");
+  const object = graphObject(id, { extraFields: body });
+  const objects = indexObjects([...TARGETS, ...WORKLOADS, object], undefined, { templates });
+  const edges = findStructureEdges(objects);
+  const objectEdges = edges.filter(({ dependent }) => objectKey(dependent) === id).map(formatEdge);
+  return objectEdges.map((edge) => edge.replace(/^.* → | structure:.*$/g, "")).join(", ");
 }
 
 describe("findStructureEdges, what a pod needs", () => {
@@ -56,8 +56,10 @@ describe("findStructureEdges, what a pod needs", () => {
     {volumes: [{secret: {secretName: absent}}]}                             |
     {containers: none, volumes: [null, text], imagePullSecrets: [{}]}       |
   `);
-  test.each(rows)("%s → %s", (spec, want) => {
-    expect(targetsOf("Deployment.apps/shop/web", `{spec: {template: {spec: ${spec}}}}`)).toBe(want);
+  test.each(rows)("%s → %s", (spec, expected) => {
+    expect(targetsOf("Deployment.apps/shop/web", `{spec: {template: {spec: ${spec}}}}`)).toBe(
+      expected,
+    );
   });
 
   test("a custom kind's pod template is read from its configured path", () => {
@@ -70,7 +72,7 @@ describe("findStructureEdges, what a pod needs", () => {
     ]);
   });
 
-  const places = parseTable(`
+  const podSpecRows = parseTable(`
     Pod/shop/w               | {spec: POD}
     StatefulSet.apps/shop/w  | {spec: {template: {spec: POD}}}
     DaemonSet.apps/shop/w    | {spec: {template: {spec: POD}}}
@@ -82,17 +84,17 @@ describe("findStructureEdges, what a pod needs", () => {
     Agent.agent.k8s.elastic.co/shop/w | {spec: {daemonSet: {podTemplate: {spec: POD}}}}
     Beat.beat.k8s.elastic.co/shop/w | {spec: {deployment: {podTemplate: {spec: POD}}}}
   `);
-  test.each(places)("finds the pod spec of %s", (id, body) => {
-    const written = (body ?? "").replace("POD", "{imagePullSecrets: [{name: s}]}");
-    expect(targetsOf(id ?? "", written)).toBe("Secret/shop/s [exists]");
+  test.each(podSpecRows)("finds the pod spec of %s", (id, body) => {
+    const bodyYaml = (body ?? "").replace("POD", "{imagePullSecrets: [{name: s}]}");
+    expect(targetsOf(id ?? "", bodyYaml)).toBe("Secret/shop/s [exists]");
   });
 
   test("a pod that names no account runs as `default`", () => {
-    const set = indexObjects([
+    const objects = indexObjects([
       graphObject("ServiceAccount/shop/default"),
       graphObject("Pod/shop/p", { spec: "{}" }),
     ]);
-    expect(findStructureEdges(set).map(briefEdge)).toEqual([
+    expect(findStructureEdges(objects).map(formatEdge)).toEqual([
       "Pod/shop/p → ServiceAccount/shop/default [exists] structure:ServiceAccount",
     ]);
   });
@@ -126,42 +128,46 @@ describe("findStructureEdges, other kinds", () => {
     Ingress.extensions/shop/i         | {spec: {ingressClassName: nginx}}                    |
     Constructor.example.org/shop/i    | {spec: {}}                                           |
   `);
-  test.each(rows)("%s %s → %s", (id, body, want) => {
-    expect(targetsOf(id ?? "", body ?? "")).toBe(want);
+  test.each(rows)("%s %s → %s", (id, body, expected) => {
+    expect(targetsOf(id ?? "", body ?? "")).toBe(expected);
   });
 
-  const behind = parseTable(`
+  const backendRows = parseTable(`
     ValidatingWebhookConfiguration.admissionregistration.k8s.io/v | {webhooks: [{failurePolicy: Fail, SERVICE}]} | yes
     MutatingWebhookConfiguration.admissionregistration.k8s.io/m   | {webhooks: [{SERVICE}]}                       | yes
     MutatingWebhookConfiguration.admissionregistration.k8s.io/m   | {webhooks: [{failurePolicy: Ignore, SERVICE}]} |
     APIService.apiregistration.k8s.io/v1.x                        | {spec: {service: {name: hook, namespace: other}}} | yes
     Ingress.networking.k8s.io/other/i | {spec: {defaultBackend: {service: {name: hook}}}} |
   `);
-  test.each(behind)(
+  test.each(backendRows)(
     "whether %s %s waits for the workloads behind its Service: %s",
     (id, body, isAwaited) => {
-      const written = (body ?? "").replace(
+      const bodyYaml = (body ?? "").replace(
         "SERVICE",
         "clientConfig: {service: {name: hook, namespace: other}}",
       );
       const labels = "{metadata: {labels: {app: hook}}}";
-      const set = indexObjects([
+      const objects = indexObjects([
         graphObject("Service/other/hook", { spec: "{selector: {app: hook}}" }),
         graphObject("Deployment.apps/other/hook", { spec: `{template: ${labels}}` }),
         graphObject("Deployment.apps/other/else", { spec: "{template: {metadata: {}}}" }),
         graphObject("Deployment.apps/shop/hook", { spec: `{template: ${labels}}` }),
         graphObject("Job.batch/other/hook", { spec: `{template: ${labels}}` }),
-        graphObject(id ?? "", { rest: written }),
+        graphObject(id ?? "", { extraFields: bodyYaml }),
       ]);
-      const found = findStructureEdges(set).filter(({ dependent }) => objectKey(dependent) === id);
-      const workloads = found.filter(({ target }) => target.kind !== "Service").map(briefEdge);
-      const want = `${id} → Deployment.apps/other/hook [ready] structure:Deployment`;
-      expect(workloads).toEqual(isAwaited === "yes" ? [want] : []);
+      const objectEdges = findStructureEdges(objects).filter(
+        ({ dependent }) => objectKey(dependent) === id,
+      );
+      const workloads = objectEdges
+        .filter(({ target }) => target.kind !== "Service")
+        .map(formatEdge);
+      const expected = `${id} → Deployment.apps/other/hook [ready] structure:Deployment`;
+      expect(workloads).toEqual(isAwaited === "yes" ? [expected] : []);
     },
   );
 
   test("a Service without a selector adds no edge to a workload", () => {
-    const set = indexObjects([
+    const objects = indexObjects([
       graphObject("Service/other/web"),
       graphObject("Deployment.apps/other/db", {
         spec: "{template: {metadata: {labels: {app: db}}}}",
@@ -170,7 +176,7 @@ describe("findStructureEdges, other kinds", () => {
         spec: "{service: {name: web, namespace: other}}",
       }),
     ]);
-    expect(findStructureEdges(set).map(briefEdge)).toEqual([
+    expect(findStructureEdges(objects).map(formatEdge)).toEqual([
       "APIService.apiregistration.k8s.io/v1.x → Service/other/web [ready] structure:Service",
     ]);
   });
@@ -179,12 +185,12 @@ describe("findStructureEdges, other kinds", () => {
     const crd = graphObject("CustomResourceDefinition.apiextensions.k8s.io/widgets.example.org", {
       spec: "{group: example.org, scope: Namespaced, names: {kind: Widget}}",
     });
-    const set = indexObjects([
+    const objects = indexObjects([
       crd,
       graphObject("Namespace/shop"),
       graphObject("Widget.example.org/shop/w"),
     ]);
-    expect(findStructureEdges(set).map(briefEdge)).toEqual([
+    expect(findStructureEdges(objects).map(formatEdge)).toEqual([
       "Widget.example.org/shop/w → Namespace/shop [exists] structure:Namespace",
       "Widget.example.org/shop/w → CustomResourceDefinition.apiextensions.k8s.io/widgets.example.org [ready] structure:CustomResourceDefinition",
     ]);
