@@ -36,7 +36,7 @@ import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credential
 import { createLog, createLogSink } from "./adapters/log/log.ts";
 import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { Receiver } from "./adapters/notifications/receiver.ts";
-import { abortRenders } from "./adapters/render/process/exit.ts";
+import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { openRenderers } from "./adapters/render/renderers.ts";
 import { reduceMemoryUse } from "./adapters/runtime/v8-flags.ts";
 import type { PreviewPorts } from "./agent/previews/planner.ts";

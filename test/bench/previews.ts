@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { admin, provideCluster } from "../support/cluster/real-cluster.ts";
 import { makeGiteaFixture } from "../support/forge/forge-fixture.ts";
-import { openPreviewedStack } from "../support/forge/previewed-stack.ts";
+import { openPreviewedStack } from "../support/forge/preview-stack.ts";
 import { manifestText } from "../support/manifests/manifest-text.ts";
 import { startControlPlane } from "../support/real/start-control-plane.ts";
 import { median } from "./median.ts";

@@ -3,9 +3,9 @@ import { createServer } from "node:net";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   fetchWithHostName,
-  resolvingTo,
   queryServer,
   type RequestOptions,
+  resolvingTo,
   SERVER_PASSWORD,
 } from "../support/network/external-query.ts";
 import {

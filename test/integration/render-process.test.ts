@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { abortRenders } from "../../src/adapters/render/process/exit.ts";
+import { abortRenders } from "../../src/adapters/render/process/exit-handlers.ts";
 import type { PassOutcome } from "../../src/agent/reconcile/reconciler.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../support/agent/fake-stack.ts";
 import {

@@ -12,8 +12,8 @@ import { parseFile } from "../../src/core/manifests/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
 import { type Json, type Step, valueAt } from "../../src/core/model/object/json.ts";
 import { changedLines, commentsAbove, linesOfEditedNode } from "../support/adopt/changed-lines.ts";
-import { drawLiveEdit, type LiveEdit } from "../support/adopt/draw-live-edit.ts";
-import { drawYaml } from "../support/adopt/draw-yaml.ts";
+import { drawLiveEdit, type LiveEdit } from "../support/adopt/live-edit-generator.ts";
+import { drawYaml } from "../support/adopt/yaml-generator.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const FILE = "stack/gadgets.yaml";

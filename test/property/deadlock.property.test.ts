@@ -6,7 +6,7 @@ import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { ObjectPlan } from "../../src/core/plan/model/plan.ts";
 import { withStatus } from "../support/agent/server-side-apply.ts";
 import { decide } from "../support/plan/decide.ts";
-import { withElasticGroup, manifest } from "../support/plan/graph-builders.ts";
+import { manifest, withElasticGroup } from "../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, runningAt, snapshotOf } from "../support/plan/snapshot-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 

@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { compareValues, allPaths } from "../../simulator/src/ownership/values/comparison.ts";
+import { allPaths, compareValues } from "../../simulator/src/ownership/values/comparison.ts";
 import { formatFieldPath, toFieldSet } from "../../simulator/src/ownership/values/field-sets.ts";
 import { mergeValues } from "../../simulator/src/ownership/values/merge.ts";
 import { removePaths } from "../../simulator/src/ownership/values/pruning.ts";
@@ -21,8 +21,8 @@ import {
   objectAt,
   textAt,
 } from "../../src/core/model/object/json.ts";
-import { runWrites, type Write } from "../support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET } from "../support/ownership/tracked-kinds.ts";
+import { runWrites, type Write } from "../support/ownership/write-history.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 const { schema } = WIDGET;

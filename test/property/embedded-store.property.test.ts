@@ -2,12 +2,12 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { ObjectStore } from "../../simulator/src/store/object-store.ts";
 import {
-  summarizeList,
   CONFIG_MAPS,
+  locationOf,
   newFolder,
   openTestStore,
-  locationOf,
   put,
+  summarizeList,
 } from "../support/embedded/embedded-store.ts";
 import { runs } from "../support/runner/property-runs.ts";
 

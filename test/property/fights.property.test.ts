@@ -5,8 +5,8 @@ import {
   FIGHT_RULES,
   HOUR_MS,
   MINUTE_MS,
-  type TimedChange,
   simulateFight,
+  type TimedChange,
 } from "../support/drift/fight-simulation.ts";
 import { runs } from "../support/runner/property-runs.ts";
 

@@ -19,7 +19,7 @@ import {
   objectAt,
   textAt,
 } from "../../src/core/model/object/json.ts";
-import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership/ownership-model.ts";
+import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership/server-model.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 /** A tree whose field names determine their types, as a schema would. */

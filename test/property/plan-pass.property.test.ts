@@ -14,8 +14,8 @@ import {
   keyFrom,
   keyOf,
   NEW,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../support/plan/snapshot-builder.ts";
 import { runs } from "../support/runner/property-runs.ts";
 

@@ -1,17 +1,17 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
+  deleteObject,
   editLiveSpec,
+  highestVersion,
   isConverged,
+  lowestVersion,
   type ModelObject,
   type ModelSpec,
   type ModelWrite,
-  stepController,
   runPass,
-  highestVersion,
-  lowestVersion,
-  deleteObject,
-} from "../support/rollout/rollout-model.ts";
+  stepController,
+} from "../support/rollout/model.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
 /** One event in a scenario. */

@@ -4,7 +4,7 @@ import type { ClusterContext } from "../kinds/model/resource.ts";
 import { deprecationOf } from "../requests/dispatch.ts";
 import { handleDiscovery } from "./discovery/discovery-documents.ts";
 import { handleOpenApi, type OpenApiCache } from "./discovery/open-api.ts";
-import { type ApiRequest, httpErrors, readBody, parseRequestHead } from "./http/api-request.ts";
+import { type ApiRequest, httpErrors, parseRequestHead, readBody } from "./http/api-request.ts";
 import { errorReply, type Reply, sendReply, textReply, warningHeaders } from "./http/reply.ts";
 import { type MemoryBudget, ResponseWriter } from "./http/response-writer.ts";
 import type { ObjectsTarget, RequestTarget } from "./http/target.ts";

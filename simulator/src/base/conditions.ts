@@ -4,7 +4,7 @@ import {
   listAt,
   textAt,
 } from "../../../src/core/model/object/json.ts";
-import { formatTimestamp } from "./time-text.ts";
+import { formatTimestamp } from "./timestamps.ts";
 
 export function conditionsOf(object: JsonObject | undefined): readonly JsonObject[] {
   return listAt(object, "status", "conditions").filter(isJsonObject);

@@ -1,6 +1,6 @@
 import type { Json } from "../../../src/core/model/object/json.ts";
-import { goQuote } from "./quoted-text.ts";
-import { statusDetails, groupKind, StatusError } from "./status-error.ts";
+import { goQuote } from "./go-quote.ts";
+import { groupKind, StatusError, statusDetails } from "./status-error.ts";
 
 /** One validation error in a 422 response, like apimachinery's `field.Error`. */
 export interface FieldError {

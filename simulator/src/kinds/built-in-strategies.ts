@@ -8,7 +8,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { withAnnotations, withMetadata, withoutStatus } from "../base/fields.ts";
 import { forbidden, groupKind } from "../base/status-error.ts";
-import { formatTimestamp } from "../base/time-text.ts";
+import { formatTimestamp } from "../base/timestamps.ts";
 import type { Schema } from "../schema/schema.ts";
 import { warningsOf } from "./admission/object-warnings.ts";
 import { admitPod, admitPodUpdate } from "./admission/pod-admission.ts";
@@ -19,9 +19,9 @@ import { crdNameErrors } from "./extensions/crd-checks.ts";
 import { STORAGE_CLASSES, VOLUME_CLAIMS } from "./model/collections.ts";
 import { quantityNanos } from "./model/quantity.ts";
 import {
+  type ApiResource,
   type ClusterContext,
   createStrategy,
-  type ApiResource,
   type Strategy,
 } from "./model/resource.ts";
 import { allocateService, reallocateService } from "./network/allocation.ts";

@@ -3,11 +3,11 @@ import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts"
 import { loadKubernetesTypes } from "../schema/kubernetes-types.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 import { builtInColumns } from "../tables/built-in-columns.ts";
+import { readApiResources } from "./api-resources.ts";
 import { chooseStrategy } from "./built-in-strategies.ts";
 import { customResources } from "./custom-resources.ts";
 import { CRDS } from "./model/collections.ts";
-import type { Catalogue, Resource, ApiResource, ScalePaths } from "./model/resource.ts";
-import { readApiResources } from "./resource-row.ts";
+import type { ApiResource, Catalogue, Resource, ScalePaths } from "./model/resource.ts";
 import { reviewHandlerOf } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
 

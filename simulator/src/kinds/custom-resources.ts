@@ -13,6 +13,7 @@ import { fillDefaults } from "../schema/default-values.ts";
 import type { Schema } from "../schema/schema.ts";
 import { validateCustomResource } from "../schema/validation/object-checks.ts";
 import { columnsOfCrd } from "../tables/crd-columns.ts";
+import { SUBRESOURCE_VERBS } from "./api-resources.ts";
 import { isEstablished } from "./extensions/crd-checks.ts";
 import {
   createStrategy,
@@ -22,7 +23,6 @@ import {
   type Subresource,
 } from "./model/resource.ts";
 import { withTimeLimit } from "./model/time-limit.ts";
-import { SUBRESOURCE_VERBS } from "./resource-row.ts";
 import { compareVersions } from "./version-order.ts";
 
 /** The verbs of custom resources, in the order of the real server's discovery. */

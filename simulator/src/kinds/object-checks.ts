@@ -17,12 +17,6 @@ import {
 } from "./cluster/class-checks.ts";
 import { configMapErrors, secretErrors } from "./cluster/config-checks.ts";
 import {
-  clusterRoleBindingErrors,
-  clusterRoleErrors,
-  roleBindingErrors,
-  roleErrors,
-} from "./cluster/rbac-checks.ts";
-import {
   apiServiceErrors,
   controllerRevisionErrors,
   disruptionBudgetErrors,
@@ -32,7 +26,13 @@ import {
   namespaceErrors,
   nodeErrors,
   resourceQuotaErrors,
-} from "./cluster/small-kind-checks.ts";
+} from "./cluster/other-kind-checks.ts";
+import {
+  clusterRoleBindingErrors,
+  clusterRoleErrors,
+  roleBindingErrors,
+  roleErrors,
+} from "./cluster/rbac-checks.ts";
 import { statusErrors } from "./cluster/status-checks.ts";
 import { crdErrors } from "./extensions/crd-checks.ts";
 import { webhooksErrors } from "./extensions/webhook-checks.ts";

@@ -6,13 +6,13 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { type FieldError, forbidden, invalid } from "../base/field-error.ts";
 import { jobSpecAndSelectorErrors, jobUpdateErrors } from "./batch/job-checks.ts";
+import { nodeErrors } from "./cluster/other-kind-checks.ts";
 import {
   clusterRoleBindingErrors,
   clusterRoleErrors,
   roleBindingErrors,
   roleErrors,
 } from "./cluster/rbac-checks.ts";
-import { nodeErrors } from "./cluster/small-kind-checks.ts";
 import { crdUpdateErrors } from "./extensions/crd-checks.ts";
 import type { Strategy } from "./model/resource.ts";
 import { serviceUpdateErrors } from "./network/service-checks.ts";

@@ -13,9 +13,9 @@ import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
 import { unclassifiedError } from "../base/status-error.ts";
 import {
   type Conflict,
-  type ManagerIdentity,
   capUpdateManagers,
   type Manager,
+  type ManagerIdentity,
   type Managers,
   managerIdentity,
   NO_MANAGERS,
@@ -23,12 +23,12 @@ import {
 } from "./entries/field-manager.ts";
 import {
   type Endpoint,
-  type TrackedResource,
   ownableFieldsOf,
+  type TrackedResource,
   type Writer,
 } from "./tracked-resource.ts";
 import { type Comparison, compareValues } from "./values/comparison.ts";
-import { fieldPathOf, collapseAtomicPaths, toFieldSet } from "./values/field-sets.ts";
+import { collapseAtomicPaths, fieldPathOf, toFieldSet } from "./values/field-sets.ts";
 import { mergeValues } from "./values/merge.ts";
 import { pruneDroppedFields } from "./values/pruning.ts";
 

@@ -17,7 +17,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../src/core/model/object/object-id.ts";
 import { badRequest, unclassifiedError } from "../base/status-error.ts";
-import { marshalGoJson } from "../schema/scalars/go-text.ts";
+import { marshalGoJson } from "../schema/scalars/go-format.ts";
 import { zeroOf } from "../schema/zero-value.ts";
 import {
   type Conflict,
@@ -26,7 +26,7 @@ import {
   NO_MANAGERS,
   UNKNOWN_MANAGER,
 } from "./entries/field-manager.ts";
-import { managersOf, decodeManagedFields, withManagers } from "./entries/managed-fields.ts";
+import { decodeManagedFields, managersOf, withManagers } from "./entries/managed-fields.ts";
 import { recordApply, recordUpdate } from "./recording.ts";
 import { trackScaleApply, trackScaleUpdate } from "./scale-tracking.ts";
 import type { TrackedResource, Writer } from "./tracked-resource.ts";

@@ -7,7 +7,7 @@ import {
   textsAt,
 } from "../../../src/core/model/object/json.ts";
 import { loadKubernetesTypes } from "./kubernetes-types.ts";
-import { listTypeOf, createSchema, basicTypeOf, type Schema } from "./schema.ts";
+import { basicTypeOf, createSchema, listTypeOf, type Schema } from "./schema.ts";
 
 const OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 const EXTENSION_PREFIX = "x-kubernetes-";

@@ -8,7 +8,7 @@ import {
   textAt,
   textsAt,
 } from "../../../src/core/model/object/json.ts";
-import { type GoField, listTypeOf, createSchema, basicTypeOf, type Schema } from "./schema.ts";
+import { basicTypeOf, createSchema, type GoField, listTypeOf, type Schema } from "./schema.ts";
 
 interface GroupVersionKind {
   /** Empty for the core group. */

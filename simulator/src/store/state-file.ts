@@ -11,9 +11,9 @@ import {
 import { join } from "node:path";
 import { EmbeddedError } from "../base/embedded-error.ts";
 import { StatusError } from "../base/status-error.ts";
-import { toNotWritableError, readRegularFile, systemCode } from "./file-access.ts";
+import { readRegularFile, systemCode, toNotWritableError } from "./file-access.ts";
 import { lockFolder } from "./folder-lock.ts";
-import { type ParsedState, parseState, encodeHeader } from "./state-format.ts";
+import { encodeHeader, type ParsedState, parseState } from "./state-format.ts";
 
 /** The system error codes for a full disk or quota. */
 const DISK_FULL_CODES = ["ENOSPC", "EDQUOT", "EFBIG"];

@@ -11,8 +11,8 @@ import {
   AGE_COLUMN,
   type Column,
   column,
-  NAME_COLUMN,
   formatScalar,
+  NAME_COLUMN,
   stringCell,
   wideColumn,
 } from "./cells/column.ts";

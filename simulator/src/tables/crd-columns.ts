@@ -9,7 +9,7 @@ import {
   textAt,
   valueAt,
 } from "../../../src/core/model/object/json.ts";
-import { marshalGoJson } from "../schema/scalars/go-text.ts";
+import { marshalGoJson } from "../schema/scalars/go-format.ts";
 import { ageCell, type Column, column, NAME_COLUMN } from "./cells/column.ts";
 import { ageSince, humanDuration } from "./cells/human-duration.ts";
 

@@ -12,13 +12,13 @@ import {
   AGE_COLUMN,
   type Column,
   column,
-  NAME_COLUMN,
   formatScalar,
   joinTruncated,
+  NAME_COLUMN,
   stringCell,
   wideColumn,
 } from "./cells/column.ts";
-import { formatLabels, formatSelector } from "./cells/labels-text.ts";
+import { formatLabels, formatSelector } from "./cells/label-format.ts";
 
 /** How many addresses, ports and hosts are shown. */
 const SHOWN_MAX = 3;

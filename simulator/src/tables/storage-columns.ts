@@ -11,8 +11,8 @@ import {
   type Column,
   column,
   countColumn,
-  NAME_COLUMN,
   formatScalar,
+  NAME_COLUMN,
   stringCell,
   wideColumn,
 } from "./cells/column.ts";

@@ -14,13 +14,13 @@ import {
   column,
   countCell,
   countColumn,
-  NAME_COLUMN,
   formatScalar,
+  NAME_COLUMN,
   stringCell,
   wideColumn,
 } from "./cells/column.ts";
 import { ageSince, humanDuration } from "./cells/human-duration.ts";
-import { formatLabels, formatSelector } from "./cells/labels-text.ts";
+import { formatLabels, formatSelector } from "./cells/label-format.ts";
 
 const POD_SPEC = ["spec", "template", "spec"];
 

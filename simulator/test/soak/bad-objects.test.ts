@@ -6,10 +6,10 @@ import {
   configMap,
   container,
   deployment,
+  deploymentWithContainer,
   pod,
   secret,
   service,
-  deploymentWithContainer,
 } from "./objects/objects.ts";
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";

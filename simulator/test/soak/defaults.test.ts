@@ -1,5 +1,5 @@
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { defaultsScenario } from "./objects/minimal.ts";
+import { defaultsScenario } from "./objects/defaults-scenario.ts";
 import {
   clusterScopedObject,
   configMap,

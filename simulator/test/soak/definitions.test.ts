@@ -1,8 +1,8 @@
 import { type JsonObject, listAt, objectAt } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
+import { forEachInOrder } from "./harness/sequential.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";

@@ -7,9 +7,9 @@ import {
   textAt,
 } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
-import { comparableSchema } from "./objects/type-facts.ts";
+import { forEachInOrder } from "./harness/sequential.ts";
+import { comparableSchema } from "./objects/comparable-schema.ts";
 
 /** The API groups that both servers serve. */
 const GROUPS = ["apps", "batch", "policy", "coordination.k8s.io", "rbac.authorization.k8s.io"];

@@ -1,16 +1,16 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
+import { forEachInOrder } from "./harness/sequential.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import {
   configMap,
   container,
   deployment,
+  deploymentWithContainer,
   widget,
   widgetCrd,
-  deploymentWithContainer,
 } from "./objects/objects.ts";
 import { RICH_SPEC } from "./objects/widget-schema.ts";
 

@@ -1,8 +1,8 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
+import { forEachInOrder } from "./harness/sequential.ts";
 import { namespacedObject } from "./objects/objects.ts";
 
 const EVENTS = "/api/v1/namespaces/$ns/events";

@@ -1,12 +1,12 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
+import { forEachInOrder } from "./harness/sequential.ts";
 import {
   clusterScopedObject,
   container,
-  namespacedObject,
   identityOf,
+  namespacedObject,
   pod,
 } from "./objects/objects.ts";
 

@@ -1,7 +1,7 @@
 import { objectAt } from "../../../src/core/model/object/json.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
-import { defaultsScenario } from "./objects/minimal.ts";
+import { defaultsScenario } from "./objects/defaults-scenario.ts";
 import { container, deployment, job, namespacedObject, pod, workload } from "./objects/objects.ts";
 
 const HTTP_GET = { httpGet: { port: 80 } };

@@ -1,8 +1,8 @@
 import { textAt } from "../../../src/core/model/object/json.ts";
 import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
+import { forEachInOrder } from "./harness/sequential.ts";
 import { configMap, container, deployment, pod, secret } from "./objects/objects.ts";
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";

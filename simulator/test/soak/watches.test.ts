@@ -1,7 +1,7 @@
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
-import { forEachInOrder } from "./harness/in-turn.ts";
 import { scenario } from "./harness/scenario.ts";
+import { forEachInOrder } from "./harness/sequential.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { configMap, widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf } from "./objects/widget-schema.ts";

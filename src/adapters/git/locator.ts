@@ -7,7 +7,7 @@ import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { LocatedSource, SourceArgument } from "../../ports/source-locator.ts";
 import { findWorkTree } from "../files/folder-source.ts";
-import { resolveDotGit, findGitdir } from "./local/gitdir.ts";
+import { findGitdir, resolveDotGit } from "./local/gitdir.ts";
 import { listLocalRefs } from "./local/ref-files.ts";
 import type { RepositoryOptions } from "./remote/clone-settings.ts";
 import { openTransport } from "./remote/clone-settings.ts";

@@ -6,19 +6,19 @@ import type {
   UnadoptedDrift,
   UnadoptedReason,
 } from "../../core/drift/adopt/adoption.ts";
-import { overlayEdits, localFilesOf } from "../../core/drift/adopt/built/overlay.ts";
+import { type ChartValues, valuesEdits } from "../../core/drift/adopt/built/helm-values.ts";
+import { localFilesOf, overlayEdits } from "../../core/drift/adopt/built/overlay.ts";
 import {
   compareRenders,
-  type RenderedField,
   findRenderedField,
   isObjectLost,
-} from "../../core/drift/adopt/built/proof.ts";
+  type RenderedField,
+} from "../../core/drift/adopt/built/render-comparison.ts";
 import {
   lineOfEdit,
   type SourceEdit,
   type SourceText,
 } from "../../core/drift/adopt/built/source-edit.ts";
-import { type ChartValues, valuesEdits } from "../../core/drift/adopt/built/values.ts";
 import { findUnadoptableReason, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";

@@ -2,8 +2,8 @@ import { posix } from "node:path";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { KUSTOMIZATION_FILE } from "../../core/manifests/files/selection.ts";
 import {
-  folderOf,
   ancestorsOf,
+  folderOf,
   isWithin,
   normalizeFolder,
   type TreeEntry,

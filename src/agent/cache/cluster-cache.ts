@@ -26,7 +26,7 @@ import {
   indexAssociations,
 } from "../../core/rollout/graph/associations/association-index.ts";
 import { findWorkloadNamespaces } from "../../core/rollout/owned/scope.ts";
-import { findRelatedReads, type RelatedReads } from "../../core/rollout/pods/related.ts";
+import { findRelatedReads, type RelatedReads } from "../../core/rollout/pods/related-reads.ts";
 import type { ConfigSourceRead } from "../../core/rollout/restart/source-view.ts";
 import type {
   KindFacts,
@@ -35,7 +35,7 @@ import type {
 } from "../../core/rollout/rollout-status.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
-import { reuseIfEqual } from "../runtime/identity.ts";
+import { reuseIfEqual } from "../runtime/reuse.ts";
 import {
   isMemberSelection,
   type KindAtVersion,
@@ -50,11 +50,11 @@ import type { StateStore } from "../state/store.ts";
 import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
 import { DigestKeys } from "./digest-keys.ts";
 import { listMembers, MemberKinds } from "./member-kinds.ts";
-import { OwnedObjects } from "./owned.ts";
 import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
-import { PodIndex, podSelections } from "./pods.ts";
-import { ReferencedObjects } from "./references.ts";
-import { RelatedObjects } from "./related.ts";
+import { OwnedObjects } from "./owned-objects.ts";
+import { PodIndex, podSelections } from "./pod-index.ts";
+import { ReferencedObjects } from "./referenced-objects.ts";
+import { RelatedObjects } from "./related-objects.ts";
 import { ResponseCache } from "./response-cache.ts";
 import { haveSameIndex, indexRevision, type RevisionIndex } from "./revision-index.ts";
 import { Watches } from "./watches.ts";

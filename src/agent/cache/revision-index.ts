@@ -16,13 +16,13 @@ import {
 } from "../../core/rollout/graph/associations/association-index.ts";
 import { findVersionGated } from "../../core/rollout/graph/unversioned.ts";
 import { namespacesOf } from "../../core/rollout/owned/scope.ts";
-import { restartAnnotationOf, podTemplatePathOf } from "../../core/rollout/restart/rules.ts";
+import { podTemplatePathOf, restartAnnotationOf } from "../../core/rollout/restart/rules.ts";
 import { configSourceId } from "../../core/rollout/restart/source-view.ts";
 import { findConfigSources, findOperatorSources } from "../../core/rollout/restart/sources.ts";
 import type { Selection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { podSelections } from "./pods.ts";
+import { podSelections } from "./pod-index.ts";
 
 /** What a revision needs from the cluster. It stays the same across commits that only change values. */
 export interface RevisionIndex {

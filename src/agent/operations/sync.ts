@@ -3,7 +3,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
-import { isAtRest } from "../../core/report/status/rest.ts";
+import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { runStack } from "../manager/loop.ts";

@@ -21,11 +21,11 @@ import { addDiffs } from "../reconcile/planning/diffs.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import {
-  type Checkout,
-  type CheckOutResult,
-  type CheckOutOptions,
-  checkOut,
   buildCheckOutOptions,
+  type CheckOutOptions,
+  type CheckOutResult,
+  type Checkout,
+  checkOut,
   readManifests,
 } from "../source/checkout.ts";
 import { selectSource } from "../source/render/files.ts";

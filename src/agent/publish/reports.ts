@@ -11,8 +11,8 @@ import { renderReportMarkdown } from "../../core/report/markdown-report.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
 import {
   EMPTY_QUEUE,
-  removeCommitted,
   readQueue,
+  removeCommitted,
   serializeQueue,
 } from "../../core/report/queue.ts";
 import type { Graph } from "../../core/rollout/graph/model/edge.ts";

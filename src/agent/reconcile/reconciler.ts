@@ -4,7 +4,7 @@ import type { Plan, PlannedDrift } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isAtRest } from "../../core/report/status/rest.ts";
+import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
@@ -29,7 +29,7 @@ import { LeaderElector } from "../state/leader-elector.ts";
 import { StateStore } from "../state/store.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { Recorder } from "./recorder.ts";
-import { StatusTracker } from "./status.ts";
+import { StatusTracker } from "./status-tracker.ts";
 
 /**
  * The retry delay after an error that affects the whole stack, from the cluster, Git or the forge.

@@ -4,7 +4,7 @@ import {
   type StoredState,
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
-import { renderStatusText } from "../../core/plan/inventory/status-text.ts";
+import { renderStatusText } from "../../core/plan/inventory/stored-status.ts";
 import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { StateChanges } from "../../core/report/status/state-changes.ts";

@@ -16,10 +16,10 @@ import { Trigger } from "../runtime/trigger.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
 import {
-  type Checkout,
-  type CheckOutOptions,
-  type checkOut,
   buildCheckOutOptions,
+  type CheckOutOptions,
+  type Checkout,
+  type checkOut,
   type readManifests,
 } from "./checkout.ts";
 import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests.ts";

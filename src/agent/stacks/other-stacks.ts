@@ -5,7 +5,7 @@ import { kindKey, type ObjectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isAtRest } from "../../core/report/status/rest.ts";
+import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -2,7 +2,7 @@ import { put } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isAtRest } from "../../core/report/status/rest.ts";
+import { isAtRest } from "../../core/report/status/at-rest.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";

@@ -6,7 +6,7 @@ import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { type Checkout, checkOut, buildCheckOutOptions } from "../source/checkout.ts";
+import { buildCheckOutOptions, type Checkout, checkOut } from "../source/checkout.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { VariableSources } from "../source/variable-sources.ts";
 import type { SecretCollector } from "./secrets.ts";

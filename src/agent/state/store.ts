@@ -27,7 +27,7 @@ import {
   type Suspension,
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../core/plan/inventory/status-text.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";

@@ -5,7 +5,7 @@ import {
   readStoredState,
   stateConfigMapId,
 } from "../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../core/plan/inventory/status-text.ts";
+import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";

@@ -1,13 +1,13 @@
-import { removeWaveOwners } from "../../agent/operations/disown.ts";
-import { identityOfStack, requireStackInCluster } from "../../agent/operations/presence.ts";
+import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
+import { removeWaveOwners } from "../../agent/operations/wave-owners.ts";
 import type { DisownDocument, StackDisown } from "../../core/report/documents/disown-document.ts";
 import { WAVE_FINALIZER } from "../../core/rollout/restart/wave-owners.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
+import { printContext } from "../context/kube-context.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
 import { withAllStacks } from "../context/stacks.ts";
-import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";

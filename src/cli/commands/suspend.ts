@@ -1,11 +1,11 @@
 import { suspendStack } from "../../agent/operations/controls.ts";
-import { identityOfStack, requireStackInCluster } from "../../agent/operations/presence.ts";
+import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
+import { printContext } from "../context/kube-context.ts";
 import { withStacks } from "../context/stacks.ts";
-import { printContext } from "../context/target.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 

@@ -1,5 +1,5 @@
 import { confirmPrune, confirmReset } from "../../agent/operations/controls.ts";
-import { identityOfStack, requireStackInCluster } from "../../agent/operations/presence.ts";
+import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import { syncStack, withTimeout } from "../../agent/operations/sync.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -9,8 +9,8 @@ import type { CommandOf } from "../arguments/command.ts";
 import { needsOneStack } from "../arguments/problems.ts";
 import type { CommandContext, OpenedStack } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
+import { printContext } from "../context/kube-context.ts";
 import { withAllStacks } from "../context/stacks.ts";
-import { printContext } from "../context/target.ts";
 import { showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";
 import { chooseExitCode } from "../output/exit-code.ts";

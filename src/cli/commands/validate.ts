@@ -2,7 +2,7 @@ import { warnOfAutoscaledReplicas } from "../../core/drift/unmanaged/warnings.ts
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { LeftOutStatus } from "../../core/report/documents/status-document.ts";
-import { describeSkippedFiles } from "../../core/report/entries/left-out.ts";
+import { describeSkippedFiles } from "../../core/report/entries/skipped-files.ts";
 import { explainSkippedFiles } from "../../core/report/messages/errors.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { checkOutAll } from "../context/checkouts.ts";

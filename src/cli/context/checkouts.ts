@@ -1,6 +1,6 @@
 import {
-  type CheckOutResult,
   type CheckOutOptions,
+  type CheckOutResult,
   checkOut,
 } from "../../agent/source/checkout.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";

@@ -1,6 +1,6 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { isStackOff, isSettled } from "../../core/report/documents/status-predicates.ts";
+import { isSettled, isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { groupByTier, nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";

@@ -9,8 +9,8 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import {
   findChangedObjects,
-  isStackOff,
   isSettled,
+  isStackOff,
   withoutReady,
 } from "../../core/report/documents/status-predicates.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";

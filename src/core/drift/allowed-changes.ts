@@ -9,10 +9,10 @@ import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { formatPath } from "./ownership/fields/path.ts";
 import {
   type AllowRule,
+  describeAllowRule,
   findAllowRule,
   inferAllowance,
   mayInferAllowance,
-  describeAllowRule,
   type OwnershipRules,
 } from "./ownership/rules/allow-rules.ts";
 import {

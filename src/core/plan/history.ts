@@ -8,7 +8,7 @@ import { uidOf } from "../model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../model/object/object-id.ts";
 import type { StepResult } from "../report/status/summary.ts";
 import type { Edge } from "../rollout/graph/model/edge.ts";
-import { expectReaction } from "../rollout/owned/reaction.ts";
+import { expectReaction } from "../rollout/owned/operator-reaction.ts";
 import { rateLimitRules, recordRestart } from "../rollout/restart/rate-limit.ts";
 import { ownedDigest } from "./drift/detection.ts";
 import { DELETE_HASH, type ObjectPlan, type OrphanPlan, type Plan } from "./model/plan.ts";

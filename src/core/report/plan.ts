@@ -13,7 +13,7 @@ import {
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
 import { maskBlocker } from "./documents/redaction.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "./documents/status-document.ts";
-import { truncateReport, renderReportItem, renderReportJson } from "./json-report.ts";
+import { renderReportItem, renderReportJson, truncateReport } from "./json-report.ts";
 import { renderReportMarkdown, summarizeReport } from "./markdown-report.ts";
 import { commitText } from "./messages/markdown.ts";
 import { enqueueDrift, REPORT_ENTRIES_MAX, type ReportQueue } from "./queue.ts";

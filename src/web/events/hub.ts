@@ -1,7 +1,7 @@
 import type { Writable } from "node:stream";
 import { once } from "../../core/model/base/memoize.ts";
 import type { PageNode } from "../html/node.ts";
-import { type Frame, type FrameSeries, diffFrame } from "./frames.ts";
+import { diffFrame, type Frame, type FrameSeries } from "./frames.ts";
 
 const TIMING = {
   /** Changes within this time are sent as one frame. */

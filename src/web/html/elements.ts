@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { type IconName, icon } from "./icon.ts";
-import { type Content, element, type PageNode, joinWithSpaces } from "./node.ts";
+import { type Content, element, joinWithSpaces, type PageNode } from "./node.ts";
 
 /** A short, stable element `id` derived from arbitrary text. */
 export function elementId(kind: string, ...texts: readonly string[]): string {

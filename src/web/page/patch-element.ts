@@ -1,4 +1,4 @@
-import type { UnchangedNode, PageChild, PageNode } from "../html/node.ts";
+import type { PageChild, PageNode, UnchangedNode } from "../html/node.ts";
 
 const SVG = "http://www.w3.org/2000/svg";
 const SVG_TAGS: ReadonlySet<string> = new Set(["svg", "use", "symbol", "path", "rect"]);

@@ -4,7 +4,7 @@ import type { ObjectStatus } from "../../core/report/documents/status-document.t
 import { groupByTier } from "../../core/report/messages/objects.ts";
 import { elementId, statusLink } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, joinWithSpaces } from "../html/node.ts";
+import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { appearanceOf, type ObjectGroup, phasesOf } from "./appearance.ts";
 import { renderCard } from "./card.ts";
 import type { StackContext } from "./stack-context.ts";

@@ -11,7 +11,7 @@ import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { commitElement, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, type PageNode, joinWith, joinWithSpaces } from "../html/node.ts";
+import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { appearanceOf } from "./appearance.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 

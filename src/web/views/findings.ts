@@ -21,13 +21,13 @@ import { explainOrphan, explainRestart } from "../../core/report/messages/outcom
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import {
   elementId,
-  entryElement,
   entryDetails,
+  entryElement,
   statusLink,
   timeElement,
 } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
-import { type Content, element, type PageNode, joinWith, joinWithSpaces } from "../html/node.ts";
+import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
 /** The most entries that one list shows. `/status.json` has all of them. */

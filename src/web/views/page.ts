@@ -1,7 +1,7 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { PageDocument } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
-import { type Content, element, type PageNode, joinWithSpaces } from "../html/node.ts";
+import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { renderStack, stackState, stateLine } from "./stack.ts";
 
 /**

@@ -1,10 +1,10 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../../core/report/page-document.ts";
 import {
-  elementId,
   commitElement,
-  entryElement,
+  elementId,
   entryDetails,
+  entryElement,
   timeElement,
 } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";

@@ -2,8 +2,8 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
+import { findViolations } from "../../support/web/accessibility.ts";
 import { emptyPage, newStacksPage } from "../../support/web/empty-pages.ts";
-import { findViolations } from "../../support/web/find-violations.ts";
 import { hostilePage } from "../../support/web/hostile-page.ts";
 import { largePage } from "../../support/web/large-page.ts";
 import {

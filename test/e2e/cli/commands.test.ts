@@ -15,8 +15,8 @@ import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,
   manifestFiles,
-  withMetadata,
   settings,
+  withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });

@@ -5,7 +5,7 @@ import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { secretConsumer, secret } from "../../support/plan/restart-fixture.ts";
+import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 
 const WEB = secretConsumer("web", "db");
 const DB = secret("db", { a: "one" });

@@ -5,7 +5,7 @@ import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { eventually } from "../../support/runner/eventually.ts";
-import { gitlabHeaders, sendWebhook } from "../../support/web/send-hook.ts";
+import { gitlabHeaders, sendWebhook } from "../../support/web/webhook-request.ts";
 
 const SECRET = "a-secret-of-hooks";
 const COLOURS = settings("colours", { sky: "blue" });

@@ -9,7 +9,7 @@ import { admin, describeReal, realCluster } from "../../support/cluster/real-clu
 import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { manifestFiles, service, targetIn } from "../../support/manifests/kube-manifests.ts";
-import { secretConsumer, secret } from "../../support/plan/restart-fixture.ts";
+import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 

@@ -16,8 +16,8 @@ import { commitFiles, type Files, git } from "../../support/git/git-repository.t
 import {
   deployment,
   manifestFiles,
-  withMetadata,
   settings,
+  withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 

@@ -5,7 +5,7 @@ import { stringify } from "yaml";
 import { type JsonObject } from "../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { openPreviewedStack } from "../../support/forge/previewed-stack.ts";
+import { openPreviewedStack } from "../../support/forge/preview-stack.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { deployment, service, settings } from "../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../support/manifests/manifest-text.ts";

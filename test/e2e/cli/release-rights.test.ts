@@ -5,7 +5,7 @@ import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { grantShippedRoles } from "../../support/cluster/shipped-rights.ts";
+import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,

@@ -14,9 +14,9 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../support/ownership/managed-fields.ts";
 import { eventually } from "../../support/runner/eventually.ts";

@@ -17,7 +17,7 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { manifestFiles } from "../../support/manifests/kube-manifests.ts";
-import { secretConsumer, secret } from "../../support/plan/restart-fixture.ts";
+import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 

@@ -11,20 +11,20 @@ import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../support/cluster/audit-log.ts";
 import type { Target } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { grantShippedRoles } from "../../support/cluster/shipped-rights.ts";
+import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import {
   podWithEnv,
-  secretConsumer,
   secret,
+  secretConsumer,
   WATCH_LABEL,
 } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";

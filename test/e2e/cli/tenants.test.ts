@@ -6,9 +6,9 @@ import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import {
   admin,
+  createNamespace,
   describeReal,
   freshNamespace,
-  createNamespace,
   reserveUser,
 } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
@@ -18,7 +18,7 @@ import {
   settings,
   targetIn,
 } from "../../support/manifests/kube-manifests.ts";
-import { secretConsumer, secret } from "../../support/plan/restart-fixture.ts";
+import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const RBAC = "rbac.authorization.k8s.io";

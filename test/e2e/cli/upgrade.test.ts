@@ -12,7 +12,7 @@ import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/aud
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import type { Files } from "../../support/git/git-repository.ts";
-import { summarizeEntries, readBranch } from "../../support/git/report-branch-content.ts";
+import { readBranch, summarizeEntries } from "../../support/git/report-branch-content.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
   deployment,

@@ -3,8 +3,8 @@ import type { ForgePort } from "../../../src/ports/forge-port.ts";
 import type { GiteaFixture } from "../../support/forge/forge-fixture.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { makeFolderFixture } from "../../support/git/git-fixture.ts";
-import { BRANCH, reportChange, instantClock } from "../../support/git/report-branch.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { BRANCH, instantClock, reportChange } from "../../support/git/report-branch.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };

@@ -10,8 +10,8 @@ import { openReportBranch } from "../../../src/adapters/git/branches/report-bran
 import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { makeSshKey, verifyCommit } from "../../support/git/make-ssh-key.ts";
-import { BRANCH, reportChange, instantClock } from "../../support/git/report-branch.ts";
+import { BRANCH, instantClock, reportChange } from "../../support/git/report-branch.ts";
+import { makeSshKey, verifyCommit } from "../../support/git/ssh-key.ts";
 
 const run = promisify(execFile);
 const COMMITTER = { name: "Bot of Zoë", email: "lockstep@demo" };

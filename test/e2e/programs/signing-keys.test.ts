@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openCommitSigner } from "../../../src/adapters/git/signing/commit-signer.ts";
-import { makeSshKey } from "../../support/git/make-ssh-key.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
+import { makeSshKey } from "../../support/git/ssh-key.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
 let folder: string;

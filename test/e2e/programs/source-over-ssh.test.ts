@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { type GitFixture, makeFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { errorOf, readFileAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt } from "../../support/git/source-helpers.ts";
 import { generateSshKey, type SshServer, startSshServer } from "../../support/git/ssh-server.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 import { programPath } from "../../support/real/programs.ts";

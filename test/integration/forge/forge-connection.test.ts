@@ -10,7 +10,7 @@ import {
   makeGitHubFixture,
   makeGitLabFixture,
 } from "../../support/forge/forge-fixture.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };

@@ -1,7 +1,7 @@
 import { json } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { makeGitHubFixture, makeGitLabFixture } from "../../support/forge/forge-fixture.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 
 const HEAD = "lockstep/demo/shop-adopt";
 const REQUEST = { head: HEAD, base: "main", title: "Adopt", body: "b" };

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { openRemoteClone } from "../../../src/adapters/git/remote/clone-settings.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { BRANCH } from "../../support/git/report-branch.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 
 /** More than the number of pushes after which the clone is recreated. */
 const PUSHES = 501;

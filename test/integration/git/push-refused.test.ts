@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { BRANCH, reportChange, filesOnBranch, PATH } from "../../support/git/report-branch.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { BRANCH, filesOnBranch, PATH, reportChange } from "../../support/git/report-branch.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 
 let fixture: ServedFixture;
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
-import { reportChange, instantClock } from "../../support/git/report-branch.ts";
+import { instantClock, reportChange } from "../../support/git/report-branch.ts";
 
 const REF = "refs/heads/lockstep/demo/shop";
 

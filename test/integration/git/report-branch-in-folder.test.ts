@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type GitFixture, makeFolderFixture } from "../../support/git/git-fixture.ts";
 import { git } from "../../support/git/git-repository.ts";
-import { BRANCH, reportChange, instantClock, PATH } from "../../support/git/report-branch.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { BRANCH, instantClock, PATH, reportChange } from "../../support/git/report-branch.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 
 describe("a report branch in a local repository", () => {
   let fixture: GitFixture;

@@ -9,11 +9,11 @@ import {
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import {
   BRANCH,
-  reportChange,
   filesOnBranch,
   instantClock,
-  PATH,
   logOfBranch,
+  PATH,
+  reportChange,
 } from "../../support/git/report-branch.ts";
 
 describe.each([

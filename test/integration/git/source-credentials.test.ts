@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 
 describe("a source over HTTPS that requires credentials", () => {
   const TOKEN = "s3cret-token/+=";

@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { renderPktLine } from "../../../src/adapters/git/transport/pkt-line.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
-import { errorOf } from "../../support/git/source-texts.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
 import { makeCertificate } from "../../support/network/make-certificate.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 

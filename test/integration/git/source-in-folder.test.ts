@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import { type GitFixture, makeFolderFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
-import { summarizeTree, errorOf, readFileAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt, summarizeTree } from "../../support/git/source-helpers.ts";
 import { realClock } from "../../support/time/real-clock.ts";
 
 describe("a source in a folder", () => {

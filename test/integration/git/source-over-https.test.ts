@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { summarizeTree, errorOf, readFileAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt, summarizeTree } from "../../support/git/source-helpers.ts";
 
 describe("a source over HTTPS", () => {
   let fixture: ServedFixture;

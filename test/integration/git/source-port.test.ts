@@ -6,7 +6,7 @@ import {
   makeServedFixture,
 } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { summarizeTree, errorOf, readFileAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt, summarizeTree } from "../../support/git/source-helpers.ts";
 
 const UNKNOWN_COMMIT = "0123456789abcdef0123456789abcdef01234567";
 

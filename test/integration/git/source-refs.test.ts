@@ -7,7 +7,7 @@ import {
   makeServedFixture,
 } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
-import { errorOf, readFileAt } from "../../support/git/source-texts.ts";
+import { errorOf, readFileAt } from "../../support/git/source-helpers.ts";
 
 async function release(folder: string, tag: string, ...options: string[]): Promise<string> {
   const commit = await commitFiles(folder, { files: { version: tag } });

@@ -1,11 +1,11 @@
 import { connect, type Socket } from "node:net";
 import { beforeEach, describe, expect, test } from "vitest";
-import { githubHeaders, sendWebhook } from "../../support/web/send-hook.ts";
 import {
-  WEBHOOK_SECRET,
   openWebhookFixture,
+  WEBHOOK_SECRET,
   type WebhookFixture,
 } from "../../support/web/webhook-fixture.ts";
+import { githubHeaders, sendWebhook } from "../../support/web/webhook-request.ts";
 
 const MIB = 1024 * 1024;
 

@@ -5,18 +5,18 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import {
+  openWebhookFixture,
+  WEBHOOK_SECRET,
+  type WebhookFixture,
+} from "../../support/web/webhook-fixture.ts";
+import {
   forgejoHeaders,
   giteaHeaders,
   githubHeaders,
   gitlabHeaders,
   hmacOf,
   sendWebhook,
-} from "../../support/web/send-hook.ts";
-import {
-  WEBHOOK_SECRET,
-  openWebhookFixture,
-  type WebhookFixture,
-} from "../../support/web/webhook-fixture.ts";
+} from "../../support/web/webhook-request.ts";
 
 const GITHUB_PUSH = JSON.stringify({
   ref: "refs/heads/main",

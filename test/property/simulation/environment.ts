@@ -11,7 +11,7 @@ import {
 } from "./commit.ts";
 import { isMember } from "./delete-check.ts";
 import { type DesiredSpec, manifestOf, readSpec, revisionText } from "./desired-spec.ts";
-import { highestVersion, currentState } from "./observer.ts";
+import { currentState, highestVersion } from "./observer.ts";
 import type { Random } from "./random.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
 import { operate } from "./sim-operator.ts";

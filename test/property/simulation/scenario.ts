@@ -3,19 +3,19 @@ import { setLeader } from "../../support/agent/leadership.ts";
 import { type Commit, drawIdentities } from "./commit.ts";
 import { objectIdOf, readSpec } from "./desired-spec.ts";
 import {
-  addRandomCommit,
-  addFinalCommit,
   addCommit,
+  addFinalCommit,
+  addRandomCommit,
   disruptOperator,
   editExternally,
   isAllWritten,
-  toggleWatchLag,
   matchesGit,
   operateAll,
   operateSome,
   rollBackPair,
   type SimEnvironment,
   someObject,
+  toggleWatchLag,
 } from "./environment.ts";
 import { FaultInjector } from "./fault-injector.ts";
 import { type Random, seededRandom } from "./random.ts";

@@ -15,7 +15,7 @@ import {
   isOutdated,
   replaceObject,
 } from "../../support/agent/server-side-apply.ts";
-import { objectIdOf, hasHiddenPods, type ObjectIdentity, versionText } from "./desired-spec.ts";
+import { hasHiddenPods, type ObjectIdentity, objectIdOf, versionText } from "./desired-spec.ts";
 import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "./sim-object.ts";
 
 /** The API server, which holds the true state. */

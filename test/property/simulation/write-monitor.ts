@@ -5,11 +5,11 @@ import type { Commit } from "./commit.ts";
 import { checkDelete, isMember } from "./delete-check.ts";
 import { readSpec, revisionText, type SimEdge } from "./desired-spec.ts";
 import {
-  type ObjectState,
-  currentState,
   absentState,
-  Observer,
+  currentState,
   type DesiredVersion,
+  type ObjectState,
+  Observer,
 } from "./observer.ts";
 import type { SimAgent } from "./sim-agent.ts";
 import type { SimObject } from "./sim-object.ts";

@@ -1,6 +1,6 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from "yaml";
 import type { Step } from "../../../src/core/model/object/json.ts";
-import type { LiveEdit } from "./draw-live-edit.ts";
+import type { LiveEdit } from "./live-edit-generator.ts";
 
 /** A range of zero-based line numbers. */
 export interface LineRange {

@@ -14,7 +14,7 @@ import {
   resourceVersionOf,
   uidOf,
 } from "../../../src/core/model/object/live-object.ts";
-import { applyAs, updateAs } from "../ownership/ownership-model.ts";
+import { applyAs, updateAs } from "../ownership/server-model.ts";
 
 /**
  * Models a forced server-side apply: field ownership, uid, and a new resourceVersion if anything

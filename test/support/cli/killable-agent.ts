@@ -4,7 +4,7 @@ import { access, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { TestStack, RegisterCleanup } from "../stack/test-stack.ts";
+import type { RegisterCleanup, TestStack } from "../stack/test-stack.ts";
 
 const PROGRAM = join(import.meta.dirname, "../../../dist/main.js");
 

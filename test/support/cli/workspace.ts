@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { freshNamespace, type TestUser, reserveUser } from "../cluster/real-cluster.ts";
+import { freshNamespace, reserveUser, type TestUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, git, makeRepository } from "../git/git-repository.ts";
 import { freePorts } from "../real/free-ports.ts";
 

@@ -5,7 +5,7 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import { SILENT_LOG, SYSTEM_CLOCK } from "../time/system-ports.ts";
-import { type TestUser, reserveUser } from "./real-cluster.ts";
+import { reserveUser, type TestUser } from "./real-cluster.ts";
 
 /**
  * The product's connection to the shared control plane, with its own user. It closes when the test

@@ -4,7 +4,7 @@ import { redactStored } from "../../../src/core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../src/core/report/plan.ts";
-import { EMPTY_QUEUE, removeCommitted, type ReportQueue } from "../../../src/core/report/queue.ts";
+import { EMPTY_QUEUE, type ReportQueue, removeCommitted } from "../../../src/core/report/queue.ts";
 import { graphOf } from "./report-builder.ts";
 import { driftStatus } from "./status-builder.ts";
 

@@ -8,7 +8,7 @@ import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { Files } from "../git/git-repository.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
-import { passUntil } from "../stack/follow-stack.ts";
+import { passUntil } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 import { type MovableClock, movableClock } from "../time/movable-clock.ts";

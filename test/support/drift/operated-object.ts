@@ -6,7 +6,7 @@ import { targetOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
-import { runPasses, passUntil } from "../stack/follow-stack.ts";
+import { passUntil, runPasses } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 

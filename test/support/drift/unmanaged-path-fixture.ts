@@ -12,7 +12,7 @@ import type {
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
-import { passUntil } from "../stack/follow-stack.ts";
+import { passUntil } from "../stack/stack-helpers.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
 /** The HorizontalPodAutoscaler controller's field manager, which writes through `scale`. */

@@ -1,7 +1,7 @@
 import { isJsonObject, type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import { type KubeClient, KubeError, type Target } from "../cluster/kube-client.ts";
-import { type RandomHistory, type RandomWrite, mergeAll } from "./draw-history.ts";
-import { type FieldRecord, recordWrite, createFieldRecord } from "./field-record.ts";
+import { createFieldRecord, type FieldRecord, recordWrite } from "./field-record.ts";
+import { mergeAll, type RandomHistory, type RandomWrite } from "./random-history.ts";
 
 /** The HTTP statuses of a conflicting or invalid write, which is skipped. */
 const SKIPPED_STATUSES = [409, 422, 400];

@@ -1,13 +1,13 @@
 import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { thirdPartyObject, installThirdPartyCrd } from "../manifests/guest-kinds.ts";
+import { installThirdPartyCrd, thirdPartyObject } from "../manifests/third-party-kinds.ts";
 import { mutatingWebhook } from "../manifests/webhook-manifests.ts";
 import {
   caBundle,
+  FOREIGN_MANAGER,
   type ProtectedField,
   patchAsForeignManager,
-  FOREIGN_MANAGER,
 } from "./protected-fields.ts";
 
 const KEDA = "scaledobject.keda.sh/name";

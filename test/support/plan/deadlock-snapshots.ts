@@ -3,12 +3,12 @@ import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import { es, kb } from "../rollout/elastic-pair.ts";
 import { decide, type QueryResults } from "./decide.ts";
 import {
-  withElasticGroup,
-  manifest,
-  withoutElasticGroups,
   type ManifestOptions,
+  manifest,
+  withElasticGroup,
+  withoutElasticGroups,
 } from "./graph-builders.ts";
-import { OLD, runningAt, snapshotOf, type SnapshotOptions } from "./snapshot-builder.ts";
+import { OLD, runningAt, type SnapshotOptions, snapshotOf } from "./snapshot-builder.ts";
 
 export const ES = "Elasticsearch/shop/es";
 export const KB = "Kibana/shop/kb";

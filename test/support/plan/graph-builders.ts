@@ -8,7 +8,7 @@ import {
 } from "../../../src/core/model/object/object-id.ts";
 import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
 import type { GraphInput } from "../../../src/core/rollout/graph/input.ts";
-import { type Edge, type Graph, formatGate } from "../../../src/core/rollout/graph/model/edge.ts";
+import { type Edge, formatGate, type Graph } from "../../../src/core/rollout/graph/model/edge.ts";
 import type { GraphObject } from "../../../src/core/rollout/graph/model/object-set.ts";
 
 /** Parses an id such as `Deployment.apps/shop/db`. Elastic kinds may omit their group. */

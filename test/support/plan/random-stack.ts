@@ -16,7 +16,7 @@ import type { Random } from "../../property/simulation/random.ts";
 import { applyObject, editObject, patchOwners, withStatus } from "../agent/server-side-apply.ts";
 import { historyAfterPass } from "./full-pass.ts";
 import { manifest } from "./graph-builders.ts";
-import { billingStack } from "./sibling-builder.ts";
+import { billingStack } from "./other-stack-builder.ts";
 import {
   appliedAt,
   desiredOf,

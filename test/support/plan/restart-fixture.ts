@@ -4,7 +4,7 @@ import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
-import { passUntil } from "../stack/follow-stack.ts";
+import { passUntil } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 
 /** The label that makes the test agent watch an object for restarts. */

@@ -17,19 +17,19 @@ import {
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import { type AuditEntry, auditMark, auditSince } from "../cluster/audit-log.ts";
-import { isSettled } from "../cluster/is-at-rest.ts";
 import { targetOf } from "../cluster/kube-client.ts";
 import { admin, createNamespace, type TestUser } from "../cluster/real-cluster.ts";
+import { isSettled } from "../cluster/settled-workloads.ts";
 import { commitFiles, makeRepository } from "../git/git-repository.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
-import { setElasticStatus } from "../rollout/set-elastic-status.ts";
+import { setElasticStatus } from "../rollout/elastic-status.ts";
 import { eventually } from "../runner/eventually.ts";
 import { connectStack } from "../stack/connect-stack.ts";
 import { type SentWrite, sentWrites } from "../stack/sent-writes.ts";
 import { realClock } from "../time/real-clock.ts";
 import { SILENT_LOG } from "../time/system-ports.ts";
-import { applyForeignChange, createUnmanaged } from "./disturb-object.ts";
-import { type RandomState, generateState } from "./draw-state.ts";
+import { applyForeignChange, createUnmanaged } from "./foreign-changes.ts";
+import { generateState, type RandomState } from "./random-state.ts";
 
 /** The plan for a state, and the writes of the pass after it. */
 export interface StateResult {

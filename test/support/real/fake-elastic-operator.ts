@@ -6,7 +6,7 @@ import {
   type ElasticStatus,
   elasticProgress,
   setElasticStatus,
-} from "../rollout/set-elastic-status.ts";
+} from "../rollout/elastic-status.ts";
 
 const POLL_MS = 500;
 

@@ -1,14 +1,14 @@
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import {
   type AgentAction,
-  type Burst,
   applyEvent,
+  type Burst,
   type Scenario,
   type ScenarioEvent,
   type ScenarioSource,
   type ScenarioState,
-  type SourceReference,
   type ScenarioWorkload,
+  type SourceReference,
 } from "./scenario.ts";
 
 const BURSTS = 6;

@@ -9,13 +9,13 @@ import { type WatchedTemplates, watchTemplates } from "../rollout/template-watch
 import { eventually } from "../runner/eventually.ts";
 import { hasCaughtUp } from "../stack/has-caught-up.ts";
 import { strayWrites } from "../stack/stray-writes.ts";
-import { openTestStack, type TestStack, type RegisterCleanup } from "../stack/test-stack.ts";
+import { openTestStack, type RegisterCleanup, type TestStack } from "../stack/test-stack.ts";
 import { contentOf, gitManifests, sourceObject } from "./manifests.ts";
 import {
   type AgentAction,
+  applyEvent,
   type Burst,
   formatEvent,
-  applyEvent,
   isCommitEvent,
   type Scenario,
   type ScenarioEvent,

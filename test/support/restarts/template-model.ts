@@ -3,8 +3,8 @@ import type {
   Burst,
   Scenario,
   ScenarioState,
-  SourceReference,
   ScenarioWorkload,
+  SourceReference,
 } from "./scenario.ts";
 
 /**

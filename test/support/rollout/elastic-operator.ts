@@ -2,7 +2,7 @@ import type { Target } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
-import { type ElasticStatus, elasticProgress, setElasticStatus } from "./set-elastic-status.ts";
+import { type ElasticStatus, elasticProgress, setElasticStatus } from "./elastic-status.ts";
 
 /**
  * Writes the status of a finished rollout: the live spec's version runs, and its generation is

@@ -1,6 +1,6 @@
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { manifest, type ManifestOptions } from "../plan/graph-builders.ts";
+import { type ManifestOptions, manifest } from "../plan/graph-builders.ts";
 import { OLD, runningAt } from "../plan/snapshot-builder.ts";
 
 /** Elasticsearch `es` at a version. */

@@ -2,7 +2,7 @@ import { summarizeEntry } from "../cluster/audit-log.ts";
 import type { Target } from "../cluster/kube-client.ts";
 import type { Files } from "../git/git-repository.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
-import { blockersOf, passUntil, writesSince } from "../stack/follow-stack.ts";
+import { blockersOf, passUntil, writesSince } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../stack/test-stack.ts";
 import { elasticId, elasticObject, elasticTarget } from "./elastic-objects.ts";
 import { rollOutAll } from "./elastic-operator.ts";

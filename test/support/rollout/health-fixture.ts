@@ -6,14 +6,14 @@ import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts"
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { compileHealth } from "../../../src/core/rollout/health/configured-rules.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
-import { findRelatedReads } from "../../../src/core/rollout/pods/related.ts";
+import { findRelatedReads } from "../../../src/core/rollout/pods/related-reads.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import { connectTestCluster } from "../cluster/connect-test-cluster.ts";
 import { targetOf } from "../cluster/kube-client.ts";
 import { admin, freshNamespace } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../time/system-ports.ts";
-import { briefVerdict } from "./rollout-builders.ts";
+import { briefVerdict } from "./builders.ts";
 
 /** The spec of a pod with one container. */
 export const POD_SPEC: JsonObject = { containers: [{ name: "a", image: "a:1.0.0" }] };

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { assessHealth } from "../../../src/core/rollout/health/health.ts";
-import { liveObject, rolloutStatusOf } from "./rollout-builders.ts";
+import { liveObject, rolloutStatusOf } from "./builders.ts";
 
 const FIXTURES = new URL("../../fixtures/health/", import.meta.url);
 

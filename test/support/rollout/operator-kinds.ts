@@ -1,7 +1,7 @@
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { parseKind } from "../../../src/core/model/object/object-id.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { withMetadata, settings, targetIn } from "../manifests/kube-manifests.ts";
+import { settings, targetIn, withMetadata } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { parseState } from "./health-states.ts";

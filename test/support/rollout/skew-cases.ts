@@ -9,7 +9,7 @@ import {
   edgeBetween,
   elasticRollout,
   endpointOf,
-} from "./rollout-builders.ts";
+} from "./builders.ts";
 
 export const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 export const KB = "Kibana.kibana.k8s.elastic.co/n/kb";

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { KubeClient } from "../cluster/kube-client.ts";
 import { elasticTarget } from "../rollout/elastic-objects.ts";
-import { type ElasticStatus, setElasticStatus } from "../rollout/set-elastic-status.ts";
+import { type ElasticStatus, setElasticStatus } from "../rollout/elastic-status.ts";
+import { versionText } from "./manifests.ts";
 import { type History, hasHiddenPods, isSettled } from "./observer/history.ts";
 import type { Observation } from "./observer/observation.ts";
 import type { ScenarioObject } from "./scenario-generator.ts";
-import { versionText } from "./write-manifest.ts";
 
 const POLL_MS = 50;
 

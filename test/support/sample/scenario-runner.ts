@@ -8,22 +8,22 @@ import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { withTag } from "../manifests/workload-manifests.ts";
 import { elasticTarget } from "../rollout/elastic-objects.ts";
-import { openTestStack, type TestStack, type RegisterCleanup } from "../stack/test-stack.ts";
+import { openTestStack, type RegisterCleanup, type TestStack } from "../stack/test-stack.ts";
 import { runFakeOperator } from "./fake-operator.ts";
+import { buildManifest, versionText } from "./manifests.ts";
+import { readRequests } from "./observer/agent-requests.ts";
 import { findMismatches } from "./observer/convergence.ts";
 import { type WatchedNamespace, watchNamespace } from "./observer/namespace-watch.ts";
 import { EDITED_LIMIT } from "./observer/observation.ts";
-import { readRequests } from "./observer/read-requests.ts";
 import { type CheckResult, checkWrites } from "./observer/write-check.ts";
 import type {
-  ScenarioStep,
   DesiredState,
   Edit,
-  ScenarioObject,
   Scenario,
+  ScenarioObject,
+  ScenarioStep,
 } from "./scenario-generator.ts";
 import { traceHistory } from "./trace.ts";
-import { versionText, buildManifest } from "./write-manifest.ts";
 
 /**
  * The longest pause in a stack that is still converging. It must cover the expiry of a killed

@@ -4,7 +4,7 @@ import { type JsonObject, objectAt } from "../../../src/core/model/object/json.t
 import { auditMark } from "../cluster/audit-log.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { targetIn } from "../manifests/kube-manifests.ts";
-import { writesSince } from "./follow-stack.ts";
+import { writesSince } from "./stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 
 /** A stack on the real control plane whose writes are read from the audit log. */

@@ -7,7 +7,7 @@ import {
   permissionsOf,
   type StackContent,
 } from "../../../src/agent/operations/install/permissions.ts";
-import { findResources } from "../../../src/cli/commands/setup/survey.ts";
+import { findResources } from "../../../src/cli/commands/setup/stack-content.ts";
 import type { AgentConfig, StackConfig } from "../../../src/core/config/agent-config.ts";
 import { installManifests } from "../../../src/core/config/install/manifests.ts";
 import {

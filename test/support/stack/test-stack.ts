@@ -18,7 +18,7 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import type { LogPort } from "../../../src/ports/log-port.ts";
 import { setLeader } from "../agent/leadership.ts";
-import { freshNamespace, type TestUser, reserveUser } from "../cluster/real-cluster.ts";
+import { freshNamespace, reserveUser, type TestUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { eventually } from "../runner/eventually.ts";
 import { realClock } from "../time/real-clock.ts";

@@ -6,10 +6,10 @@ import {
   listAt,
 } from "../../../src/core/model/object/json.ts";
 import { entriesOf, entryOf, ownedPaths, ownersOf } from "../ownership/managed-fields.ts";
-import { ALLOWED_MANAGER } from "./acts.ts";
-import type { FuzzCase } from "./draw-case.ts";
+import { ALLOWED_MANAGER } from "./foreign-writes.ts";
 import type { DroppableFields } from "./kinds.ts";
 import { findMissingFields, valueIn } from "./merge-parts.ts";
+import type { FuzzCase } from "./random-case.ts";
 
 /** The versions of one object that the checks compare. */
 export interface CheckedObjects {

@@ -4,13 +4,13 @@ import { ago, blockerStatus, driftStatus } from "../documents/status-builder.ts"
 import {
   BEATS,
   EDGES,
+  ELASTICSEARCH,
   elasticStatus,
   FLEET,
   HISTORY,
   KIBANA,
   OUTDATED_VERSION,
   PASSWORD,
-  ELASTICSEARCH,
   SETTINGS,
   WEB,
 } from "./elastic-page.ts";

@@ -3,12 +3,12 @@ import { ago, blockerStatus } from "../documents/status-builder.ts";
 import {
   BEATS,
   EDGES,
+  ELASTICSEARCH,
   elasticStatus,
   FLEET,
   HISTORY,
   KIBANA,
   OUTDATED_VERSION,
-  ELASTICSEARCH,
   WEB,
 } from "./elastic-page.ts";
 import { pageOf, pageStack, passRecord } from "./page-builder.ts";

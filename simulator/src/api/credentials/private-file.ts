@@ -1,10 +1,10 @@
 import { readdirSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import {
-  type ReadFileResult,
   notRegularFileError,
-  toNotWritableError,
+  type ReadFileResult,
   readRegularFile,
+  toNotWritableError,
 } from "../../store/file-access.ts";
 
 const FILE_MODE = 0o600;

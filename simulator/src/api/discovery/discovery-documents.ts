@@ -5,7 +5,7 @@ import { methodNotAllowed } from "../../base/status-error.ts";
 import type { Resource, Subresource } from "../../kinds/model/resource.ts";
 import type { ApiRequest } from "../http/api-request.ts";
 import { JSON_MEDIA_RANGES, negotiateFormat, parseAccept } from "../http/negotiation.ts";
-import { serializeJson, objectReply, type Reply } from "../http/reply.ts";
+import { objectReply, type Reply, serializeJson } from "../http/reply.ts";
 import type { DiscoveryDocument } from "../http/target.ts";
 
 interface DiscoveryInput {

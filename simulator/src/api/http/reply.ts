@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { type StatusError, toStatus } from "../../base/status-error.ts";
-import { escapeHtmlInJson } from "../../schema/scalars/go-text.ts";
+import { escapeHtmlInJson } from "../../schema/scalars/go-format.ts";
 import type { ApiRequest } from "./api-request.ts";
 import { chooseSyntax, type ResponseFormat } from "./negotiation.ts";
 import type { ResponseWriter } from "./response-writer.ts";

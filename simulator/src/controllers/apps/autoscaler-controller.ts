@@ -8,15 +8,15 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { groupOf } from "../../../../src/core/model/object/object-id.ts";
-import { type ConditionUpdate, applyConditionUpdates } from "../../base/conditions.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { applyConditionUpdates, type ConditionUpdate } from "../../base/conditions.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { AUTOSCALERS, isInCollection } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { normalEvent, omitZero, type Write, writeStatus } from "../runtime/writes.ts";
 

@@ -24,9 +24,9 @@ import { matchesNode, NODE_SELECTOR_TERMS_PATH } from "../pods/scheduler.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   generatedName,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import {

@@ -19,8 +19,8 @@ import { isFinished } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import {
@@ -32,28 +32,28 @@ import {
   writeStatus,
 } from "../runtime/writes.ts";
 import {
-  statusCount,
-  currentAnnotations,
   allowedCurrentReplicas,
+  currentAnnotations,
   deploymentSpecOf,
   isSizedFor,
   newReplicaSet,
   nextRevision,
-  scaleDownOldReplicaSets,
   REVISION_ANNOTATION,
+  replicasAnnotations,
   replicasOf,
   revisionOf,
   type Scaling,
-  replicasAnnotations,
+  scaleDownOldReplicaSets,
   splitReplicaSets,
+  statusCount,
 } from "./deployment-replica-sets.ts";
 import {
   allReplicaSets,
-  withCreatedCondition,
   type DeploymentState,
   deploymentStatus,
   isComplete,
   msUntilDeadline,
+  withCreatedCondition,
 } from "./deployment-status.ts";
 
 /**

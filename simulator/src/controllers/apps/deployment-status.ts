@@ -12,13 +12,13 @@ import {
   keepTransitionTime,
 } from "../../base/conditions.ts";
 import { omitUndefined } from "../../base/fields.ts";
-import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp, parseTimestamp } from "../../base/timestamps.ts";
 import { omitZero } from "../runtime/writes.ts";
 import {
-  statusCount,
   type DeploymentSpec,
   type ReplicaSets,
   replicasOf,
+  statusCount,
   sum,
 } from "./deployment-replica-sets.ts";
 

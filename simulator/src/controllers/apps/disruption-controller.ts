@@ -8,7 +8,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf, setCondition } from "../../base/conditions.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import {
   DEPLOYMENTS,
   DISRUPTION_BUDGETS,
@@ -24,8 +24,8 @@ import { isFinished, isReady } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import { writeStatus } from "../runtime/writes.ts";

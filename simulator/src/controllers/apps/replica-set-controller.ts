@@ -8,7 +8,7 @@ import {
 import { annotationOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
 import type { StatusError } from "../../base/status-error.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { REPLICA_SETS, REPLICATION_CONTROLLERS } from "../../kinds/model/collections.ts";
 import type { ObjectLocation } from "../../store/object-store.ts";
 import { claimObjects, createPod, deletePod } from "../pods/pod-control.ts";
@@ -18,14 +18,14 @@ import {
   isAvailable,
   isReady,
   nodeNameOf,
-  restartsOf,
   requeueWhenAvailable,
+  restartsOf,
 } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { controlledObjects, selfOrController } from "../runtime/ownership.ts";
 import { omitZero, type Write, warningEvent, writeStatus } from "../runtime/writes.ts";

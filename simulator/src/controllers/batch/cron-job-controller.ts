@@ -13,15 +13,15 @@ import {
 } from "../../../../src/core/model/object/live-object.ts";
 import { isConditionTrue } from "../../base/conditions.ts";
 import { omitUndefined } from "../../base/fields.ts";
-import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp, parseTimestamp } from "../../base/timestamps.ts";
 import { CRON_JOBS } from "../../kinds/model/collections.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
-import { newControllerRef, controlledObjects, selfOrController } from "../runtime/ownership.ts";
+import { controlledObjects, newControllerRef, selfOrController } from "../runtime/ownership.ts";
 import { create, normalEvent, remove, type Write, writeStatus } from "../runtime/writes.ts";
 import { isJobFinished } from "./job-state.ts";
 

@@ -12,15 +12,15 @@ import {
   isConditionTrue,
   setCondition,
 } from "../../base/conditions.ts";
-import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp, parseTimestamp } from "../../base/timestamps.ts";
 import { JOBS, PODS } from "../../kinds/model/collections.ts";
 import type { ObjectLocation } from "../../store/object-store.ts";
 import { createPod, deletePod } from "../pods/pod-control.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { controllerOf, selfOrController } from "../runtime/ownership.ts";
 import { backoffDelayMs, type Pace } from "../runtime/pace.ts";
@@ -36,15 +36,15 @@ import {
 import {
   countPods,
   deadlineOf,
-  outcomeConditions,
   failuresOf,
-  isJobFinished,
   hasTrackingFinalizer,
+  isJobFinished,
   type JobCounts,
   type JobOutcome,
   type JobState,
   jobOutcome,
   jobState,
+  outcomeConditions,
   phaseOf,
   successesOf,
   TRACKING_FINALIZER,

@@ -9,7 +9,7 @@ import {
 import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { isConditionTrue } from "../../base/conditions.ts";
 import { omitUndefined } from "../../base/fields.ts";
-import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp, parseTimestamp } from "../../base/timestamps.ts";
 import { isActive, isFinished, isReady, restartsOf } from "../pods/pod-state.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controlledObjects } from "../runtime/ownership.ts";

@@ -8,15 +8,15 @@ import {
 import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, findCondition, setCondition } from "../../base/conditions.ts";
 import { omitUndefined, withMetadata } from "../../base/fields.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { CRDS, isInCollection } from "../../kinds/model/collections.ts";
 import { CRD_CLEANUP_FINALIZER } from "../../requests/delete/deletion-rules.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { remove, type Write, writeStatus } from "../runtime/writes.ts";
 

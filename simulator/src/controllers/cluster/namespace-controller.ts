@@ -1,7 +1,7 @@
 import { uniqueBy } from "../../../../src/core/model/base/collections.ts";
 import { type JsonObject, listAt, objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
-import { type ConditionUpdate, applyConditionUpdates } from "../../base/conditions.ts";
+import { applyConditionUpdates, type ConditionUpdate } from "../../base/conditions.ts";
 import {
   CONFIG_MAPS,
   isInCollection,
@@ -12,8 +12,8 @@ import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { create, remove, type Write, writeStatus } from "../runtime/writes.ts";
 

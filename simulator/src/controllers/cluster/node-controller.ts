@@ -7,7 +7,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { conditionsOf, isConditionTrue } from "../../base/conditions.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { isInCollection, NODES } from "../../kinds/model/collections.ts";
 import { type Controller, NO_WRITES } from "../runtime/controller.ts";
 import { mergePatch, writeStatus } from "../runtime/writes.ts";

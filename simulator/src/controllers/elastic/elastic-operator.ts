@@ -26,8 +26,8 @@ import { hasLabels, isReady } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { newControllerRef, selfOrController } from "../runtime/ownership.ts";
 import {
@@ -41,9 +41,9 @@ import {
 import {
   ELASTIC_PRODUCTS,
   type ElasticProduct,
-  type PodSet,
   elasticImage,
   elasticLabels,
+  type PodSet,
   podSetsOf,
 } from "./elastic-products.ts";
 

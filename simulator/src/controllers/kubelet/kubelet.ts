@@ -12,14 +12,14 @@ import { isFinished, nodeNameOf } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
 import { normalEvent, writeStatus } from "../runtime/writes.ts";
 import { imageBehaviour } from "./container-start.ts";
 import { createPodSyncStates, type PodSync } from "./kubelet-state.ts";
-import { isStarted, syncRunningPod, startPod, stopPod } from "./pod-lifecycle.ts";
+import { isStarted, startPod, stopPod, syncRunningPod } from "./pod-lifecycle.ts";
 import { containersOf, podStatus, waitingStatus } from "./pod-status.ts";
 
 /**

@@ -5,10 +5,10 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { parseTimestamp } from "../../base/time-text.ts";
+import { parseTimestamp } from "../../base/timestamps.ts";
 import { PODS } from "../../kinds/model/collections.ts";
 import { isFinished, nodeNameOf } from "../pods/pod-state.ts";
-import { type ClusterView, type ReconcileResult, NO_WRITES } from "../runtime/controller.ts";
+import { type ClusterView, NO_WRITES, type ReconcileResult } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
 import { backoffDelayMs } from "../runtime/pace.ts";
 import { normalEvent, remove, type Write, warningEvent, writeStatus } from "../runtime/writes.ts";

@@ -12,7 +12,7 @@ import {
 import { generationOf } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf, findCondition, keepTransitionTime } from "../../base/conditions.ts";
 import { omitUndefined } from "../../base/fields.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 
 /** The containers of a pod, each with its last status. */
 export function containersOf(

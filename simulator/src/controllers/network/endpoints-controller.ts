@@ -17,7 +17,7 @@ import {
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import { omitUndefined } from "../../base/fields.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import {
   ENDPOINT_SLICES,
   ENDPOINTS,
@@ -31,9 +31,9 @@ import { hasLabels, isFinished, isReady, nodeNameOf } from "../pods/pod-state.ts
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   generatedName,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { newControllerRef, selfOrController } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";

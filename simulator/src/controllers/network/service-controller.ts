@@ -5,13 +5,13 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
-import { parseTimestamp } from "../../base/time-text.ts";
+import { parseTimestamp } from "../../base/timestamps.ts";
 import { isInCollection, SERVICES } from "../../kinds/model/collections.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
 import { normalEvent, writeStatus } from "../runtime/writes.ts";

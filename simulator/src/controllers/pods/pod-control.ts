@@ -12,8 +12,8 @@ import {
 } from "../../../../src/core/model/object/live-object.ts";
 import { omitUndefined } from "../../base/fields.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";
-import { type ClusterView, generatedName, type AdoptableKind } from "../runtime/controller.ts";
-import { newControllerRef, controllerOf, isControlledBy, ownersOf } from "../runtime/ownership.ts";
+import { type AdoptableKind, type ClusterView, generatedName } from "../runtime/controller.ts";
+import { controllerOf, isControlledBy, newControllerRef, ownersOf } from "../runtime/ownership.ts";
 import { create, mergePatch, normalEvent, remove, type Write } from "../runtime/writes.ts";
 
 /** The metadata that a pod gets in addition to its template's. */

@@ -7,7 +7,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, isConditionTrue } from "../../base/conditions.ts";
-import { parseTimestamp } from "../../base/time-text.ts";
+import { parseTimestamp } from "../../base/timestamps.ts";
 
 /** Whether a pod counts as a replica: it is neither finished nor terminating. */
 export function isActive(pod: JsonObject): boolean {

@@ -9,7 +9,7 @@ import {
 import { idOf, podTemplateOf } from "../../../../src/core/model/object/live-object.ts";
 import { omitUndefined } from "../../base/fields.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { newControllerRef, controlledObjects } from "../runtime/ownership.ts";
+import { controlledObjects, newControllerRef } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 /** The ControllerRevisions of a StatefulSet or DaemonSet. */

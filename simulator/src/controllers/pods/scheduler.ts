@@ -13,7 +13,7 @@ import {
 } from "../../../../src/core/model/object/live-object.ts";
 import { conditionOf, conditionsOf, setCondition } from "../../base/conditions.ts";
 import { omitUndefined } from "../../base/fields.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import {
   isInCollection,
   locationIn,
@@ -26,8 +26,8 @@ import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { normalEvent, warningEvent, writeStatus } from "../runtime/writes.ts";
 import { claimNamesOf, hasLabels, isFinished, nodeNameOf } from "./pod-state.ts";

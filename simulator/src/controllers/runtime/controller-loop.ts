@@ -2,7 +2,7 @@ import { StatusError } from "../../base/status-error.ts";
 import { locationIn } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import type { ClusterView, Controller } from "./controller.ts";
-import { type EventRecorder, createEventRecorder } from "./event-recorder.ts";
+import { createEventRecorder, type EventRecorder } from "./event-recorder.ts";
 import { type OwnerIndex, objectsOf, openOwnerIndex } from "./ownership.ts";
 import { backoffDelayMs } from "./pace.ts";
 import type { Timers } from "./timers.ts";

@@ -2,7 +2,7 @@ import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/ob
 import { idOf, resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { omitUndefined } from "../../base/fields.ts";
 import { StatusError } from "../../base/status-error.ts";
-import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp, parseTimestamp } from "../../base/timestamps.ts";
 import { EVENTS, locationIn } from "../../kinds/model/collections.ts";
 import type { ObjectLocation } from "../../store/object-store.ts";
 import { type Api, executeWrite, type ObjectWrite } from "./write-executor.ts";

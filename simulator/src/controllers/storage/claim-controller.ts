@@ -11,7 +11,7 @@ import {
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import { omitUndefined } from "../../base/fields.ts";
-import { parseTimestamp } from "../../base/time-text.ts";
+import { parseTimestamp } from "../../base/timestamps.ts";
 import {
   isInCollection,
   locationIn,
@@ -26,8 +26,8 @@ import { claimNamesOf, isFinished } from "../pods/pod-state.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import type { Pace } from "../runtime/pace.ts";
 import {

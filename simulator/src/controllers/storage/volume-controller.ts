@@ -5,14 +5,14 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { isInCollection, VOLUME_CLAIMS, VOLUMES } from "../../kinds/model/collections.ts";
 import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import {
   type ClusterView,
   type Controller,
-  type ReconcileResult,
   NO_WRITES,
+  type ReconcileResult,
 } from "../runtime/controller.ts";
 import { finalizersWithout, mergePatch, remove, writeStatus } from "../runtime/writes.ts";
 

@@ -9,7 +9,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { withoutStatus } from "../../base/fields.ts";
 import { forbidden } from "../../base/status-error.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { PODS } from "../model/collections.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import type { ClusterContext } from "../model/resource.ts";

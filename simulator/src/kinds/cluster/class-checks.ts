@@ -12,7 +12,7 @@ import {
   required,
   tooManyBytes,
 } from "../../base/field-error.ts";
-import { labelKeyErrors, dnsLabelErrors } from "../../base/name-syntax.ts";
+import { dnsLabelErrors, labelKeyErrors } from "../../base/name-syntax.ts";
 import { enumErrors, itemErrors, requiredStringErrors } from "../syntax/field-checks.ts";
 
 /** The highest user-defined priority. */

@@ -5,7 +5,7 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
-import { pathSegmentErrors, dnsSubdomainErrors } from "../../base/name-syntax.ts";
+import { dnsSubdomainErrors, pathSegmentErrors } from "../../base/name-syntax.ts";
 import { itemErrors, optionalStringErrors, requiredStringErrors } from "../syntax/field-checks.ts";
 import { selectorErrors } from "../syntax/selector.ts";
 

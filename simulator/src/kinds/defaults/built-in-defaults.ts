@@ -7,7 +7,7 @@ import {
 import { mapFields } from "../../base/fields.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { quantityNanos, formatNanos } from "../model/quantity.ts";
+import { formatNanos, quantityNanos } from "../model/quantity.ts";
 import {
   autoscalerBehaviorDefaults,
   autoscalerSpecDefaults,

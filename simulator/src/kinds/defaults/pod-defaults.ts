@@ -7,7 +7,7 @@ import {
   objectAt,
   textAt,
 } from "../../../../src/core/model/object/json.ts";
-import { quantityNanos, formatNanos } from "../model/quantity.ts";
+import { formatNanos, quantityNanos } from "../model/quantity.ts";
 
 /** The pull policy defaults by image tag. */
 export function containerDefaults(container: JsonObject): JsonObject {

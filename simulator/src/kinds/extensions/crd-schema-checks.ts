@@ -15,7 +15,7 @@ import {
 } from "../../base/field-error.ts";
 import { fromOpenApiSchema } from "../../schema/crd-schema.ts";
 import { decodeCustom } from "../../schema/decoding/object-decoder.ts";
-import { compilePattern } from "../../schema/scalars/text-format.ts";
+import { compilePattern } from "../../schema/scalars/string-formats.ts";
 import { checkValue } from "../../schema/validation/value-checks.ts";
 import { objectErrors } from "../syntax/field-checks.ts";
 import { listTypeErrors } from "./list-type-checks.ts";

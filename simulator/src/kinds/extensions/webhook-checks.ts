@@ -9,8 +9,8 @@ import { type FieldError, invalid, notSupported, required } from "../../base/fie
 import { dnsSubdomainErrors } from "../../base/name-syntax.ts";
 import {
   enumErrors,
-  lastFieldName,
   itemErrors,
+  lastFieldName,
   PORT_MAX,
   requiredStringErrors,
 } from "../syntax/field-checks.ts";

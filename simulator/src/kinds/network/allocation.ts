@@ -9,17 +9,17 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid } from "../../base/field-error.ts";
 import { omitUndefined, withoutStatus } from "../../base/fields.ts";
-import { unclassifiedError, StatusError } from "../../base/status-error.ts";
+import { StatusError, unclassifiedError } from "../../base/status-error.ts";
 import { SERVICES } from "../model/collections.ts";
 import type { ClusterContext } from "../model/resource.ts";
 import { itemErrors } from "../syntax/field-checks.ts";
 import { clusterAddressErrors, familyErrors, serviceErrors } from "./service-checks.ts";
 import {
-  needsClusterIp,
-  needsHealthCheckNodePort,
   allocatesNodePorts,
   isHeadless,
   mayHaveNodePorts,
+  needsClusterIp,
+  needsHealthCheckNodePort,
   servicePorts,
   serviceType,
 } from "./service-fields.ts";

@@ -12,7 +12,7 @@ import {
   notSupported,
   required,
 } from "../../base/field-error.ts";
-import { ipAddressErrors, dnsLabelErrors, dnsSubdomainErrors } from "../../base/name-syntax.ts";
+import { dnsLabelErrors, dnsSubdomainErrors, ipAddressErrors } from "../../base/name-syntax.ts";
 import {
   enumErrors,
   itemErrors,

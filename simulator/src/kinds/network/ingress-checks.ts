@@ -10,8 +10,8 @@ import {
 import { type FieldError, invalid, invalidOrAbsent, required } from "../../base/field-error.ts";
 import {
   dns1035LabelErrors,
-  portNameErrors,
   dnsSubdomainErrors,
+  portNameErrors,
   wildcardDomainErrors,
 } from "../../base/name-syntax.ts";
 import {

@@ -15,11 +15,11 @@ import {
   required,
 } from "../../base/field-error.ts";
 import {
-  ipAddressErrors,
   cidrErrors,
-  labelKeyErrors,
   dnsLabelErrors,
   dnsSubdomainErrors,
+  ipAddressErrors,
+  labelKeyErrors,
 } from "../../base/name-syntax.ts";
 import {
   enumErrors,
@@ -30,9 +30,9 @@ import {
 } from "../syntax/field-checks.ts";
 import { labelErrors } from "../syntax/selector.ts";
 import {
+  isHeadless,
   needsClusterIp,
   needsHealthCheckNodePort,
-  isHeadless,
   serviceType,
 } from "./service-fields.ts";
 

@@ -11,8 +11,8 @@ import {
   type FieldError,
   forbidden,
   invalid,
-  valueNotFound,
   required,
+  valueNotFound,
 } from "../../base/field-error.ts";
 import { dnsLabelErrors, portNameErrors, relativePathErrors } from "../../base/name-syntax.ts";
 import {

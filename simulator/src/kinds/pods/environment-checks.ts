@@ -2,9 +2,9 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/ob
 import { type FieldError, invalid, notSupported, required } from "../../base/field-error.ts";
 import {
   configMapKeyErrors,
+  dnsSubdomainErrors,
   envVarNameErrors,
   labelKeyErrors,
-  dnsSubdomainErrors,
 } from "../../base/name-syntax.ts";
 import {
   itemErrors,

@@ -14,11 +14,11 @@ import {
   required,
 } from "../../base/field-error.ts";
 import {
+  dnsLabelErrors,
+  dnsSubdomainErrors,
   ipAddressErrors,
   labelKeyErrors,
-  dnsLabelErrors,
   searchDomainErrors,
-  dnsSubdomainErrors,
 } from "../../base/name-syntax.ts";
 import {
   enumErrors,

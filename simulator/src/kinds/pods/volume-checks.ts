@@ -13,18 +13,18 @@ import {
   required,
 } from "../../base/field-error.ts";
 import {
+  backstepErrors,
   configMapKeyErrors,
   dnsLabelErrors,
-  relativePathErrors,
   dnsSubdomainErrors,
-  backstepErrors,
+  relativePathErrors,
 } from "../../base/name-syntax.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import { claimSpecErrors } from "../storage/storage-checks.ts";
 import {
   enumErrors,
-  lastFieldName,
   itemErrors,
+  lastFieldName,
   type ObjectCheck,
   objectErrors,
   oneOfErrors,

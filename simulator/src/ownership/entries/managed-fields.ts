@@ -13,7 +13,7 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { parseTimestamp, formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp, parseTimestamp } from "../../base/timestamps.ts";
 import { type Manager, type Managers, managerIdentity, NO_MANAGERS } from "./field-manager.ts";
 
 /**

@@ -11,7 +11,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldTypeOf, itemElement, type TypedValue, classifyValue } from "./typed-value.ts";
+import { classifyValue, fieldTypeOf, itemElement, type TypedValue } from "./typed-value.ts";
 
 type ChangeKind = "added" | "modified" | "removed";
 

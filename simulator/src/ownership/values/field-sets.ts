@@ -15,7 +15,7 @@ import {
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldTypeOf, isDeduced, itemElement, classifyValue } from "./typed-value.ts";
+import { classifyValue, fieldTypeOf, isDeduced, itemElement } from "./typed-value.ts";
 
 /**
  * The paths that an applied configuration owns: leaves, list items, map keys, and empty maps or

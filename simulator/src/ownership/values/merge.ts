@@ -6,7 +6,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
-import { fieldTypeOf, itemElement, type TypedValue, classifyValue } from "./typed-value.ts";
+import { classifyValue, fieldTypeOf, itemElement, type TypedValue } from "./typed-value.ts";
 
 /**
  * Merges an applied configuration into a live object. The configuration's fields win, keyed lists

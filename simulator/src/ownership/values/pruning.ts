@@ -15,7 +15,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { toFieldSet } from "./field-sets.ts";
-import { fieldTypeOf, itemElement, classifyValue } from "./typed-value.ts";
+import { classifyValue, fieldTypeOf, itemElement } from "./typed-value.ts";
 
 interface Ownership {
   /** The fields that the applier owned before this apply. */

@@ -6,7 +6,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { formatGoSyntax, formatGoValue, goTypeName } from "../../schema/scalars/go-text.ts";
+import { formatGoSyntax, formatGoValue, goTypeName } from "../../schema/scalars/go-format.ts";
 import type { Schema } from "../../schema/schema.ts";
 import { formatFieldPath } from "./field-sets.ts";
 import { fieldTypeOf, itemElement } from "./typed-value.ts";

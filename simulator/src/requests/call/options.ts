@@ -8,7 +8,7 @@ import {
   required,
   tooManyBytes,
 } from "../../base/field-error.ts";
-import { goQuote } from "../../base/quoted-text.ts";
+import { goQuote } from "../../base/go-quote.ts";
 import { badRequest } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "./object-call.ts";

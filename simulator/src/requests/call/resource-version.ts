@@ -1,5 +1,5 @@
-import { goQuote } from "../../base/quoted-text.ts";
-import { unclassifiedError, StatusError } from "../../base/status-error.ts";
+import { goQuote } from "../../base/go-quote.ts";
+import { StatusError, unclassifiedError } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 
 /** Digits of a 64-bit number. */

@@ -10,7 +10,7 @@ import { isTerminating } from "../../../../src/core/model/object/live-object.ts"
 import { conditionsOf } from "../../base/conditions.ts";
 import { withMetadata } from "../../base/fields.ts";
 import { groupKind } from "../../base/status-error.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 
 export type Propagation = "Orphan" | "Foreground" | "Background";

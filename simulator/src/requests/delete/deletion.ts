@@ -8,9 +8,9 @@ import {
 import { type FieldError, invalid, invalidObject, notSupported } from "../../base/field-error.ts";
 import {
   conflict,
-  statusDetails,
   forbidden,
   groupKind,
+  statusDetails,
   unclassifiedError,
 } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
@@ -19,7 +19,7 @@ import { typeMetaDecodeError } from "../body/body-errors.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
 import { parseBody } from "../body/object-body.ts";
 import { objectOrEmpty } from "../body/parsed-body.ts";
-import { findLive, convertToVersion, locationOf, requireLive } from "../call/identity.ts";
+import { convertToVersion, findLive, locationOf, requireLive } from "../call/identity.ts";
 import type { CallResult, ObjectCall } from "../call/object-call.ts";
 import { dryRunErrors, parseBooleanParameter, parseInteger } from "../call/options.ts";
 import { listObjects } from "../read/reads.ts";

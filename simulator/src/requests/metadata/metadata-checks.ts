@@ -10,10 +10,10 @@ import { type FieldError, invalid, required, tooManyBytes } from "../../base/fie
 import { pickFields } from "../../base/fields.ts";
 import {
   dns1035LabelErrors,
-  labelKeyErrors,
   dnsLabelErrors,
-  pathSegmentErrors,
   dnsSubdomainErrors,
+  labelKeyErrors,
+  pathSegmentErrors,
 } from "../../base/name-syntax.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";

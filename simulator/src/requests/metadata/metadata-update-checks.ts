@@ -6,8 +6,8 @@ import {
   textsAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, forbidden } from "../../base/field-error.ts";
+import { goQuote } from "../../base/go-quote.ts";
 import { pathSegmentErrors } from "../../base/name-syntax.ts";
-import { goQuote } from "../../base/quoted-text.ts";
 import { groupKind } from "../../base/status-error.ts";
 import type { Resource } from "../../kinds/model/resource.ts";
 import type { ObjectCall } from "../call/object-call.ts";

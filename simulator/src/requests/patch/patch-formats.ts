@@ -9,7 +9,7 @@ import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { invalid, invalidObject } from "../../base/field-error.ts";
 import { badRequest, type StatusError } from "../../base/status-error.ts";
 import { type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
-import { formatGoValue } from "../../schema/scalars/go-text.ts";
+import { formatGoValue } from "../../schema/scalars/go-format.ts";
 import { strategicMerge } from "../../schema/strategic-merge/strategic-merge.ts";
 import {
   duplicateErrors,

@@ -5,19 +5,19 @@ import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { trackApply } from "../../ownership/tracking.ts";
 import { parseApplyBody } from "../body/object-body.ts";
 import {
-  findLive,
   ensureIdentityMatches,
-  uidMismatchError,
+  findLive,
   requireLive,
+  uidMismatchError,
 } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import { parseWriteOptions, type WriteRequest } from "../call/options.ts";
 import { APPLY_PATCH } from "../call/patch-types.ts";
-import { wipeSystemFields, insertObject, withoutResourceVersion } from "../write/creation.ts";
+import { insertObject, wipeSystemFields, withoutResourceVersion } from "../write/creation.ts";
 import { checkResourceVersion, replaceObject, storeReplacement } from "../write/replacement.ts";
 import {
-  dedupeOwners,
   allowsCreateOnUpdate,
+  dedupeOwners,
   trackWithinLimits,
   writerOf,
 } from "../write/write-rules.ts";

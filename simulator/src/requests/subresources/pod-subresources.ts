@@ -11,8 +11,8 @@ import {
   isTerminating,
 } from "../../../../src/core/model/object/live-object.ts";
 import { conditionsOf } from "../../base/conditions.ts";
-import { badRequest, conflict, unclassifiedError, StatusError } from "../../base/status-error.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { badRequest, conflict, StatusError, unclassifiedError } from "../../base/status-error.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { DISRUPTION_BUDGETS, PODS } from "../../kinds/model/collections.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { isSelected } from "../../kinds/syntax/selector.ts";

@@ -9,16 +9,16 @@ import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { invalid, invalidObject } from "../../base/field-error.ts";
 import { pickFields, withMetadata } from "../../base/fields.ts";
 import {
-  unclassifiedError,
   internalServerError,
   methodNotAllowed,
+  unclassifiedError,
 } from "../../base/status-error.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { withReplicas } from "../../ownership/scale-tracking.ts";
 import { trackApply, trackUpdate } from "../../ownership/tracking.ts";
-import { formatLabels, formatSelector } from "../../tables/cells/labels-text.ts";
+import { formatLabels, formatSelector } from "../../tables/cells/label-format.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
-import { decodeFields, parseApplyBody, decodeWriteRequest } from "../body/object-body.ts";
+import { decodeFields, decodeWriteRequest, parseApplyBody } from "../body/object-body.ts";
 import { checkUid, ensureIdentityMatches, requireLive } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import { parseWriteOptions, type WriteRequest } from "../call/options.ts";

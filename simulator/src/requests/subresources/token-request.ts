@@ -6,7 +6,7 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { invalid, invalidObject } from "../../base/field-error.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 import { bodyTypeOf } from "../body/body-type.ts";
 import { decodeWriteRequest } from "../body/object-body.ts";

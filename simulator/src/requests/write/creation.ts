@@ -2,13 +2,13 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/ob
 import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { invalidObject } from "../../base/field-error.ts";
 import { withMetadata } from "../../base/fields.ts";
-import { alreadyExists, forbidden, unclassifiedError, notFound } from "../../base/status-error.ts";
-import { formatTimestamp } from "../../base/time-text.ts";
+import { alreadyExists, forbidden, notFound, unclassifiedError } from "../../base/status-error.ts";
+import { formatTimestamp } from "../../base/timestamps.ts";
 import { NAMESPACES } from "../../kinds/model/collections.ts";
 import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
 import { decodeWriteRequest } from "../body/object-body.ts";
-import { locationOf, ensureNamespaceMatches } from "../call/identity.ts";
+import { ensureNamespaceMatches, locationOf } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import type { WriteRequest } from "../call/options.ts";
 import { checkMetadata } from "../metadata/metadata-checks.ts";

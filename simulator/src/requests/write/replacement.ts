@@ -12,7 +12,7 @@ import {
 import { isTerminating } from "../../../../src/core/model/object/live-object.ts";
 import { type FieldError, invalid, invalidObject } from "../../base/field-error.ts";
 import { pickFields, withMetadata, withoutStatus } from "../../base/fields.ts";
-import { groupKind, unclassifiedError, staleVersionConflict } from "../../base/status-error.ts";
+import { groupKind, staleVersionConflict, unclassifiedError } from "../../base/status-error.ts";
 import type { Resource, Strategy } from "../../kinds/model/resource.ts";
 import { trackUpdate } from "../../ownership/tracking.ts";
 import { locationOf } from "../call/identity.ts";
@@ -23,8 +23,8 @@ import { canBeRemoved } from "../delete/deletion-rules.ts";
 import { checkMetadataUpdate } from "../metadata/metadata-update-checks.ts";
 import type { WriteResult } from "./write-rules.ts";
 import {
-  dedupeOwners,
   allowsUnconditionalUpdate,
+  dedupeOwners,
   trackWithinLimits,
   writerOf,
   writeWarnings,

@@ -5,14 +5,14 @@ import { trackUpdate } from "../../ownership/tracking.ts";
 import { decodeWriteRequest } from "../body/object-body.ts";
 import {
   checkUid,
-  findLive,
   ensureIdentityMatches,
-  uidMismatchError,
+  findLive,
   requireLive,
+  uidMismatchError,
 } from "../call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "../call/object-call.ts";
 import type { WriteRequest } from "../call/options.ts";
-import { wipeSystemFields, insertObject, withoutResourceVersion } from "./creation.ts";
+import { insertObject, wipeSystemFields, withoutResourceVersion } from "./creation.ts";
 import { replaceObject } from "./replacement.ts";
 import {
   allowsCreateOnUpdate,

@@ -5,8 +5,8 @@ import {
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
 import { mapFields } from "../../base/fields.ts";
-import { badRequest, unclassifiedError, type StatusError } from "../../base/status-error.ts";
-import { formatGoValue, goTypeName } from "../scalars/go-text.ts";
+import { badRequest, type StatusError, unclassifiedError } from "../../base/status-error.ts";
+import { formatGoValue, goTypeName } from "../scalars/go-format.ts";
 
 export const PATCH_DIRECTIVE = "$patch";
 

@@ -7,7 +7,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { formatGoValue } from "../scalars/go-text.ts";
+import { formatGoValue } from "../scalars/go-format.ts";
 import { badTypeError, noMergeKeyError, PATCH_DIRECTIVE, patchError } from "./directives.ts";
 
 interface MergeOptions {

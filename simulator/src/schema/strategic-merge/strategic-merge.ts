@@ -5,7 +5,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { formatGoValue } from "../scalars/go-text.ts";
+import { formatGoValue } from "../scalars/go-format.ts";
 import type { Schema } from "../schema.ts";
 import {
   badDirectiveError,

@@ -7,8 +7,8 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, invalid, tooManyBytes } from "../../base/field-error.ts";
-import { formatGoValue, isInteger } from "../scalars/go-text.ts";
-import { compilePattern, isCheckedFormat, matchesFormat } from "../scalars/text-format.ts";
+import { formatGoValue, isInteger } from "../scalars/go-format.ts";
+import { compilePattern, isCheckedFormat, matchesFormat } from "../scalars/string-formats.ts";
 import type { Schema } from "../schema.ts";
 
 /** Checks a value's type, and returns at most one error. */

@@ -4,12 +4,12 @@ import {
   listOf,
   mapOf,
   metadataParts,
+  omitUndefined,
   optional,
   orNull,
   plainMetadata,
   rarely,
   VALUE,
-  omitUndefined,
 } from "./content-parts.ts";
 import type { KindContent } from "./kind-content.ts";
 import { configMap, identityOf, service, widget } from "./objects.ts";

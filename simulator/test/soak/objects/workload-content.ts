@@ -4,11 +4,11 @@ import {
   listOf,
   mapOf,
   metadataParts,
+  omitUndefined,
   optional,
   orNull,
   rarely,
   VALUE,
-  omitUndefined,
 } from "./content-parts.ts";
 import type { KindContent } from "./kind-content.ts";
 import { deployment, identityOf, pod, workload } from "./objects.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { numberAt } from "../../../../src/core/model/object/json.ts";
 import {
-  summarizeConditions,
   openControllerFixture,
+  summarizeConditions,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import { workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS } from "../../../src/kinds/model/collections.ts";

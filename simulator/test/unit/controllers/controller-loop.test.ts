@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import {
-  summarizeConditions,
-  summarizePods,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
+  summarizeConditions,
+  summarizePods,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import {
   template,

@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import {
-  summarizeConditions,
-  summarizePods,
   type ControllerFixture,
   openControllerFixture,
+  summarizeConditions,
+  summarizePods,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections.ts";

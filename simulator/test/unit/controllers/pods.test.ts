@@ -7,9 +7,9 @@ import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import {
   briefPod,
   containers,
-  TEST_POD,
   setImage,
-} from "../../../../test/support/rollout/one-pod.ts";
+  TEST_POD,
+} from "../../../../test/support/rollout/test-pod.ts";
 import { EVENTS } from "../../../src/kinds/model/collections.ts";
 
 test.each([

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { formatTimestamp } from "../../../src/base/time-text.ts";
+import { formatTimestamp } from "../../../src/base/timestamps.ts";
 import {
   allowedCurrentReplicas,
   deploymentSpecOf,
-  scaleDownOldReplicaSets,
   type ReplicaSets,
+  scaleDownOldReplicaSets,
 } from "../../../src/controllers/apps/deployment-replica-sets.ts";
 import { inScaleDownOrder } from "../../../src/controllers/apps/replica-set-controller.ts";
 import { parseCronSchedule } from "../../../src/controllers/batch/cron-job-controller.ts";

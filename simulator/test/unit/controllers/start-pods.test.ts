@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { openControllerFixture } from "../../../../test/support/embedded/controller-fixture.ts";
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
-import { briefPod, containers } from "../../../../test/support/rollout/one-pod.ts";
+import { briefPod, containers } from "../../../../test/support/rollout/test-pod.ts";
 
 test.each([
   {

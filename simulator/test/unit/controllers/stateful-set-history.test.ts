@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { type JsonObject, numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import {
-  summarizePods,
   type ControllerFixture,
   namesOf,
   openControllerFixture,
+  summarizePods,
 } from "../../../../test/support/embedded/controller-fixture.ts";
 import { withTag, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS, VOLUME_CLAIMS } from "../../../src/kinds/model/collections.ts";

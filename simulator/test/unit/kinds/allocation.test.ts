@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { objectAt, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import {
-  prepareUpdate,
+  buildObject,
   openClusterContext,
   prepareCreate,
+  prepareUpdate,
   storeNew,
   validationErrorsOf,
-  buildObject,
-} from "./kind-bench.ts";
+} from "./kind-fixture.ts";
 
 describe("a Service", () => {
   const ports = [{ port: 80 }];

@@ -5,7 +5,7 @@ import {
   type Step,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { withDefaults, buildObject } from "./kind-bench.ts";
+import { buildObject, withDefaults } from "./kind-fixture.ts";
 
 /** The kind, the input, a field path, and the expected value there. */
 type Row = readonly [string, JsonObject, readonly Step[], Json | undefined];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
-import { withDefaults, buildObject } from "./kind-bench.ts";
+import { buildObject, withDefaults } from "./kind-fixture.ts";
 
 const CONTAINER = { name: "c", image: "a:1" };
 

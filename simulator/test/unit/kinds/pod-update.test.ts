@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { updateErrorsOf, buildObject } from "./kind-bench.ts";
+import { buildObject, updateErrorsOf } from "./kind-fixture.ts";
 
 const POD = buildObject("v1 Pod", {
   spec: {

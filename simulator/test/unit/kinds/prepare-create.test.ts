@@ -6,12 +6,12 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import {
-  prepareUpdate,
+  buildObject,
   openClusterContext,
   prepareCreate,
+  prepareUpdate,
   storeNew,
-  buildObject,
-} from "./kind-bench.ts";
+} from "./kind-fixture.ts";
 
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 

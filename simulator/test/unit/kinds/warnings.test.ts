@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { podWarnings } from "../../../src/kinds/admission/pod-warnings.ts";
-import { prepareCreate, warningsOfWrite, buildObject } from "./kind-bench.ts";
+import { buildObject, prepareCreate, warningsOfWrite } from "./kind-fixture.ts";
 
 const DUPLICATE_ENV = { name: "a", image: "a", env: [{ name: "A" }, { name: "B" }, { name: "A" }] };
 const DUPLICATE_ENV_WARNING =

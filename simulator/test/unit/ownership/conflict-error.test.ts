@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import type { Json } from "../../../../src/core/model/object/json.ts";
+import { WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import {
   causesOf,
   runWrites,
   type Write,
-} from "../../../../test/support/ownership/ownership-history.ts";
-import { WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
+} from "../../../../test/support/ownership/write-history.ts";
 import type { StatusError } from "../../../src/base/status-error.ts";
 
 describe("conflicts", () => {

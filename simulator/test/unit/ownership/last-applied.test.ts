@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
-import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET, widget } from "../../../../test/support/ownership/tracked-kinds.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/write-history.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 

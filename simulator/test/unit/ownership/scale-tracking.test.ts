@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
-import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/write-history.ts";
 
 // Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,
 // `@-` is an entry without a time, and paths below `.spec` omit that prefix.

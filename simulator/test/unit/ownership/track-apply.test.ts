@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
-import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { ownersOf, WIDGET, widget } from "../../../../test/support/ownership/tracked-kinds.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/write-history.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { trackApply } from "../../../src/ownership/tracking.ts";
 

@@ -5,8 +5,8 @@ import {
   listAt,
   objectAt,
 } from "../../../../src/core/model/object/json.ts";
-import { runWrites, type Write } from "../../../../test/support/ownership/ownership-history.ts";
 import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
+import { runWrites, type Write } from "../../../../test/support/ownership/write-history.ts";
 import { trackUpdate } from "../../../src/ownership/tracking.ts";
 
 // Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,

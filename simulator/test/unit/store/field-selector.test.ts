@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
-  type SelectableKind,
   matchesFields,
   parseFieldSelector,
+  type SelectableKind,
 } from "../../../src/store/selectors/field-selector.ts";
 
 function owner(name: string): SelectableKind {

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { filesOf, newFolder, errorOf } from "../../../../test/support/embedded/embedded-store.ts";
+import { errorOf, filesOf, newFolder } from "../../../../test/support/embedded/embedded-store.ts";
 import { lockFolder, processStartTime } from "../../../src/store/folder-lock.ts";
 
 const PROCESS_START_TIME = processStartTime(process.pid) ?? "";

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import {
+  CONFIG_MAPS,
+  errorOf,
+  locationOf,
+  newFolder,
+  openTestStore,
+  put,
   summarizeChanges,
   summarizeList,
   summarizeObject,
-  CONFIG_MAPS,
-  newFolder,
-  openTestStore,
-  locationOf,
-  put,
-  errorOf,
 } from "../../../../test/support/embedded/embedded-store.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 

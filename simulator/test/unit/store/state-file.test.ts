@@ -11,17 +11,17 @@ import {
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
-  summarizeList,
   CONFIG_MAPS,
+  errorOf,
   filesOf,
   folderWith,
+  locationOf,
   newFolder,
   openTestStore,
-  locationOf,
   put,
   readState,
-  errorOf,
   stateFile,
+  summarizeList,
 } from "../../../../test/support/embedded/embedded-store.ts";
 import {
   encodeStateLine,

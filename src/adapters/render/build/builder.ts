@@ -5,10 +5,10 @@ import pLimit from "p-limit";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import {
-  type ProgramResult,
   findProgram,
   type Host,
   type Program,
+  type ProgramResult,
   runProgram,
 } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";

@@ -4,7 +4,7 @@ import { kill as sendSignal } from "node:process";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
-import { atExit } from "./exit.ts";
+import { atExit } from "./exit-handlers.ts";
 
 const OUTPUT_MIB_MAX = 64;
 const STDERR_LENGTH_MAX = 64 * 1024;

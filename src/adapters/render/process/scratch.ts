@@ -3,7 +3,7 @@ import { lstat, mkdir, mkdtemp, readdir, realpath, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { translateFileError } from "../../files/errors.ts";
-import { atExit } from "./exit.ts";
+import { atExit } from "./exit-handlers.ts";
 
 const PREFIX = "lockstep-render-";
 /** A scratch folder older than this was left by a killed process. No render takes that long. */

@@ -16,7 +16,7 @@ import {
   readStoredState,
   stateConfigMapId,
 } from "../../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../core/plan/inventory/status-text.ts";
+import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import { modeIn } from "../../../core/plan/model/mode.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";

@@ -30,12 +30,12 @@ import { findVersionGated } from "../../../core/rollout/graph/unversioned.ts";
 import { compileHealth } from "../../../core/rollout/health/configured-rules.ts";
 import { findWorkloadNamespaces, namespacesOf } from "../../../core/rollout/owned/scope.ts";
 import { OWNED_KINDS } from "../../../core/rollout/pods/owner-index.ts";
-import { findRelatedReads } from "../../../core/rollout/pods/related.ts";
+import { findRelatedReads } from "../../../core/rollout/pods/related-reads.ts";
 import { podSelectionOf } from "../../../core/rollout/pods/selector.ts";
 import {
   compileTemplates,
-  restartAnnotationOf,
   podTemplatePathOf,
+  restartAnnotationOf,
 } from "../../../core/rollout/restart/rules.ts";
 import { findConfigSources, findOperatorSources } from "../../../core/rollout/restart/sources.ts";
 import { kindKeyOf } from "../../runtime/selections.ts";

@@ -1,5 +1,5 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
-import { readStatus } from "../../../core/plan/inventory/status-text.ts";
+import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import { pause } from "../../runtime/timers.ts";

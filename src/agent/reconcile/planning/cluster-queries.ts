@@ -26,7 +26,7 @@ import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { type ClusterCache, NO_FACTS } from "../../cache/cluster-cache.ts";
 import type { OwnedLists } from "../../cache/owned-lists.ts";
-import { listRelated } from "../../cache/related.ts";
+import { listRelated } from "../../cache/related-objects.ts";
 import { podSelection } from "../../runtime/selections.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 import { listPodsAndControllers } from "./pod-users.ts";

@@ -1,11 +1,11 @@
 import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
 import { put } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
-import { readFights, renderFights } from "../../../core/plan/inventory/fight-text.ts";
 import {
   EMPTY_STORED_STATE,
   type StoredState,
 } from "../../../core/plan/inventory/state-config-map.ts";
+import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import { NO_HISTORY, type ObjectHistory } from "../../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 

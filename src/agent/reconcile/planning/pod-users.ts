@@ -6,7 +6,7 @@ import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import type { ListedPods, PodUser } from "../../../core/plan/model/snapshot.ts";
 import { POD_USE_RECHECK_MS } from "../../../core/plan/prune/pod-use.ts";
-import { isFinished } from "../../../core/rollout/pods/owned.ts";
+import { isFinished } from "../../../core/rollout/pods/owned-pods.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { Watches } from "../../cache/watches.ts";
 import { podSelection, scopeOfKey } from "../../runtime/selections.ts";

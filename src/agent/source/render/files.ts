@@ -21,8 +21,8 @@ import {
   selectFiles,
 } from "../../../core/manifests/files/selection.ts";
 import {
-  folderOf,
   ancestorsOf,
+  folderOf,
   isWithin,
   normalizeFolder,
   type TreeEntry,

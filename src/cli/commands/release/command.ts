@@ -15,7 +15,7 @@ import type { StackStatus } from "../../../core/report/documents/status-document
 import type { CommandOf } from "../../arguments/command.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import { printContext } from "../../context/target.ts";
+import { printContext } from "../../context/kube-context.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";

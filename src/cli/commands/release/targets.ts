@@ -1,9 +1,12 @@
-import { requireStackInCluster, type StackIdentity } from "../../../agent/operations/presence.ts";
 import {
   readCurrentState,
   readStatusJson,
   type StackToRelease,
 } from "../../../agent/operations/release/state.ts";
+import {
+  requireStackInCluster,
+  type StackIdentity,
+} from "../../../agent/operations/stack-identity.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import {
   isOwnEntry,
@@ -25,7 +28,7 @@ import {
 } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
 import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../core/plan/inventory/status-text.ts";
+import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import { invalid } from "../../arguments/problems.ts";
 import { checkOutAll, modeInStack } from "../../context/checkouts.ts";

@@ -20,7 +20,7 @@ import type { LoadedConfig } from "../../context/config.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
-import { findResources, localConfig, readStackContent } from "./survey.ts";
+import { findResources, localConfig, readStackContent } from "./stack-content.ts";
 
 type CheckCommand = CommandOf<"check">;
 

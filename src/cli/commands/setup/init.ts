@@ -4,8 +4,8 @@ import { ARGO_CD_IMPORTER } from "../../../core/config/init/argocd.ts";
 import { renderDraft } from "../../../core/config/init/draft.ts";
 import { FLUX_IMPORTER } from "../../../core/config/init/flux.ts";
 import {
-  type ImportResult,
   type Importer,
+  type ImportResult,
   importStacks,
 } from "../../../core/config/init/import.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";

@@ -20,7 +20,7 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
-import { findResources, localConfig, readStackContent } from "./survey.ts";
+import { findResources, localConfig, readStackContent } from "./stack-content.ts";
 
 type InstallCommand = CommandOf<"install">;
 

@@ -3,17 +3,17 @@ import {
   type Expression,
   type ExpressionPath,
   type ExpressionPathStep,
-  pathFromKeys,
   type Operand,
+  pathFromKeys,
 } from "./expression.ts";
 import {
+  acceptSymbol,
+  advance,
   type Cursor,
   fail,
   isSymbol,
   openCursor,
   peek,
-  advance,
-  acceptSymbol,
   tokenize,
 } from "./tokens.ts";
 

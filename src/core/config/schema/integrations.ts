@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
-import { checkExpression, checkFieldPath, checkDottedPath } from "../values/rules.ts";
+import { checkDottedPath, checkExpression, checkFieldPath } from "../values/rules.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 

@@ -22,16 +22,16 @@ import {
   checkTrailer,
 } from "../values/git.ts";
 import {
+  checkDottedPath,
   checkExpression,
   checkFieldPath,
   checkIgnoredPath,
   checkManagerPattern,
-  checkDottedPath,
   checkNamePattern,
   checkTime,
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
-import { STRING_CHECKS, checkFieldPattern } from "../values/text.ts";
+import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
 import { boundedList, section, text, wholeNumber } from "./fields.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { receiverConfig } from "./notifications.ts";

@@ -4,9 +4,9 @@ import { isJsonEqual } from "../../model/object/json.ts";
 import { type DocumentEdit, findChange, withoutGitCheck } from "./changes.ts";
 import {
   haveSameIds,
-  parseWithBudget,
   type ParseBudget,
   type ParsedSource,
+  parseWithBudget,
   readManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";

@@ -5,7 +5,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual, type Step, valueAt } from "../../model/object/json.ts";
 import type { DocumentEdit, FieldEdit } from "./changes.ts";
 import { type EditedFile, editFile } from "./file-edits.ts";
-import { haveSameIds, parseWithBudget, type ParseBudget, readManifests } from "./parse-budget.ts";
+import { haveSameIds, type ParseBudget, parseWithBudget, readManifests } from "./parse-budget.ts";
 import { followPath } from "./paths.ts";
 import {
   countLineBreaks,

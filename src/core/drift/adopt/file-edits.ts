@@ -5,13 +5,13 @@ import { editInBatch } from "./batch-edits.ts";
 import { type DocumentEdit, findChange, withoutGitCheck } from "./changes.ts";
 import {
   haveSameIds,
-  parseWithBudget,
   type ParseBudget,
   type ParsedSource,
+  parseWithBudget,
   readManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
-import { hasAnchor, type EditableText } from "./text/document.ts";
+import { type EditableText, hasAnchor } from "./text/document.ts";
 import { editText, findDisjointSplices } from "./text/edits.ts";
 import { splitChange, type TextChange, withChange } from "./text/text-change.ts";
 import { applySplices } from "./text/text-lines.ts";

@@ -3,7 +3,7 @@ import { holdsCredential } from "../../model/object/credentials.ts";
 import { canonicalText, type Json } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { isLastApplied, isSetByAgent } from "../../report/documents/drift-entries.ts";
-import { redactValue, redactPath, withoutSetItem } from "../../report/documents/redaction.ts";
+import { redactPath, redactValue, withoutSetItem } from "../../report/documents/redaction.ts";
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../drift.ts";
 

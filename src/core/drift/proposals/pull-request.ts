@@ -16,7 +16,7 @@ import {
 import type { Adoption, AdoptionRequest, UnadoptedDrift } from "../adopt/adoption.ts";
 import { planAdoption } from "../adopt/plan.ts";
 import type { ProposedChange, ProposedDrift } from "./proposal.ts";
-import { serializeAtMaxSize, type ProposalBudget } from "./storage.ts";
+import { type ProposalBudget, serializeAtMaxSize } from "./storage.ts";
 
 /** The texts of a pull request and of its commit. */
 export interface RenderedPullRequest {

@@ -4,9 +4,9 @@ import { canonicalText, type Json, parseJsonText } from "../../model/object/json
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { unadoptedReason } from "../../report/documents/published-schemas.ts";
 import {
+  EMPTY_PULL_REQUEST_RECORD,
   isProposable,
   isReportable,
-  EMPTY_PULL_REQUEST_RECORD,
   OPENING,
   PROPOSALS_MAX,
   type ProposalList,

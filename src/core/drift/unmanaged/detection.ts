@@ -24,7 +24,7 @@ import {
   findInjectedPaths,
   type PlaceholderSubject,
 } from "./placeholders.ts";
-import { type IgnoreRule, describeIgnoreRule, type UnmanagedPath } from "./unmanaged-path.ts";
+import { describeIgnoreRule, type IgnoreRule, type UnmanagedPath } from "./unmanaged-path.ts";
 
 /** The inputs that decide which paths are unmanaged. */
 export interface UnmanagedPathInputs {

@@ -3,7 +3,7 @@
 
 import ignore from "ignore";
 import { quoted } from "../../model/base/text.ts";
-import { folderOf, ancestorsOf, isWithin } from "./source-tree.ts";
+import { ancestorsOf, folderOf, isWithin } from "./source-tree.ts";
 
 export const SOURCE_IGNORE = ".sourceignore";
 

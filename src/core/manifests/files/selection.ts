@@ -5,12 +5,12 @@ import type { SkippedInput } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import {
-  folderOf,
   ancestorsOf,
+  folderOf,
   isWithin,
   normalizeFolder,
-  SourceTree,
   type ResolvedPath,
+  SourceTree,
   type TreeEntry,
 } from "./source-tree.ts";
 import { isNonManifestFile } from "./unread-input.ts";

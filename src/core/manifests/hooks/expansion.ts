@@ -4,8 +4,8 @@ import { objectAt, textAt } from "../../model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
   describeExclusion,
-  hookEventsOf,
   type Hook,
+  hookEventsOf,
   isSkipHook,
   readHooks,
 } from "../hook-annotations.ts";

@@ -13,7 +13,7 @@ import {
 import { idOf } from "../../model/object/live-object.ts";
 import { groupOf } from "../../model/object/object-id.ts";
 import { findCiphertext } from "../files/ciphertext.ts";
-import { hookEventsOf, explainExcludedHook } from "../hook-annotations.ts";
+import { explainExcludedHook, hookEventsOf } from "../hook-annotations.ts";
 import { findSubstituted, substitute, type Variables } from "../inputs/variables/substitution.ts";
 import {
   formatLocation,

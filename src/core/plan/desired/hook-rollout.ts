@@ -1,15 +1,15 @@
 import type { Hook } from "../../manifests/hook-annotations.ts";
 import { findHookEdges } from "../../manifests/hooks/order.ts";
 import { type HookState, type Run, renderHookState } from "../../manifests/hooks/state.ts";
-import { belongsToRun, shortTtlMsOf, buildRunTask } from "../../manifests/hooks/task.ts";
+import { belongsToRun, buildRunTask, shortTtlMsOf } from "../../manifests/hooks/task.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
   type Edge,
+  edgeKey,
   type Graph,
   type HookOrder,
   mergeEdges,
-  edgeKey,
 } from "../../rollout/graph/model/edge.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { failed, waiting } from "../../rollout/verdict.ts";

@@ -1,4 +1,4 @@
-import { hookEventsOf, type Hook, type HookOperation } from "../../manifests/hook-annotations.ts";
+import { type Hook, type HookOperation, hookEventsOf } from "../../manifests/hook-annotations.ts";
 import {
   type HookState,
   hasFailed,

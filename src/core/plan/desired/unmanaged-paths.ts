@@ -15,8 +15,8 @@ import {
   buildDesiredObject,
   type DesiredInputs,
   type DesiredObject,
-  withStackLabels,
   withRevisionAnnotations,
+  withStackLabels,
 } from "./desired-object.ts";
 
 /** A desired object without its unmanaged paths, and the warnings about them. */

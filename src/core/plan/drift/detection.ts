@@ -3,7 +3,7 @@ import { isCertainlyAdded } from "../../drift/additions.ts";
 import type { DriftInput, FoundDrift } from "../../drift/analysis.ts";
 import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
-import { serializeOwnedValues } from "../../drift/owned-text.ts";
+import { serializeOwnedValues } from "../../drift/owned-values.ts";
 import {
   EMPTY_SET,
   type FieldSet,

@@ -5,8 +5,8 @@ import { EMPTY_SET } from "../../drift/ownership/fields/field-set.ts";
 import { type FieldPath, formatPath } from "../../drift/ownership/fields/path.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import {
-  findUnconditionalRule,
   describeAllowRule,
+  findUnconditionalRule,
 } from "../../drift/ownership/rules/allow-rules.ts";
 import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
 import { findUnmanaged, type UnmanagedPath } from "../../drift/unmanaged/unmanaged-path.ts";

@@ -7,7 +7,7 @@ import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectRef } from "../../model/object/object-id.ts";
 import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "./apply-set.ts";
 import { fitReceipts } from "./receipts.ts";
-import { isSameStatusText } from "./status-text.ts";
+import { isSameStatusText } from "./stored-status.ts";
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StoredState {

@@ -19,7 +19,7 @@ import type { Association } from "../../rollout/graph/associations/association-i
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
-import type { AwaitedReaction } from "../../rollout/owned/reaction.ts";
+import type { AwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RestartMarks } from "../../rollout/restart/marks.ts";
 import type { RestartRateLimit } from "../../rollout/restart/rate-limit.ts";
 import type { RestartRules } from "../../rollout/restart/rules.ts";

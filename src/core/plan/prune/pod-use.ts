@@ -2,7 +2,7 @@ import { type JsonObject, numberAt, objectAt, valueAt } from "../../model/object
 import { podTemplateOrPodOf, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { generationOf, idOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { isFinished } from "../../rollout/pods/owned.ts";
+import { isFinished } from "../../rollout/pods/owned-pods.ts";
 import { findPodReferences } from "../../rollout/references/pod-references.ts";
 import { conditionStatus, statusCount } from "../../rollout/status-fields.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";

@@ -22,7 +22,7 @@ import {
   objectKey,
 } from "../../model/object/object-id.ts";
 import { isObserved } from "../../rollout/observed-generation.ts";
-import { isFinished, findLivePods, findOwnedReplicaSets } from "../../rollout/pods/owned.ts";
+import { findLivePods, findOwnedReplicaSets, isFinished } from "../../rollout/pods/owned-pods.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { statusCount } from "../../rollout/status-fields.ts";

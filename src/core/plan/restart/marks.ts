@@ -15,7 +15,7 @@ import {
   withoutBaselines,
 } from "../../rollout/restart/marks.ts";
 import { findDeferredUntil, rateLimitRules } from "../../rollout/restart/rate-limit.ts";
-import { restartAnnotationOf, podTemplatePathOf } from "../../rollout/restart/rules.ts";
+import { podTemplatePathOf, restartAnnotationOf } from "../../rollout/restart/rules.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import {
   findConfigSources,

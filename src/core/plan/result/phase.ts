@@ -4,7 +4,7 @@ import { kindKey } from "../../model/object/object-id.ts";
 import type { Phase } from "../../report/documents/status-document.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { fingerprintProgress } from "../../rollout/health/progress.ts";
-import { findAwaitedReaction } from "../../rollout/owned/reaction.ts";
+import { findAwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import type { StallCause } from "../../rollout/verdict.ts";

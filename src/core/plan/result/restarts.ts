@@ -2,10 +2,10 @@ import { countText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import {
   listRateLimitedSources,
+  type RateLimitedSource,
   type RestartRateLimit,
   rateLimitRules,
   recordChangedSources,
-  type RateLimitedSource,
 } from "../../rollout/restart/rate-limit.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { type Condition, earliest } from "../model/plan.ts";

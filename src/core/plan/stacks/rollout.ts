@@ -4,7 +4,7 @@ import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
 import { nameObjects } from "../../report/messages/objects.ts";
-import { isAtRest } from "../../report/status/rest.ts";
+import { isAtRest } from "../../report/status/at-rest.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";

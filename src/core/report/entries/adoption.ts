@@ -5,7 +5,7 @@ import { maskCredentials } from "../../model/base/masking.ts";
 import { maskLines } from "../../model/object/credentials.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { StackAdoption } from "../documents/adoption-document.ts";
-import { redactValue, redactPath } from "../documents/redaction.ts";
+import { redactPath, redactValue } from "../documents/redaction.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
 

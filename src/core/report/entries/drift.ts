@@ -5,7 +5,7 @@ import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/
 import { maskedName } from "../../model/base/masking.ts";
 import { compareText } from "../../model/base/text.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { redactValue, redactPath } from "../documents/redaction.ts";
+import { redactPath, redactValue } from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
 
 interface DriftOutcome {

@@ -1,9 +1,9 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
-  isStackOff,
   isOpenDrift,
   isSettled,
+  isStackOff,
   isTipRejected,
   withoutReady,
 } from "../documents/status-predicates.ts";

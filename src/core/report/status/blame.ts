@@ -16,11 +16,11 @@ import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "../../drift/ownership/fields/path.ts";
 import { setsPath, valueIn } from "../../drift/ownership/fields/resolution.ts";
 import {
+  describeAllowRule,
   findAllowRule,
   inferAllowance,
   type ManagerRole,
   managerRoleOf,
-  describeAllowRule,
 } from "../../drift/ownership/rules/allow-rules.ts";
 import type { ManagedObject } from "../../drift/ownership/rules/controller-fields.ts";
 import { isAttributable } from "../../drift/ownership/rules/field-managers.ts";
@@ -52,7 +52,7 @@ import type {
   UnownedBlame,
 } from "../documents/blame.ts";
 import { isSetByAgent } from "../documents/drift-entries.ts";
-import { redactValue, redactPath } from "../documents/redaction.ts";
+import { redactPath, redactValue } from "../documents/redaction.ts";
 
 /** The object as Git defines it. */
 interface GitState {

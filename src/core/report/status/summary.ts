@@ -40,7 +40,7 @@ import type {
 } from "../documents/status-document.ts";
 import { isOpenDrift } from "../documents/status-predicates.ts";
 import { describeDrift } from "../entries/drift.ts";
-import { describeSkippedFiles } from "../entries/left-out.ts";
+import { describeSkippedFiles } from "../entries/skipped-files.ts";
 import {
   addRevertTime,
   findFirstSeenTimes,

@@ -13,10 +13,10 @@ import type { ResolvedEdge, SkewWrite } from "./resolved-edge.ts";
 import { closedGate, type GateResult, gateOfVerdict, OPEN, unknownVersionGate } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
 import {
+  desiredVersionOf,
   knownVersions,
   maxVersionOf,
   type VersionBound,
-  desiredVersionOf,
 } from "./version-bounds.ts";
 
 type LoweringWrite = Pick<SkewWrite, "kind" | "self" | "body" | "isRecreate">;

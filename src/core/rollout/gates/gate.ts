@@ -24,7 +24,7 @@ import {
   unknownVersionGate,
 } from "./result.ts";
 import { assessPresence, assessReady, assessRolledOut } from "./rolled-out.ts";
-import { maxVersionOf, plannedVersionOf, desiredVersionOf } from "./version-bounds.ts";
+import { desiredVersionOf, maxVersionOf, plannedVersionOf } from "./version-bounds.ts";
 
 /**
  * Checks the gate of one edge before a change of its dependent. Informational edges are always

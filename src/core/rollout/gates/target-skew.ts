@@ -25,10 +25,10 @@ import {
 } from "./result.ts";
 import { assessPresence } from "./rolled-out.ts";
 import {
+  desiredVersionOf,
   highestCertainVersion,
   knownVersions,
   minVersionOf,
-  desiredVersionOf,
 } from "./version-bounds.ts";
 
 interface TargetCheck {

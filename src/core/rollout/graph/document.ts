@@ -1,6 +1,6 @@
 import type { Mode } from "../../model/base/mode.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { type Graph, formatGate } from "./model/edge.ts";
+import { formatGate, type Graph } from "./model/edge.ts";
 import { needsVersion } from "./unversioned.ts";
 
 /** A graph as JSON: what `lockstep graph --output json` prints for each stack. Fields are added, never changed. */

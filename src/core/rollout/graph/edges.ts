@@ -16,7 +16,7 @@ import {
 } from "./associations/association-index.ts";
 import { findAssociationEdges } from "./associations/edges.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
-import { type Edge, type Graph, mergeEdges, edgeKey } from "./model/edge.ts";
+import { type Edge, edgeKey, type Graph, mergeEdges } from "./model/edge.ts";
 import {
   type GraphObject,
   indexObjects,

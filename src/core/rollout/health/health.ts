@@ -21,9 +21,9 @@ import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
 import {
+  describeUnobservedGeneration,
   isObserved,
   mayFailAtCurrentSpec,
-  describeUnobservedGeneration,
 } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionStatus, formatCondition, hasStatus, NO_STATUS } from "../status-fields.ts";

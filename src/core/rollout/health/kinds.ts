@@ -11,10 +11,10 @@ import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
-  requireCondition,
   conditionOf,
   conditionStatus,
   formatCondition,
+  requireCondition,
 } from "../status-fields.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { assessJob, assessPod } from "./pods.ts";

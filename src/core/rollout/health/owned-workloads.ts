@@ -1,7 +1,7 @@
 import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { isObserved, describeUnobservedGeneration } from "../observed-generation.ts";
+import { describeUnobservedGeneration, isObserved } from "../observed-generation.ts";
 import { assessTemplate } from "../owned/template-workload.ts";
 import { assessReplicaSets, findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import type { RolloutStatus } from "../rollout-status.ts";

@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, textAt, valueAt } from "../../model/object/json.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
-import { requireCondition, conditionStatus, formatCondition } from "../status-fields.ts";
+import { conditionStatus, formatCondition, requireCondition } from "../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /**

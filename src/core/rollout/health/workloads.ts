@@ -3,10 +3,10 @@ import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/j
 import { findPodRevisions, type PodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
-  requireCondition,
   conditionOf,
   conditionStatus,
   formatCondition,
+  requireCondition,
   statusCount,
 } from "../status-fields.ts";
 import { failed, firstNotOk, OK, type ReasonCode, type Verdict, waiting } from "../verdict.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { annotationOf, generationOf, idOf, uidOf } from "../../model/object/live-object.ts";
-import { controllerUidOf, isFinished, findLivePods } from "../pods/owned.ts";
+import { controllerUidOf, findLivePods, isFinished } from "../pods/owned-pods.ts";
 import type { KindFacts, RolloutStatus } from "../rollout-status.ts";
 import { OK, type Verdict, waiting } from "../verdict.ts";
 

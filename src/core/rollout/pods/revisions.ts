@@ -21,7 +21,7 @@ import { kindKey } from "../../model/object/object-id.ts";
 import { isObserved } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { statusCount } from "../status-fields.ts";
-import { controllerUidOf, findLivePods, findOwnedReplicaSets } from "./owned.ts";
+import { controllerUidOf, findLivePods, findOwnedReplicaSets } from "./owned-pods.ts";
 
 /** A workload's live pods, split by template revision. Both lists include terminating pods. */
 export interface PodRevisions {

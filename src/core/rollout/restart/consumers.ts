@@ -10,9 +10,9 @@ import { acceptsTarget, findFieldReferences } from "../references/field-referenc
 import { findPodSpecs } from "../references/pod-references.ts";
 import {
   hasWatchLabel,
+  podTemplatePathOf,
   type RestartRules,
   restartAnnotationOf,
-  podTemplatePathOf,
 } from "./rules.ts";
 import { sourceFieldsOf } from "./sources.ts";
 

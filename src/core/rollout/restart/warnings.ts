@@ -2,7 +2,7 @@ import { formatLocation, type Manifest, type Warning } from "../../manifests/man
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { type RestartRules, restartAnnotationOf, podTemplatePathOf } from "./rules.ts";
+import { podTemplatePathOf, type RestartRules, restartAnnotationOf } from "./rules.ts";
 import type { ConfigSourceView } from "./source-view.ts";
 import { searchConfigSources } from "./sources.ts";
 

@@ -17,7 +17,7 @@ import {
 } from "../graph/declared-version.ts";
 import type { Edge } from "../graph/model/edge.ts";
 import { isObserved } from "../observed-generation.ts";
-import { findLivePods } from "../pods/owned.ts";
+import { findLivePods } from "../pods/owned-pods.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { compareVersions, lowestOf, parseVersion, parseVersions } from "./version.ts";
 

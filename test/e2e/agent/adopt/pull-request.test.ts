@@ -6,8 +6,8 @@ import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { writesSince } from "../../../support/stack/follow-stack.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
+import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 

@@ -5,7 +5,7 @@ import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { secretConsumer, secret } from "../../../support/plan/restart-fixture.ts";
+import { secret, secretConsumer } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";

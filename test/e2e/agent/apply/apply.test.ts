@@ -8,12 +8,12 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, ownedPaths, ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { writesSince } from "../../../support/stack/follow-stack.ts";
+import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

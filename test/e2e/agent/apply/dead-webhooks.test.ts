@@ -6,8 +6,8 @@ import { deployment, service, targetIn } from "../../../support/manifests/kube-m
 import { sampleRows } from "../../../support/runner/soak.ts";
 import {
   openTestStack,
-  type TestStack,
   type RegisterCleanup,
+  type TestStack,
 } from "../../../support/stack/test-stack.ts";
 import { commitOnly, syncOnly } from "../../../support/stack/whole-commits.ts";
 

@@ -2,18 +2,18 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { conditionStatus } from "../../../../src/core/rollout/status-fields.ts";
+import { denyNewJobs } from "../../../support/cluster/admission-policies.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
-import { denyNewJobs } from "../../../support/cluster/deny-by-policy.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   idIn,
   manifestFiles,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const DEPENDENT = settings(

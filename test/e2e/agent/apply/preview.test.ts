@@ -1,6 +1,10 @@
 import { beforeAll, expect, test } from "vitest";
-import { describeReal, type TestUser, reserveUser } from "../../../support/cluster/real-cluster.ts";
-import { CHOSEN_SEEDS, runStates, stateRanges } from "../../../support/random-states/state-runs.ts";
+import { describeReal, reserveUser, type TestUser } from "../../../support/cluster/real-cluster.ts";
+import {
+  CHOSEN_SEEDS,
+  runStates,
+  stateRanges,
+} from "../../../support/random-states/seed-ranges.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 
 /** The number of states that run concurrently, each with its own agent. */

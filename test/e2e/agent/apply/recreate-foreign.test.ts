@@ -3,17 +3,17 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  manifestFiles,
-  withMetadata,
-  targetIn,
-} from "../../../support/manifests/kube-manifests.ts";
-import {
+  listAgentWrites,
   RECREATE_ALLOWED,
   twoPodDeployment,
-  listAgentWrites,
-} from "../../../support/manifests/unchangeable.ts";
+} from "../../../support/manifests/immutable-objects.ts";
+import {
+  manifestFiles,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passUntil } from "../../../support/stack/follow-stack.ts";
+import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 /** A foreign addition to the metadata. */

@@ -5,18 +5,18 @@ import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/
 import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
-  idIn,
-  manifestFiles,
-  withMetadata,
-  targetIn,
-} from "../../../support/manifests/kube-manifests.ts";
-import {
+  listAgentWrites,
   RECREATE_ALLOWED,
   twoPodDeployment,
-  listAgentWrites,
-} from "../../../support/manifests/unchangeable.ts";
+} from "../../../support/manifests/immutable-objects.ts";
+import {
+  idIn,
+  manifestFiles,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const AFTER_DB = { annotations: { "lockstep.dev/after": "Deployment.apps/db@lockstep" } };

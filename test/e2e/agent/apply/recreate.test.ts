@@ -4,29 +4,29 @@ import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live
 import {
   auditMark,
   auditSince,
-  summarizeEntry,
   isFinalPodDelete,
+  summarizeEntry,
 } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  claim,
+  crd,
+  listAgentWrites,
+  objectWithBody,
+  RECREATE_ALLOWED,
+  statefulSet,
+  twoPodDeployment,
+} from "../../../support/manifests/immutable-objects.ts";
+import {
   idIn,
   manifestFiles,
-  withMetadata,
   service,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
-import {
-  RECREATE_ALLOWED,
-  claim,
-  crd,
-  objectWithBody,
-  twoPodDeployment,
-  statefulSet,
-  listAgentWrites,
-} from "../../../support/manifests/unchangeable.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const HELP = 'set lockstep.dev/recreate: "allowed" in Git to delete and recreate the object';

@@ -3,12 +3,12 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
+import { RECREATE_ALLOWED, statefulSet } from "../../../support/manifests/immutable-objects.ts";
 import { withMetadata } from "../../../support/manifests/kube-manifests.ts";
-import { RECREATE_ALLOWED, statefulSet } from "../../../support/manifests/unchangeable.ts";
 import {
   openTestStack,
-  type TestStack,
   type RegisterCleanup,
+  type TestStack,
 } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 

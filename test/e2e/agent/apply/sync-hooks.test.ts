@@ -10,14 +10,14 @@ import {
 } from "../../../support/manifests/hook-manifests.ts";
 import {
   deployment,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
 import { HookStack } from "../../../support/stack/hook-stack.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 
 const PRE = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE);

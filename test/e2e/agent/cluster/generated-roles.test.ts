@@ -2,19 +2,19 @@ import { expect, test } from "vitest";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
-import { makeStackPair, openFirst } from "../../../support/agent/stack-family.ts";
+import { makeStackPair, openFirst } from "../../../support/agent/stack-pair.ts";
 import { targetOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
   manifestFiles,
-  withMetadata,
   service,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
-import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 function versioned(name: string, tag: string, metadata: JsonObject = {}): JsonObject {

@@ -13,7 +13,7 @@ import {
   settings,
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
-import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

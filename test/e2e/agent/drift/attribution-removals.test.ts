@@ -12,7 +12,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entryOf } from "../../../support/ownership/managed-fields.ts";
-import { writesSince } from "../../../support/stack/follow-stack.ts";
+import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

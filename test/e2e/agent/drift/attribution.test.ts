@@ -5,9 +5,9 @@ import type {
 } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { generateHistory } from "../../../support/ownership/draw-history.ts";
 import { checkAttribution, type FieldRecord } from "../../../support/ownership/field-record.ts";
 import { runHistory } from "../../../support/ownership/history-runner.ts";
+import { generateHistory } from "../../../support/ownership/random-history.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";

@@ -8,8 +8,8 @@ import { type Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../../support/documents/check-schema.ts";
 import {
-  scale,
   passUntilInSync,
+  scale,
   syncWithAutoscaler,
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";

@@ -5,7 +5,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { manifestFiles, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf } from "../../../support/ownership/managed-fields.ts";
-import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

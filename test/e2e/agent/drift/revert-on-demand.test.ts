@@ -13,8 +13,8 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
+import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import {
   openTestStack,
   type TestStack,

@@ -7,7 +7,7 @@ import { readReportBranch } from "../../../support/git/report-branch-content.ts"
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

@@ -11,18 +11,21 @@ import {
   autoscaler,
   briefDrift,
   grantAllButAutoscalers,
+  passUntilInSync,
   replicaSetsOf,
   replicasOf,
   scale,
-  passUntilInSync,
   syncWithAutoscaler,
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { thirdPartyObject, installThirdPartyCrd } from "../../../support/manifests/guest-kinds.ts";
 import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  installThirdPartyCrd,
+  thirdPartyObject,
+} from "../../../support/manifests/third-party-kinds.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
-import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

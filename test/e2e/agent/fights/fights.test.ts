@@ -19,7 +19,7 @@ import {
 } from "../../../support/drift/fight-fixture.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { runPasses } from "../../../support/stack/follow-stack.ts";
+import { runPasses } from "../../../support/stack/stack-helpers.ts";
 
 const COLOURS = settings("colours", { sky: "blue" });
 const ONE_WRITE = ["patch configmaps/colours 200"];

@@ -5,7 +5,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passUntil } from "../../../support/stack/follow-stack.ts";
+import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 /** Why the new revision cannot run, and the expected reason and message. */

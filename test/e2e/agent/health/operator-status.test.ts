@@ -3,16 +3,16 @@ import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { parseState } from "../../../support/rollout/health-states.ts";
 import {
-  dependentConfigMap,
-  findLive,
   ANY_OBJECT_SCHEMA,
   customResource,
+  dependentConfigMap,
+  findLive,
   installCrd,
   THING_KIND,
   writeStatus,
 } from "../../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 

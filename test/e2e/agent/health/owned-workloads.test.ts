@@ -13,9 +13,9 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
 import {
@@ -25,7 +25,7 @@ import {
   installCrd,
 } from "../../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
-import { blockersOf, runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { realClock } from "../../../support/time/real-clock.ts";
 

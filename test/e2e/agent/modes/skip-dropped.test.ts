@@ -3,12 +3,12 @@ import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { label } from "../../../support/kubectl/metadata-commands.ts";
 import {
-  removeSkyFromGit,
   openSkyStack,
+  removeSkyFromGit,
   SKIP_LABEL,
   skyTarget,
 } from "../../../support/plan/skip-fixture.ts";
-import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 describeReal("Skip with pruning", () => {

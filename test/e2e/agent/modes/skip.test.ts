@@ -10,21 +10,21 @@ import { annotate, label } from "../../../support/kubectl/metadata-commands.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   colourOf,
+  conditionMessages,
   GREY_SKY,
   inSeconds,
-  conditionMessages,
   openSkyStack,
   SKIP_LABEL,
+  SKIP_UNTIL_ANNOTATION,
   SKY,
   skipAndEditColour,
-  skyTarget,
   skyStatus,
-  SKIP_UNTIL_ANNOTATION,
+  skyTarget,
 } from "../../../support/plan/skip-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
-import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";

@@ -11,7 +11,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
-import { runPasses, passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 

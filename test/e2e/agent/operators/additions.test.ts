@@ -11,7 +11,7 @@ import {
 } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
-import { withMetadata, service, settings } from "../../../support/manifests/kube-manifests.ts";
+import { service, settings, withMetadata } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

@@ -5,23 +5,23 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   deployment,
   idIn,
-  withMetadata,
   service,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
-  dependentConfigMap,
-  findLive,
   ANY_OBJECT_SCHEMA,
   applyOwnedWorkload,
   customResource,
+  dependentConfigMap,
+  findLive,
   installCrd,
   writeStatus,
 } from "../../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { parseTable } from "../../../support/runner/parse-table.ts";
-import { blockersOf, runPasses } from "../../../support/stack/follow-stack.ts";
+import { blockersOf, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly } from "../../../support/stack/whole-commits.ts";
 

@@ -7,13 +7,13 @@ import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   idIn,
   manifestFiles,
-  withMetadata,
   service,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { passUntil, writesSince } from "../../../support/stack/follow-stack.ts";
+import { passUntil, writesSince } from "../../../support/stack/stack-helpers.ts";
 import {
   openTestStack,
   type TestStack,

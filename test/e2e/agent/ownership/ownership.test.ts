@@ -19,7 +19,7 @@ import {
   ownersOf,
 } from "../../../support/ownership/managed-fields.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import {
   openTestStack,
   type TestStack,

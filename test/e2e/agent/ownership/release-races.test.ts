@@ -9,7 +9,7 @@ import {
   uidOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import type { ReleasedObject } from "../../../../src/core/report/documents/release-document.ts";
-import { stackToRelease } from "../../../support/agent/leaving-stack.ts";
+import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
 import type { Target } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -17,7 +17,7 @@ import { manifestFiles, settings, targetIn } from "../../../support/manifests/ku
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { type RequestHooks, interpose } from "../../../support/stack/interpose.ts";
+import { interpose, type RequestHooks } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const SKY = settings("sky", { day: "blue", night: "black" });

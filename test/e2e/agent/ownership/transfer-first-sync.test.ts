@@ -10,9 +10,9 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   manifestFiles,
-  withMetadata,
   service,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";

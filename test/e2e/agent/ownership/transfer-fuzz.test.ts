@@ -10,20 +10,24 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import {
-  ALLOWED_MANAGER,
-  createInitialObject,
-  EARLIER_NAME,
-  tryForeignWrite,
-  targetIn,
-} from "../../../support/transfer/acts.ts";
-import {
   type CheckedObjects,
   checkCase,
   findLeftovers,
 } from "../../../support/transfer/case-check.ts";
-import { DEFINITIONS } from "../../../support/transfer/definitions.ts";
-import { describeCase, generateCase, type FuzzCase } from "../../../support/transfer/draw-case.ts";
+import { DEFINITIONS } from "../../../support/transfer/crds.ts";
+import {
+  ALLOWED_MANAGER,
+  createInitialObject,
+  EARLIER_NAME,
+  targetIn,
+  tryForeignWrite,
+} from "../../../support/transfer/foreign-writes.ts";
 import { GROUP_SIZE, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
+import {
+  describeCase,
+  type FuzzCase,
+  generateCase,
+} from "../../../support/transfer/random-case.ts";
 
 const CONCURRENCY = 8;
 /**

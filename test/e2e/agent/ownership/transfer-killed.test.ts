@@ -5,8 +5,8 @@ import type { Target } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { runPasses, writesSince } from "../../../support/stack/follow-stack.ts";
-import { type RequestHooks, interpose } from "../../../support/stack/interpose.ts";
+import { interpose, type RequestHooks } from "../../../support/stack/interpose.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

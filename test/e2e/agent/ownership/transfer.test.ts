@@ -12,9 +12,9 @@ import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
   deployment,
   manifestFiles,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";

@@ -9,13 +9,13 @@ import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
   idIn,
   manifestFiles,
-  withMetadata,
   service,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { runPasses, passUntil } from "../../../support/stack/follow-stack.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 

@@ -9,12 +9,12 @@ import {
   deployment,
   idIn,
   manifestFiles,
-  withMetadata,
   settings,
   targetIn,
+  withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
-import { passUntil } from "../../../support/stack/follow-stack.ts";
+import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const KEPT = settings("kept", { a: "1" });

@@ -6,7 +6,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
-import { writesSince } from "../../../support/stack/follow-stack.ts";
+import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 

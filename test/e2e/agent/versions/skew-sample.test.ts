@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { sampleSeeds } from "../../../support/sample/sample-seeds.ts";
 import { briefScenario, generateScenario } from "../../../support/sample/scenario-generator.ts";
 import { runScenario } from "../../../support/sample/scenario-runner.ts";
+import { sampleSeeds } from "../../../support/sample/seeds.ts";
 
 const SCENARIOS = sampleSeeds().map((seed) => {
   const scenario = generateScenario(seed);

@@ -3,13 +3,13 @@ import { expect, test } from "vitest";
 import { adoptRenderedDrift } from "../../../../src/agent/adopt/rendered-adoption.ts";
 import type { AdoptableDrift } from "../../../../src/core/drift/adopt/adoption.ts";
 import type { Json } from "../../../../src/core/model/object/json.ts";
-import { CHART, OVERLAYS } from "../../../support/adopt/built-repository.ts";
+import { CHART, OVERLAYS } from "../../../support/adopt/overlays-and-chart.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   PROPOSAL_CONFIG,
   pass,
   publishReverted,
+  REPORT_INTERVAL_MS,
 } from "../../../support/agent/proposal-fixture.ts";
 import {
   chart,

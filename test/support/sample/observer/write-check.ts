@@ -1,6 +1,6 @@
+import type { AgentRequest } from "./agent-requests.ts";
 import { type History, hasHiddenPods, isSettled } from "./history.ts";
 import type { Observation } from "./observation.ts";
-import type { AgentRequest } from "./read-requests.ts";
 
 /** The input of the observer's checks. */
 export interface CheckInput {

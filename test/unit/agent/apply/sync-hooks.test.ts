@@ -9,7 +9,7 @@ import {
   runnerAccount,
   syncWave,
 } from "../../../support/manifests/hook-manifests.ts";
-import { withMetadata, settings } from "../../../support/manifests/kube-manifests.ts";
+import { settings, withMetadata } from "../../../support/manifests/kube-manifests.ts";
 
 const PRE = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE);

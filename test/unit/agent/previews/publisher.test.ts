@@ -7,7 +7,7 @@ import { PreviewPublisher } from "../../../../src/agent/previews/publisher.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { renderStatusText } from "../../../../src/core/plan/inventory/status-text.ts";
+import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { setLeader } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";

@@ -4,8 +4,8 @@ import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import type { FakeReportBranch } from "../../../support/agent/fake-report-branch.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import {
-  revertedDrifts,
   JSON_FILE,
+  revertedDrifts,
   summarizeStoredReport,
 } from "../../../support/agent/report-fixture.ts";
 import { settle } from "../../../support/time/fake-clock.ts";

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { renderStatusText } from "../../../../src/core/plan/inventory/status-text.ts";
+import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import {
-  revertedDrifts,
   JSON_FILE,
+  revertedDrifts,
   summarizeStoredReport,
 } from "../../../support/agent/report-fixture.ts";
 

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { describeDrift } from "../../../../src/cli/status/descriptions.ts";
 import {
   ago,
+  type DriftOverrides,
   driftStatus,
   NOW_MS,
-  type DriftOverrides,
 } from "../../../support/documents/status-builder.ts";
 
 const view = { name: (id: string) => id, nowMs: NOW_MS };

@@ -5,8 +5,8 @@ import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { compileHealth } from "../../../../src/core/rollout/health/configured-rules.ts";
 import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
 import { indexByKind } from "../../../../src/core/rollout/health-rule.ts";
+import { briefVerdict, rolloutStatusOf } from "../../../support/rollout/builders.ts";
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
-import { briefVerdict, rolloutStatusOf } from "../../../support/rollout/rollout-builders.ts";
 
 /** Fixtures of object states, each labelled `ready`, `waiting` or `failed`. */
 const STATES = readStates("catalogue");

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { isCertainlyAdded } from "../../../../src/core/drift/additions.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { findDriftWithDefaults } from "../../../support/drift/drift-finding.ts";
-import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 

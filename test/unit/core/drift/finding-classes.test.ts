@@ -4,10 +4,10 @@ import {
   allowRule,
   driftLines,
   findDriftWithDefaults,
-  type PartialDriftInput,
   ownershipRules,
+  type PartialDriftInput,
 } from "../../../support/drift/drift-finding.ts";
-import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
 // and `!` marks an ownership transfer.

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { driftLines } from "../../../support/drift/drift-finding.ts";
-import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 const ID = { group: "", kind: "Pod", namespace: "shop", name: "web" };
 const TOKEN = "/var/run/secrets/kubernetes.io/serviceaccount";

@@ -6,7 +6,7 @@ import {
   type WatchedEdit,
 } from "../../../../src/core/drift/watched-edits.ts";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
-import { withManagedFields, rawEntry } from "../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 const LATER = { time: "2026-01-02T00:00:00Z" };
 

@@ -5,7 +5,7 @@ import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.t
 import { contextOf } from "../../../support/plan/decide.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
-import { endpointOf, workload } from "../../../support/rollout/rollout-builders.ts";
+import { endpointOf, workload } from "../../../support/rollout/builders.ts";
 
 /** A copy of the object that counts the reads of one field. */
 function withReadCounter(

@@ -3,7 +3,7 @@ import { utf8Size } from "../../../../src/core/model/base/encoding.ts";
 import { maskedName } from "../../../../src/core/model/base/masking.ts";
 import type { Json } from "../../../../src/core/model/object/json.ts";
 import type { DriftReport } from "../../../../src/core/report/documents/drift-report.ts";
-import { redactStored, redactPath } from "../../../../src/core/report/documents/redaction.ts";
+import { redactPath, redactStored } from "../../../../src/core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { parseReport } from "../../../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../../../src/core/report/plan.ts";

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import {
   EMPTY_QUEUE,
   enqueueDrift,
-  removeCommitted,
   type ReportQueue,
+  removeCommitted,
 } from "../../../../src/core/report/queue.ts";
 import { driftAt } from "../../../support/documents/report-history.ts";
 

@@ -13,13 +13,13 @@ import { pointerOf } from "../../../model/object/pointer.ts";
 import { fieldEditFor, findChange, wrapInPath } from "../changes.ts";
 import { parseEditableText } from "../text/document.ts";
 import { type TextChange, withChange } from "../text/text-change.ts";
-import { type RenderedField, type Image, imagesOf } from "./proof.ts";
+import { type Image, imagesOf, type RenderedField } from "./render-comparison.ts";
 import {
   editSource,
   parseSourceText,
+  renderYaml,
   type SourceEdit,
   type SourceText,
-  renderYaml,
 } from "./source-edit.ts";
 
 /**

@@ -15,9 +15,9 @@ import {
   startOf,
 } from "./nodes.ts";
 import {
+  defaultQuotesOf,
   flowFormatOf,
   isBlock,
-  defaultQuotesOf,
   renderFlow,
   renderFlowMember,
   renderItem,

@@ -12,14 +12,14 @@ import {
   spanOf,
 } from "./nodes.ts";
 import {
+  defaultQuotesOf,
   flowFormatOf,
   isBlock,
-  renderLiteralBlock,
   type Quotes,
-  defaultQuotesOf,
   renderBlock,
   renderFlow,
   renderFlowMember,
+  renderLiteralBlock,
   renderMember,
   renderScalar,
 } from "./rendering.ts";

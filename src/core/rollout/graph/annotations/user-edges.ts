@@ -2,7 +2,7 @@ import type { Warning } from "../../../manifests/manifest.ts";
 import { objectAt } from "../../../model/object/json.ts";
 import { podTemplateOf } from "../../../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
-import { type Edge, type EdgeIds, makeEdge, edgeKey } from "../model/edge.ts";
+import { type Edge, type EdgeIds, edgeKey, makeEdge } from "../model/edge.ts";
 import {
   type AnnotatedEdges,
   type GraphObject,

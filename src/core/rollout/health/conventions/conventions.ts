@@ -11,7 +11,7 @@ import {
 import { idOf } from "../../../model/object/live-object.ts";
 import { kindKey } from "../../../model/object/object-id.ts";
 import type { RolloutStatus } from "../../rollout-status.ts";
-import { summarizeConditions, hasStatus, NO_STATUS } from "../../status-fields.ts";
+import { hasStatus, NO_STATUS, summarizeConditions } from "../../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
 import { findComponentGroups, readComponentCounts, readComponents } from "./components.ts";
 import { hasReadyCondition, mayBeFirstRun, readConditions } from "./conditions.ts";

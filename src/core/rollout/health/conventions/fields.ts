@@ -11,10 +11,10 @@ import {
 } from "../../../model/object/json.ts";
 import { hasReadyCondition, hasSummaryCondition } from "./conditions.ts";
 import {
-  isUnhealthyWord,
   isBusyFlag,
   isIntermediateStep,
   isTaskKind,
+  isUnhealthyWord,
   type Meaning,
   meaningOf,
   type Signal,

@@ -7,13 +7,13 @@ import {
   openFakeStack,
 } from "../../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   PROPOSAL_CONFIG,
   pass,
-  restartAgent,
-  publishReverted,
   publishObserved,
+  publishReverted,
+  REPORT_INTERVAL_MS,
+  restartAgent,
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 

@@ -7,10 +7,10 @@ import {
 } from "../../../../../src/core/report/documents/status-document.ts";
 import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
   publishReverted,
+  REPORT_INTERVAL_MS,
 } from "../../../../support/agent/proposal-fixture.ts";
 import { NOW_MS, stackStatus } from "../../../../support/documents/status-builder.ts";
 

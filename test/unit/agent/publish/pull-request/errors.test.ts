@@ -2,11 +2,11 @@ import { describe, expect, test } from "vitest";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
-  restartAgent,
   publishObserved,
+  REPORT_INTERVAL_MS,
+  restartAgent,
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 

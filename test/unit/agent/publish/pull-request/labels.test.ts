@@ -4,12 +4,12 @@ import { serializeProposals } from "../../../../../src/core/drift/proposals/stor
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
-  restartAgent,
-  publishReverted,
   publishObserved,
+  publishReverted,
+  REPORT_INTERVAL_MS,
+  restartAgent,
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 

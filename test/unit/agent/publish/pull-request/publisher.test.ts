@@ -3,11 +3,11 @@ import { parseProposals } from "../../../../../src/core/drift/proposals/storage.
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   PROPOSAL_CONFIG,
   pass,
   publishObserved,
+  REPORT_INTERVAL_MS,
 } from "../../../../support/agent/proposal-fixture.ts";
 import {
   proposalCandidate,

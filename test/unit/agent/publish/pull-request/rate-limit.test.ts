@@ -4,11 +4,11 @@ import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
 import { expireLease, setLeader } from "../../../../support/agent/leadership.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
-  restartAgent,
   publishObserved,
+  REPORT_INTERVAL_MS,
+  restartAgent,
 } from "../../../../support/agent/proposal-fixture.ts";
 import {
   proposalCandidate,

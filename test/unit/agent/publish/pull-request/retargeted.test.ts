@@ -2,10 +2,10 @@ import { describe, expect, test } from "vitest";
 import { explainPullRequest } from "../../../../../src/core/report/messages/adoption.ts";
 import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
   publishObserved,
+  REPORT_INTERVAL_MS,
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 

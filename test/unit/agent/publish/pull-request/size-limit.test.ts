@@ -5,12 +5,12 @@ import {
 } from "../../../../../src/core/drift/proposals/proposal.ts";
 import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  REPORT_INTERVAL_MS,
   openProposalStack,
   pass,
-  restartAgent,
   publishAllReverted,
   publishObserved,
+  REPORT_INTERVAL_MS,
+  restartAgent,
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 

@@ -1,21 +1,21 @@
 import { describe, expect, test } from "vitest";
 import { type FakeStack, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  CONFIG_MAP_A,
   A_AND_C,
   AFTER_A,
-  BOAT_API_SERVICE,
   BOAT,
+  BOAT_API_SERVICE,
   C_ONLY,
-  listDeleteRequests,
+  CONFIG_MAP_A,
+  commitAndRunPasses,
   describeOrphans,
   installStack,
+  listDeleteRequests,
   listInventoryKinds,
-  commitAndRunPasses,
+  makeBoatApiUnresponsive,
+  restoreBoatApi,
   runPasses,
   SECRET,
-  restoreBoatApi,
-  makeBoatApiUnresponsive,
   WITH_BOAT,
   WITH_SECRET,
 } from "../../../../support/manifests/dropped-kinds.ts";

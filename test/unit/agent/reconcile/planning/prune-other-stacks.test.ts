@@ -13,12 +13,12 @@ import {
   runFakeStack as run,
 } from "../../../../support/agent/run-fake-stack.ts";
 import {
-  CONFIG_MAP_A,
   A_AND_C,
   A_ONLY,
   C_ONLY,
-  listDeleteRequests,
+  CONFIG_MAP_A,
   describeOrphans,
+  listDeleteRequests,
 } from "../../../../support/manifests/dropped-kinds.ts";
 
 const DEPENDENT = "ConfigMap/shop/u";

@@ -6,17 +6,17 @@ import { ClusterError, SourceError } from "../../../../../src/core/model/base/er
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
-  CONFIG_MAP_A,
   A_AND_C,
   AFTER_A,
-  BOAT_API_SERVICE,
   BOAT,
+  BOAT_API_SERVICE,
   C_ONLY,
-  listDeleteRequests,
+  CONFIG_MAP_A,
+  commitAndRunPasses,
   describeOrphans,
   installStack,
+  listDeleteRequests,
   listInventoryKinds,
-  commitAndRunPasses,
   runPasses,
   SECRET,
   WITH_BOAT,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
-import { withMetadata, settings } from "../../../../support/manifests/kube-manifests.ts";
+import { settings, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   fromSecret,

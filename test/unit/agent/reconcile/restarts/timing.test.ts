@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { textAt } from "../../../../../src/core/model/object/json.ts";
-import { withMetadata, settings } from "../../../../support/manifests/kube-manifests.ts";
+import { settings, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { fromSecret, podWithEnv } from "../../../../support/plan/restart-fixture.ts";
 import {
   consumer,

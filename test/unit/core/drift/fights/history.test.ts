@@ -8,8 +8,8 @@ import {
   type FightResult,
   HOUR_MS,
   MINUTE_MS,
-  type TimedChange,
   simulateFight,
+  type TimedChange,
 } from "../../../../support/drift/fight-simulation.ts";
 
 /** Formats a time as `minutes:seconds`. */

@@ -11,8 +11,8 @@ import type { Move } from "../../../../../src/core/drift/ownership/transfer.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import {
   entryOf,
-  withManagedFields,
   rawEntry,
+  withManagedFields,
 } from "../../../../support/ownership/managed-object.ts";
 
 describe("findRemovedPaths and findCoOwners", () => {

@@ -3,7 +3,7 @@ import { findPathsOwnedByOthers } from "../../../../../src/core/drift/ownership/
 import { pathsOf } from "../../../../../src/core/drift/ownership/fields/field-set.ts";
 import { readManagerEntries } from "../../../../../src/core/drift/ownership/fields/manager-entry.ts";
 import { formatPath } from "../../../../../src/core/drift/ownership/fields/path.ts";
-import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 
 const LIVE = withManagedFields(
   { apiVersion: "v1", kind: "ConfigMap", data: { a: "1", b: "1", c: "1" } },

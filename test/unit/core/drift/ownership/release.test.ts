@@ -7,7 +7,7 @@ import {
   textAt,
 } from "../../../../../src/core/model/object/json.ts";
 import { settings } from "../../../../support/manifests/kube-manifests.ts";
-import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 
 const TIME = "2030-01-01T00:00:00Z";
 const FIELDS = { "f:data": { "f:a": {} } };

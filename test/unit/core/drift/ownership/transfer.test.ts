@@ -12,8 +12,8 @@ import {
 import type { Json, JsonObject } from "../../../../../src/core/model/object/json.ts";
 import {
   entryOf,
-  withManagedFields,
   rawEntry,
+  withManagedFields,
 } from "../../../../support/ownership/managed-object.ts";
 
 function set(json: Json): FieldSet {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import {
   driftIdentity,
-  isProposable,
   EMPTY_PULL_REQUEST_RECORD,
+  isProposable,
   type ProposedDrift,
 } from "../../../../../src/core/drift/proposals/proposal.ts";
 import {

@@ -14,9 +14,9 @@ import {
   formatProposals,
   proposalCandidate,
   proposalsAfterPass,
+  proposalsWithRules,
   proposedDrift,
   RULES,
-  proposalsWithRules,
 } from "../../../../support/documents/proposal-builder.ts";
 
 // Each expected proposal is `state path=live [in <pull request>] [declined]`.

@@ -5,7 +5,7 @@ import {
 } from "../../../../../src/core/drift/unmanaged/detection.ts";
 import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanaged-path.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
-import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 import { idFrom, yaml } from "../../../../support/plan/graph-builders.ts";
 
 const ID = idFrom("Deployment.apps/shop/web");

@@ -10,8 +10,8 @@ import {
   historyOf,
   NEW,
   NOW_MS,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { type PlanningResult, decide, type QueryResults } from "../../../../support/plan/decide.ts";
+import { decide, type PlanningResult, type QueryResults } from "../../../../support/plan/decide.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { passResultOf, resultsOf } from "../../../../support/plan/plan-builder.ts";

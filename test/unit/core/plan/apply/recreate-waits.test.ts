@@ -6,7 +6,7 @@ import type {
   Snapshot,
 } from "../../../../../src/core/plan/model/snapshot.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { type PlanningResult, decide } from "../../../../support/plan/decide.ts";
+import { decide, type PlanningResult } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {

@@ -3,7 +3,7 @@ import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/int
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { ProbeResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { type PlanningResult, decide } from "../../../../support/plan/decide.ts";
+import { decide, type PlanningResult } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {

@@ -8,8 +8,8 @@ import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   OLD,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const RULES = { allow: [allowRule("tuner", ["/data/depth"])] };

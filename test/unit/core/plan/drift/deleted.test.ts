@@ -10,8 +10,8 @@ import {
   historyOf,
   NEW,
   OLD,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const DB = "Deployment.apps/shop/db";

@@ -14,8 +14,8 @@ import {
   NEW,
   OLD,
   runningAt,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });

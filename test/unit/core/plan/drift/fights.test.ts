@@ -17,8 +17,8 @@ import {
   keyFrom,
   NEW,
   OLD,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";

@@ -11,8 +11,8 @@ import {
   keyFrom,
   NEW,
   OLD,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";

@@ -1,16 +1,16 @@
 import { describe, expect, test } from "vitest";
 import {
-  withSecondDowngrade,
+  AFTER_ES_IN_RANGE,
+  deadlockMessages,
   deadlockSnapshot,
   ES,
   KB,
   NEW_CONFIG_MAP,
-  AFTER_ES_IN_RANGE,
   RUNNING,
   RUNNING_KB,
-  withSecondUpgrade,
   settings,
-  deadlockMessages,
+  withSecondDowngrade,
+  withSecondUpgrade,
 } from "../../../../support/plan/deadlock-snapshots.ts";
 import { withElasticGroup } from "../../../../support/plan/graph-builders.ts";
 import {

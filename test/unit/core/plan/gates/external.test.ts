@@ -15,8 +15,8 @@ import {
   NEW,
   OLD,
   runningAt,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const KIND = "Elasticsearch.elasticsearch.k8s.elastic.co";

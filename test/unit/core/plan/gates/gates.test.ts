@@ -9,8 +9,8 @@ import {
   appliedAt,
   OLD,
   runningAt,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 

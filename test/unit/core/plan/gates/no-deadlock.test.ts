@@ -3,20 +3,20 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
 import {
-  withSecondDowngrade,
+  AFTER_ES_IN_RANGE,
+  deadlockMessages,
   deadlockSnapshot,
   ES,
   KB,
   NEW_CONFIG_MAP,
-  AFTER_ES_IN_RANGE,
   RUNNING,
   RUNNING_ES,
   RUNNING_KB,
   settings,
-  deadlockMessages,
+  withSecondDowngrade,
 } from "../../../../support/plan/deadlock-snapshots.ts";
 import type { QueryResults } from "../../../../support/plan/decide.ts";
-import { withElasticGroup, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { manifest, withElasticGroup, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   hashOf,

@@ -3,14 +3,14 @@ import { type JsonObject, objectAt } from "../../../../../src/core/model/object/
 import { findAwaitedStacks } from "../../../../../src/core/report/status/waits.ts";
 import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { billingStack } from "../../../../support/plan/sibling-builder.ts";
+import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
 import {
   keyOf,
   OLD,
   rolloutStatusOf,
   runningAt,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 

@@ -7,8 +7,8 @@ import {
   historyOf,
   OLD,
   runningAt,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { beat, es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 

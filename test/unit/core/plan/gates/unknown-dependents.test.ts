@@ -12,8 +12,8 @@ import {
   NOW_MS,
   OLD,
   runningAt,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import {
   readStatus,
   renderStatusText,
-} from "../../../../../src/core/plan/inventory/status-text.ts";
+} from "../../../../../src/core/plan/inventory/stored-status.ts";
 import type {
   BlockerStatus,
   StackStatus,
@@ -10,7 +10,7 @@ import type {
 import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
 import { describeValidationError } from "../../../../../src/core/report/messages/errors.ts";
 import { explainOrphan } from "../../../../../src/core/report/messages/outcomes.ts";
-import { isAtRest } from "../../../../../src/core/report/status/rest.ts";
+import { isAtRest } from "../../../../../src/core/report/status/at-rest.ts";
 import {
   blockerStatus,
   objectStatus,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findSkip, type SkipRules } from "../../../../../src/core/plan/model/skip.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 

@@ -7,8 +7,8 @@ import {
   appliedAt,
   NEW,
   OLD,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findOtherAgent } from "../../../../../src/core/plan/policy/owner.ts";
-import { withMetadata, settings } from "../../../../support/manifests/kube-manifests.ts";
-import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { settings, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
+import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 
 const PLAIN = settings("sky", {});
 const FLUX = {

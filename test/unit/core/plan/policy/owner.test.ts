@@ -8,8 +8,8 @@ import {
   historyOf,
   NEW,
   OLD,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });

@@ -12,8 +12,8 @@ import {
   NEW,
   OLD,
   rulesOf,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 

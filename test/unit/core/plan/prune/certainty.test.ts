@@ -4,7 +4,7 @@ import { type JsonObject, objectAt } from "../../../../../src/core/model/object/
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { billingStack } from "../../../../support/plan/sibling-builder.ts";
+import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
 import {
   appliedAt,
   historyOf,
@@ -12,8 +12,8 @@ import {
   NOW_MS,
   OLD,
   runningAt,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });

@@ -5,8 +5,8 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
   NEW,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });

@@ -2,15 +2,15 @@ import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { billingStack } from "../../../../support/plan/sibling-builder.ts";
+import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
 import {
   appliedAt,
   historyOf,
   keyFrom,
   NEW,
   NOW_MS,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });

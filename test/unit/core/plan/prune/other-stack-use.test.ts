@@ -5,7 +5,7 @@ import type { OtherStack } from "../../../../../src/core/plan/model/snapshot.ts"
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, withoutElasticGroups } from "../../../../support/plan/graph-builders.ts";
-import { billingStack } from "../../../../support/plan/sibling-builder.ts";
+import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
 import {
   appliedAt,
   keyOf,

@@ -14,11 +14,7 @@ import {
   NOW_MS,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
-import {
-  liveObject,
-  rolloutStatusOf,
-  workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+import { liveObject, rolloutStatusOf, workload } from "../../../../support/rollout/builders.ts";
 
 const DEPLOYMENT = "Deployment.apps/shop/x";
 const DEADLINE_MS = 600_000;

@@ -9,8 +9,8 @@ import {
   NEW,
   NOW_MS,
   rulesOf,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const WEB = manifest("Deployment.apps/shop/web", {

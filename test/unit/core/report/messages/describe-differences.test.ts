@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { describeDifferences } from "../../../../../src/core/report/messages/differences.ts";
 import {
   blockerStatus,
+  type DriftOverrides,
   driftStatus,
   objectStatus,
   stackStatus,
-  type DriftOverrides,
 } from "../../../../support/documents/status-builder.ts";
 
 const WEB = "Deployment.apps/shop/web";

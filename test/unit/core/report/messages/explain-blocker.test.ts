@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
 import { assessRolledOut } from "../../../../../src/core/rollout/gates/rolled-out.ts";
 import { blockerStatus } from "../../../../support/documents/status-builder.ts";
-import { elasticRollout, endpointOf } from "../../../../support/rollout/rollout-builders.ts";
+import { elasticRollout, endpointOf } from "../../../../support/rollout/builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 

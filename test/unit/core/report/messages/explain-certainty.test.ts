@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { explainCertainty, describeWriter } from "../../../../../src/core/report/messages/drift.ts";
-import { driftStatus, type DriftOverrides } from "../../../../support/documents/status-builder.ts";
+import { describeWriter, explainCertainty } from "../../../../../src/core/report/messages/drift.ts";
+import { type DriftOverrides, driftStatus } from "../../../../support/documents/status-builder.ts";
 
 const rows: readonly (readonly [DriftOverrides, who: string, certainty: RegExp])[] = [
   [{}, "kubectl-edit", /^recorded: .* the last to change the value/],

@@ -3,7 +3,7 @@ import type { UnmanagedPath } from "../../../../../src/core/drift/unmanaged/unma
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { describeBlame } from "../../../../../src/core/report/status/blame.ts";
 import { allowRule } from "../../../../support/drift/drift-finding.ts";
-import { withManagedFields, rawEntry } from "../../../../support/ownership/managed-object.ts";
+import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 import { rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "c" };

@@ -15,8 +15,8 @@ import {
   historyOf,
   keyFrom,
   NEW,
-  snapshotOf,
   type SnapshotOptions,
+  snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";

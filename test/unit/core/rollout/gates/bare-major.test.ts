@@ -4,7 +4,7 @@ import { checkDependent } from "../../../../../src/core/rollout/gates/dependent-
 import { evaluateGate } from "../../../../../src/core/rollout/gates/gate.ts";
 import { type GateResult } from "../../../../../src/core/rollout/gates/result.ts";
 import { checkTarget } from "../../../../../src/core/rollout/gates/target-skew.ts";
-import { edgeBetween, endpointOf, workload } from "../../../../support/rollout/rollout-builders.ts";
+import { edgeBetween, endpointOf, workload } from "../../../../support/rollout/builders.ts";
 
 function endpointRunning(version: string): EdgeEndpoint {
   return endpointOf(

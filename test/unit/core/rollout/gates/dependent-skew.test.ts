@@ -7,12 +7,12 @@ import {
   liveObject,
   rolloutStatusOf,
   workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 import {
-  PENDING_UPGRADE,
   ES,
   endpoint,
   KB,
+  PENDING_UPGRADE,
   RED,
   targetWrite,
 } from "../../../../support/rollout/skew-cases.ts";

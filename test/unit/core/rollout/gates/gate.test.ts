@@ -12,7 +12,7 @@ import {
   liveObject,
   rolloutStatusOf,
   workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 
 const CONFIG = "ConfigMap/n/c";
 const config = endpointOf(rolloutStatusOf(liveObject(CONFIG)));

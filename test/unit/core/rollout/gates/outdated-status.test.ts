@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { elasticRollout } from "../../../../support/rollout/rollout-builders.ts";
+import { elasticRollout } from "../../../../support/rollout/builders.ts";
 import {
-  PENDING_UPGRADE,
   dependentWrite,
   ES,
   endpoint,
   KB,
   NEW_KB,
+  PENDING_UPGRADE,
 } from "../../../../support/rollout/skew-cases.ts";
 
 /**

@@ -8,10 +8,10 @@ import {
   elasticRollout,
   endpointOf,
   liveObject,
-  rolloutStatusOf,
   podTemplateAt,
+  rolloutStatusOf,
   workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 
 const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 

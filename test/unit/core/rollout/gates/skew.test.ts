@@ -8,15 +8,15 @@ import {
   endpointOf,
   liveObject,
   rolloutStatusOf,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 import {
-  PENDING_UPGRADE,
+  checkWriteSkew,
   dependentWrite,
   ES,
   endpoint,
   KB,
+  PENDING_UPGRADE,
   RED,
-  checkWriteSkew,
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("unknownVersion: allow", () => {

@@ -7,14 +7,14 @@ import {
   liveObject,
   rolloutStatusOf,
   workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 import {
-  PENDING_UPGRADE,
   dependentWrite,
   ES,
   endpoint,
   KB,
   NEW_KB,
+  PENDING_UPGRADE,
   RED,
 } from "../../../../support/rollout/skew-cases.ts";
 

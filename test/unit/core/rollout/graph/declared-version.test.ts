@@ -5,7 +5,7 @@ import {
   isScaledToZero,
 } from "../../../../../src/core/rollout/graph/declared-version.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
-import { liveObject } from "../../../../support/rollout/rollout-builders.ts";
+import { liveObject } from "../../../../support/rollout/builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 function templateVersion(template: string): string {

@@ -3,13 +3,13 @@ import { parse } from "yaml";
 import { parseExpression } from "../../../../../src/core/catalogue/expression/parser.ts";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import { findCatalogueRule } from "../../../../../src/core/rollout/health-rule.ts";
+import { briefVerdict, rolloutStatusOf } from "../../../../support/rollout/builders.ts";
 import {
   assessState,
   parseState,
   readStateFolder,
   readStates,
 } from "../../../../support/rollout/health-states.ts";
-import { briefVerdict, rolloutStatusOf } from "../../../../support/rollout/rollout-builders.ts";
 
 const KIND = "Thing.example.com";
 

@@ -1,11 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { assessHealth, isHealthUnknown } from "../../../../../src/core/rollout/health/health.ts";
 import type { KindFacts, RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
-import {
-  briefVerdict,
-  liveObject,
-  rolloutStatusOf,
-} from "../../../../support/rollout/rollout-builders.ts";
+import { briefVerdict, liveObject, rolloutStatusOf } from "../../../../support/rollout/builders.ts";
 
 function healthOf(rollout: RolloutStatus): string {
   return briefVerdict(assessHealth(rollout));

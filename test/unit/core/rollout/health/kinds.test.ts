@@ -1,11 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import type { Verdict } from "../../../../../src/core/rollout/verdict.ts";
-import {
-  briefVerdict,
-  liveObject,
-  rolloutStatusOf,
-} from "../../../../support/rollout/rollout-builders.ts";
+import { briefVerdict, liveObject, rolloutStatusOf } from "../../../../support/rollout/builders.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 /** The kstatus name of each of Lockstep's verdicts. */

@@ -1,11 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
-import {
-  elasticRollout,
-  type PodOptions,
-  workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+import { elasticRollout, type PodOptions, workload } from "../../../../support/rollout/builders.ts";
 
 const OLD: PodOptions = { version: "8.19.2", revision: "old" };
 const NEW: PodOptions = { version: "9.1.0" };

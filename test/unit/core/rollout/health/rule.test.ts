@@ -10,7 +10,7 @@ import {
   liveObject,
   rolloutStatusOf,
   workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 
 const READY = `status.phase == "Ready"`;
 const FAILED = `status.phase == "Broken"`;

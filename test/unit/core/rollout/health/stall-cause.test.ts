@@ -3,11 +3,7 @@ import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import { findStallCause } from "../../../../../src/core/rollout/health/stall-cause.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
-import {
-  briefVerdict,
-  type PodOptions,
-  workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+import { briefVerdict, type PodOptions, workload } from "../../../../support/rollout/builders.ts";
 
 const HEALTHY: PodOptions = { version: "9.1.0" };
 

@@ -2,11 +2,7 @@ import { describe, expect, test } from "vitest";
 import { objectAt } from "../../../../../src/core/model/object/json.ts";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
-import {
-  briefVerdict,
-  type PodOptions,
-  workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+import { briefVerdict, type PodOptions, workload } from "../../../../support/rollout/builders.ts";
 
 const NEW: PodOptions = { version: "9.1.0" };
 const OLD: PodOptions = { version: "8.19.2", revision: "old" };

@@ -5,7 +5,7 @@ import { findStallCause } from "../../../../../src/core/rollout/health/stall-cau
 import {
   expectReaction,
   findAwaitedReaction,
-} from "../../../../../src/core/rollout/owned/reaction.ts";
+} from "../../../../../src/core/rollout/owned/operator-reaction.ts";
 import { findRollbackPods } from "../../../../../src/core/rollout/owned/workloads.ts";
 import type {
   OwnedResources,
@@ -15,10 +15,10 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   briefVerdict,
   liveObject,
-  rolloutStatusOf,
   type PodOptions,
+  rolloutStatusOf,
   workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 
 const THING = liveObject("Thing.example.com/shop/thing", "status: {phase: Ready}");
 const ROLLOUT = liveObject("Rollout.argoproj.io/shop/api", "status: {phase: Healthy}");

@@ -1,11 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { assessHealth } from "../../../../../src/core/rollout/health/health.ts";
-import {
-  briefVerdict,
-  type PodOptions,
-  workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+import { briefVerdict, type PodOptions, workload } from "../../../../support/rollout/builders.ts";
 
 const NEW: PodOptions = { version: "9.1.0" };
 const OLD: PodOptions = { ...NEW, revision: "old" };

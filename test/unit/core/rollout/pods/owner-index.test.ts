@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import { OwnerIndex } from "../../../../../src/core/rollout/pods/owner-index.ts";
-import { liveObject } from "../../../../support/rollout/rollout-builders.ts";
+import { liveObject } from "../../../../support/rollout/builders.ts";
 import { suiteSize } from "../../../../support/runner/soak.ts";
 
 function ownedObject(id: string, kind: string, name: string): JsonObject {

@@ -3,7 +3,7 @@ import {
   readVersions,
   type VersionStatus,
 } from "../../../../../src/core/rollout/versions/running.ts";
-import { liveObject, rolloutStatusOf } from "../../../../support/rollout/rollout-builders.ts";
+import { liveObject, rolloutStatusOf } from "../../../../support/rollout/builders.ts";
 
 /** The versions of a custom resource. Each pod is given as `<container name>=<image>`. */
 function versionsOf(kind: string, fields: string, pods: readonly string[]): VersionStatus {

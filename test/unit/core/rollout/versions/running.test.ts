@@ -6,10 +6,10 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   elasticRollout,
   liveObject,
-  rolloutStatusOf,
   podTemplateAt,
+  rolloutStatusOf,
   workload,
-} from "../../../../support/rollout/rollout-builders.ts";
+} from "../../../../support/rollout/builders.ts";
 
 /** Formats the versions. `running` has those of the pods or the status, and `all` adds the spec's. */
 function formatVersions(rollout: RolloutStatus, trust: "status" | "pods" = "status"): string {

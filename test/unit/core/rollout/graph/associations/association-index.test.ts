@@ -3,8 +3,8 @@ import type { Association } from "../../../../../../src/core/rollout/graph/assoc
 import {
   formatEdge,
   graphOf,
-  withElasticGroup,
   manifest,
+  withElasticGroup,
 } from "../../../../../support/plan/graph-builders.ts";
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 

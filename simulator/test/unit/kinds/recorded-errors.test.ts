@@ -1,0 +1,60 @@
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import {
+  isJsonObject,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+} from "../../../../src/core/model/object/json.ts";
+import { buildObject, updateErrorsOf, validationErrorsOf } from "./kind-fixture.ts";
+
+/**
+ * Validation errors recorded from kube-apiserver 1.34 with `dryRun=All`. Syntax explanations and
+ * diffs of Go structs are removed. For an update, `faults` are the errors of its merge patch.
+ */
+function recorded(file: string): readonly JsonObject[] {
+  const lines = readFileSync(new URL(file, import.meta.url), "utf8")
+    .trim()
+    .split("\n");
+  return lines.map((line): unknown => JSON.parse(line)).filter(isJsonObject);
+}
+
+function summarize(row: JsonObject): string {
+  return JSON.stringify(row["change"] ?? row["parts"]).slice(0, 120);
+}
+
+describe("create errors match the real server's", () => {
+  const rows = recorded("recorded-faults.jsonl");
+  const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
+
+  test.each(kinds)("%s", (kind) => {
+    const kindRows = rows.filter((each) => each["kind"] === kind);
+    const expected = kindRows.map((row) => [summarize(row), listAt(row, "faults")]);
+    const actual = kindRows.map((row) => [
+      summarize(row),
+      validationErrorsOf(
+        buildObject(kind, objectAt(row, "parts") ?? {}, textAt(row, "name") ?? "x"),
+      ),
+    ]);
+    expect(actual).toEqual(expected);
+  });
+});
+
+describe("update errors match the real server's", () => {
+  const rows = recorded("recorded-changes.jsonl");
+  const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
+
+  test.each(kinds)("%s", (kind) => {
+    const kindRows = rows.filter((each) => each["kind"] === kind);
+    const expected = kindRows.map((row) => [summarize(row), listAt(row, "faults")]);
+    const actual = kindRows.map((row) => [
+      summarize(row),
+      updateErrorsOf(
+        buildObject(kind, objectAt(row, "parts") ?? {}),
+        objectAt(row, "change") ?? {},
+      ),
+    ]);
+    expect(actual).toEqual(expected);
+  });
+});

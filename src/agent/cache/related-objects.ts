@@ -1,0 +1,92 @@
+import { Index } from "../../core/model/base/collections.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import type { JsonObject } from "../../core/model/object/json.ts";
+import type { ObjectKey } from "../../core/model/object/object-id.ts";
+import type { RelatedReads } from "../../core/rollout/pods/related-reads.ts";
+import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
+import type { Watches } from "./watches.ts";
+
+/**
+ * Watches the other objects that are needed to assess a rollout. Which are needed depends on each
+ * object's live state.
+ */
+export class RelatedObjects {
+  readonly #watches: Watches;
+  readonly #selections = new Map<ObjectKey, readonly Selection[]>();
+  /** The objects that depend on related objects, keyed by the kind and namespace of those. */
+  readonly #dependents = new Index<ObjectKey>();
+
+  constructor(watches: Watches) {
+    this.#watches = watches;
+  }
+
+  get selections(): readonly Selection[] {
+    return [...this.#selections.values()].flat();
+  }
+
+  get needsNewWatch(): boolean {
+    return this.selections.some((each) => this.#watches.stateOf(each) === undefined);
+  }
+
+  /** The objects whose rollout status may depend on the given object. */
+  dependentsOf(key: ObjectKey): Iterable<ObjectKey> {
+    if (this.#selections.size === 0) return [];
+    const { kind, namespace } = scopeOfKey(key);
+    return this.#dependents.get(`${kind} ${namespace}`);
+  }
+
+  /**
+   * Registers an object's related selections and returns the related objects. Returns `undefined`
+   * unless every required watch is synced, because a subset of the pods cannot show the lowest
+   * running version.
+   */
+  track(key: ObjectKey, related: RelatedReads | undefined): readonly JsonObject[] | undefined {
+    for (const each of this.#selections.get(key) ?? [])
+      this.#dependents.delete(scopeKey(each), key);
+    this.#selections.delete(key);
+    if (related === undefined) return undefined;
+    const selections = selectionsOf(related);
+    this.#selections.set(key, selections);
+    for (const each of selections) this.#dependents.add(scopeKey(each), key);
+    const states = selections.map((each) => this.#watches.stateOf(each));
+    const isMissing = related.sources.some(
+      ({ isOptional }, index) => isOptional !== true && states[index]?.kind !== "synced",
+    );
+    if (isMissing) return undefined;
+    return related.pick(states.flatMap((state) => [...(state?.objects.values() ?? [])]));
+  }
+}
+
+/**
+ * Lists the related objects from the API server. Returns `undefined` if a required list is
+ * forbidden. @throws {ClusterError}
+ */
+export async function listRelated(
+  related: RelatedReads,
+  cluster: ClusterPort,
+): Promise<readonly JsonObject[] | undefined> {
+  const lists = await Promise.all(
+    selectionsOf(related).map(async (selection, index) =>
+      cluster.list(selection).catch((error: unknown) => {
+        if (!(error instanceof ClusterError) || error.code !== "forbidden") throw error;
+        return related.sources[index]?.isOptional === true ? [] : undefined;
+      }),
+    ),
+  );
+  return lists.every((each) => each !== undefined) ? related.pick(lists.flat()) : undefined;
+}
+
+function selectionsOf({ sources }: RelatedReads): readonly Selection[] {
+  return sources.map(({ apiVersion, kind, namespace, name }) => ({
+    apiVersion,
+    kind,
+    namespace,
+    name,
+    labelSelector: "",
+  }));
+}
+
+function scopeKey(selection: Selection): string {
+  return `${kindKeyOf(selection)} ${selection.namespace}`;
+}

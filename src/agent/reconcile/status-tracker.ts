@@ -1,0 +1,171 @@
+import { describeDeclined } from "../../core/drift/proposals/tracking.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import { lastWriteOf } from "../../core/plan/inventory/agent-liveness.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import { assessRollout } from "../../core/plan/stacks/rollout.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { describeFights } from "../../core/report/entries/drift.ts";
+import { explainListForbidden } from "../../core/report/messages/errors.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
+import { withSuspension } from "../../core/report/status/suspension.ts";
+import { findUnenforcedFights } from "../../core/report/status/waits.ts";
+import type { Execution } from "../apply/executor.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { Promoter } from "../publish/promoter.ts";
+import type { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
+import type { StackErrors } from "../runtime/errors.ts";
+import { reuseIfEqual } from "../runtime/reuse.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
+import type { PlannerState } from "./planning/planner-state.ts";
+
+interface Parts {
+  readonly setup: StackSetup;
+  readonly source: SourceTracker;
+  readonly state: Pick<StateStore, "current" | "suspension">;
+  readonly errors: Pick<StackErrors, "list">;
+  readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
+  readonly planning: Pick<PlannerState, "history" | "hasSlowObjects">;
+  readonly promoter: Pick<Promoter, "status">;
+  readonly pullRequests: Pick<PullRequestPublisher, "pullRequestState">;
+}
+
+/**
+ * Holds the status of a stack. The status object keeps its identity while nothing in it changes, so
+ * readers can skip their work.
+ */
+export class StatusTracker {
+  readonly #parts: Parts;
+  readonly #summarizer: Pick<StatusSummarizer, "summarize">;
+  #current: StackStatus;
+  /** When the objects were last compared with Git. RFC 3339, or empty. */
+  #lastSeenAt = "";
+
+  constructor(
+    parts: Parts,
+    summarizer: Pick<StatusSummarizer, "summarize"> = new StatusSummarizer(),
+  ) {
+    this.#summarizer = summarizer;
+    this.#parts = parts;
+    this.#current = emptyStatus(parts.setup.config.name);
+  }
+
+  get current(): StackStatus {
+    return this.#current;
+  }
+
+  /** Restores a stored status, so that each condition keeps its start time. */
+  restore(status: StackStatus): void {
+    const { rollout: _, ...storedFields } = status;
+    const { setup, state } = this.#parts;
+    this.#lastSeenAt =
+      status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
+    this.#current = { ...storedFields, inSync: false, writes: 0, refusals: [], problems: [] };
+  }
+
+  /** Masks the known secrets in the drift that was restored. */
+  maskDrift(): void {
+    const { secrets } = this.#parts.source.inputs;
+    const drift = this.#current.drift.map((each) => secrets.maskEntry(each));
+    this.#current = reuseIfEqual(this.#current, { ...this.#current, drift });
+  }
+
+  /** Records a pass without a complete plan. The objects keep their last known state. */
+  markUnknown(details: Partial<StackStatus> = {}): void {
+    const { rollout: _, reconciling: __, ...lastKnown } = this.#current;
+    const { state } = this.#parts;
+    const next = { ...lastKnown, ...details, inSync: false };
+    this.#current = reuseIfEqual(
+      this.#current,
+      state.current === undefined ? next : withSuspension(next, state.suspension),
+    );
+  }
+
+  /**
+   * Records a pass that could not compare the cluster with Git at all. The status shows when they
+   * were last compared.
+   */
+  markNotEnforcing(details: Partial<StackStatus> = {}): void {
+    const notEnforcing = { lastSeenAt: this.#lastSeenAt };
+    this.markUnknown(this.#current.revision === "" ? details : { ...details, notEnforcing });
+  }
+
+  summarize(
+    snapshot: Snapshot,
+    execution: Execution,
+    isPreview: boolean,
+  ): Omit<PassSummary, "status"> {
+    const {
+      cache,
+      errors,
+      planning,
+      pullRequests: { pullRequestState },
+      setup,
+      source,
+      state,
+    } = this.#parts;
+    const { plan } = execution;
+    const nowMs = setup.ports.clock.now();
+    this.#lastSeenAt = timeText(nowMs);
+    const cacheErrors = cache.findErrors();
+    const staleWarnings = cache.kinds.findStaleWatchWarnings();
+    const { status, ...summary } = this.#summarizer.summarize({
+      ...execution,
+      isPreview,
+      // A preview shows what would be done, not what was reverted earlier.
+      previous: isPreview ? { ...this.#current, drift: [] } : this.#current,
+      secrets: source.inputs.secrets,
+      tip: source.tip,
+      problems: source.problems,
+      warnings: [
+        ...(source.active?.warnings ?? []),
+        ...explainListForbidden(snapshot.listForbidden.keys()),
+        ...staleWarnings,
+        ...cache.findWarnings(),
+      ],
+      leftOut: source.active?.skippedInputs ?? [],
+      suspension: state.suspension,
+      refusals: [...errors.list(), ...cacheErrors],
+      pullRequest: pullRequestState.pullRequest,
+      declined: describeDeclined(pullRequestState.proposals, {
+        proposalMs: setup.proposalRules.proposalMs,
+        timeText,
+      }),
+      fights: describeFights(planning.history.fights, {
+        unenforced: findUnenforcedFights(plan),
+        rules: setup.rules.fights,
+        nowMs,
+        timeText,
+      }),
+      cycles: snapshot.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
+      writes: this.#current.writes + execution.writes,
+      now: this.#lastSeenAt,
+    });
+    const { objects, refusals, lints } = status;
+    const promotion = isPreview ? undefined : this.#parts.promoter.status;
+    const rollout = assessRollout(status);
+    const isFullyObserved =
+      staleWarnings.length + cacheErrors.length === 0 &&
+      !planning.hasSlowObjects &&
+      !plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
+    this.#current = reuseIfEqual(this.#current, {
+      ...status,
+      ...source.inputs.secrets.maskMessages({ refusals, lints }),
+      objects: source.inputs.secrets.maskEach(objects),
+      ...((isFullyObserved || rollout === "incomplete") && { rollout }),
+      ...(promotion && { promotion }),
+      inSync:
+        status.inSync &&
+        staleWarnings.length === 0 &&
+        !planning.hasSlowObjects &&
+        source.isCurrent(plan.revision),
+    });
+    return summary;
+  }
+}
+
+function timeText(epochMs: number): string {
+  return new Date(epochMs).toISOString();
+}

@@ -1,0 +1,191 @@
+import {
+  isJsonEqual,
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type Step,
+  valueAt,
+} from "../../../model/object/json.ts";
+import { isEmptyValue } from "../../changes.ts";
+import { formatPath } from "../../ownership/fields/path.ts";
+import { fieldEditFor, findChange } from "../changes.ts";
+import { followPath } from "../paths.ts";
+import { type TextChange, withChange } from "../text/text-change.ts";
+import { imagesOf, type RenderedField } from "./render-comparison.ts";
+import { editSource, type SourceEdit, type SourceText } from "./source-edit.ts";
+
+const DEPTH_MAX = 12;
+
+/** The values that a chart's templates see: its defaults and those of its dependencies, with all overrides. */
+export interface ChartValues {
+  readonly merged: Json;
+  /** Some values were decrypted, so none may be copied into a file. */
+  readonly hasSecrets: boolean;
+}
+
+interface ValueNode {
+  readonly steps: readonly Step[];
+  readonly value: Json;
+}
+
+/**
+ * Candidate edits of a Helm values file that would render the live value, the most likely first.
+ * Each changes one value. A value scores 2 for each word that its path shares with the drifted
+ * field, and -1 for each other word.
+ */
+export function* valuesEdits(
+  driftedField: RenderedField,
+  file: SourceText,
+  values: ChartValues,
+): Generator<SourceEdit> {
+  const { id } = driftedField.object;
+  const words = new Set(wordsOf(`${id.kind} ${id.name} ${formatPath(driftedField.path)}`));
+  const candidates = [...nodesOf(values.merged, [])].flatMap((node) => {
+    const score = wordsOf(node.steps.join(" ")).reduce(
+      (sum, word) => sum + (words.has(word) ? 2 : -1),
+      0,
+    );
+    return [
+      // A value that appears in the rendered field is stronger evidence than a similar name.
+      ...scalarChanges(driftedField, node).map((change) => ({ change, score: score + 3 })),
+      ...blockChanges(driftedField, node, values.merged).map((change) => ({ change, score })),
+    ];
+  });
+  const fileValues = file.documents[0]?.value ?? null;
+  for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
+    for (const override of overridesOf(change, fileValues, values))
+      yield* editSource(file, override);
+  }
+}
+
+function* nodesOf(value: Json, steps: readonly Step[]): Generator<ValueNode> {
+  if (steps.length > 0) yield { steps, value };
+  if (steps.length === DEPTH_MAX || typeof value !== "object" || value === null) return;
+  for (const [step, member] of isJsonList(value) ? value.entries() : Object.entries(value)) {
+    yield* nodesOf(member, [...steps, step]);
+  }
+}
+
+/** Splits a name into singular lower-case words: `podAnnotations` gives `pod` and `annotation`. */
+function wordsOf(text: string): readonly string[] {
+  return (text.match(/[A-Z]?[a-z]+|[A-Z]+/g) ?? []).map((word) =>
+    word.toLowerCase().replace(/s$/, ""),
+  );
+}
+
+/** Handles a template that prints the value as the whole field or as part of it. */
+function scalarChanges(
+  driftedField: RenderedField,
+  { steps, value }: ValueNode,
+): readonly TextChange[] {
+  const images = imagesOf(driftedField);
+  if (value === "" || value === null) {
+    // An empty tag defaults to the chart's appVersion.
+    const isTag = images !== undefined && /tag$/i.test(String(steps.at(-1)));
+    return isTag ? [{ kind: "set", steps, value: images.to.tag }] : [];
+  }
+  const [from, to] = firstDifferingLeaves(driftedField.rendered, driftedField.live);
+  if (!isScalar(value) || !isScalar(from) || !isScalar(to)) return [];
+  if (value === from) return [{ kind: "set", steps, value: to }];
+  const text = replacedPart(String(from), String(to), String(value));
+  if (text === undefined) return [];
+  const parsedScalar = [Number(text), true, false].find(
+    (each) => typeof each === typeof value && JSON.stringify(each) === text,
+  );
+  return [{ kind: "set", steps, value: parsedScalar ?? text }];
+}
+
+function isScalar(value: Json | undefined): value is string | number | boolean {
+  return value !== undefined && typeof value !== "object";
+}
+
+/**
+ * The first pair of scalars that differ. An atomic list such as `args` drifts as a whole, even if
+ * only one item differs.
+ */
+function firstDifferingLeaves(
+  from: Json | undefined,
+  to: Json | undefined,
+): readonly (Json | undefined)[] {
+  if (typeof from !== "object" || from === null) return [from, to];
+  const steps: readonly Step[] = isJsonList(from) ? [...from.keys()] : Object.keys(from);
+  const step = steps.find((each) => !isJsonEqual(valueAt(from, each), valueAt(to, each)));
+  return step === undefined ? [] : firstDifferingLeaves(valueAt(from, step), valueAt(to, step));
+}
+
+/**
+ * The substring that replaces `part` when `from` becomes `to`. Returns `undefined` if they differ
+ * elsewhere too.
+ */
+function replacedPart(from: string, to: string, part: string): string | undefined {
+  for (let start = from.indexOf(part); start >= 0; start = from.indexOf(part, start + 1)) {
+    const suffix = from.slice(start + part.length);
+    if (!to.startsWith(from.slice(0, start))) return undefined;
+    if (to.slice(start).endsWith(suffix)) return to.slice(start, to.length - suffix.length);
+  }
+  return undefined;
+}
+
+/**
+ * Handles a template that copies the value to the field or one of its parents, as with `toYaml
+ * .Values.resources`.
+ */
+function blockChanges(
+  { object, path, live }: RenderedField,
+  node: ValueNode,
+  merged: Json,
+): readonly TextChange[] {
+  const name = wordsOf(String(node.steps.at(-1)));
+  return path.flatMap((element, depth) => {
+    if (element.kind !== "field") return [];
+    const isNamedAlike = name.includes(wordsOf(element.name).at(-1) ?? "");
+    const isCopy =
+      !isScalar(node.value) &&
+      !isEmptyValue(node.value) &&
+      isJsonEqual(node.value, followPath(object.body, path.slice(0, depth + 1)).value);
+    if (!isNamedAlike && !isCopy) return [];
+    const change = findChange(merged, node.steps, fieldEditFor(path.slice(depth + 1), live));
+    if (typeof change === "string") return [];
+    const changed = valueAt(withChange(merged, change), ...node.steps) ?? null;
+    return isSameShape(node.value, changed) ? [change] : [];
+  });
+}
+
+function isSameShape(one: Json, other: Json): boolean {
+  return (
+    one === null ||
+    other === null ||
+    (isJsonObject(one) === isJsonObject(other) && isJsonList(one) === isJsonList(other))
+  );
+}
+
+/**
+ * Translates a change of the merged values into candidate changes of the values file. Helm merges
+ * maps, replaces lists as a whole, and drops a default that is overridden with null.
+ */
+function overridesOf(
+  change: TextChange,
+  fileValues: Json,
+  { merged, hasSecrets }: ChartValues,
+): readonly TextChange[] {
+  const { steps } = change;
+  const listDepth = steps.findIndex((step) => typeof step === "number");
+  if (listDepth < 0 && change.kind !== "reorder") {
+    if (change.kind !== "remove") return [change];
+    return [
+      ...(valueAt(fileValues, ...steps) === undefined ? [] : [change]),
+      { kind: "set", steps, value: null },
+    ];
+  }
+  const listSteps = listDepth < 0 ? steps : steps.slice(0, listDepth);
+  const before = valueAt(merged, ...listSteps);
+  if (isJsonEqual(valueAt(fileValues, ...listSteps), before)) return [change];
+  if (hasSecrets && !isEmptyValue(before)) return [];
+  return [
+    {
+      kind: "set",
+      steps: listSteps,
+      value: valueAt(withChange(merged, change), ...listSteps) ?? null,
+    },
+  ];
+}

@@ -1,0 +1,193 @@
+import { expect, test } from "vitest";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  settings,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import {
+  blockersOf,
+  passUntil,
+  runPasses,
+  writesSince,
+} from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+
+const RECREATE = deployment("web", { spec: { strategy: { type: "Recreate" } } });
+
+function statefulSet(spec: JsonObject): JsonObject {
+  return { ...deployment("db", { spec: { serviceName: "db", ...spec } }), kind: "StatefulSet" };
+}
+
+function withVolume(source: JsonObject): JsonObject {
+  return deployment("files", { pod: { volumes: [{ name: "data", ...source }] } });
+}
+
+function storage(
+  name: string,
+  volumeBindingMode: string,
+): readonly [JsonObject, JsonObject, JsonObject] {
+  const common = { storageClassName: name, accessModes: ["ReadWriteOnce"] };
+  return [
+    {
+      apiVersion: "storage.k8s.io/v1",
+      kind: "StorageClass",
+      metadata: { name },
+      provisioner: "kubernetes.io/no-provisioner",
+      volumeBindingMode,
+    },
+    {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: "data" },
+      spec: { ...common, resources: { requests: { storage: "1Gi" } } },
+    },
+    {
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name },
+      spec: { ...common, capacity: { storage: "1Gi" }, hostPath: { path: "/data" } },
+    },
+  ];
+}
+
+const CLAIM_USER = withMetadata(withVolume({ persistentVolumeClaim: { claimName: "data" } }), {
+  annotations: { "argocd.argoproj.io/sync-wave": "1" },
+});
+
+const ACCOUNT = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "robot" } };
+const TOKEN = {
+  apiVersion: "v1",
+  kind: "Secret",
+  type: "kubernetes.io/service-account-token",
+  metadata: { name: "token", annotations: { "kubernetes.io/service-account.name": "robot" } },
+};
+
+describeReal("Changes that could block a rollout forever", () => {
+  test.concurrent("server defaults do not block a new strategy or volume source", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await syncOnly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
+    const uid = textAt(await findLive(stack, RECREATE), "metadata", "uid");
+    const onDelete = statefulSet({ updateStrategy: { type: "OnDelete" } });
+    const withNull = deployment("api", {
+      spec: { strategy: { type: "Recreate", rollingUpdate: null } },
+    });
+    await syncOnly(
+      stack,
+      RECREATE,
+      withNull,
+      onDelete,
+      withVolume({ configMap: { name: "kept" } }),
+    );
+    expect(await findLive(stack, RECREATE)).toMatchObject({
+      metadata: { uid },
+      spec: { strategy: { type: "Recreate" } },
+    });
+    expect(objectAt(await findLive(stack, onDelete), "spec", "updateStrategy")).toEqual({
+      type: "OnDelete",
+    });
+  });
+
+  test.concurrent("defaults that the previous tool owns do not block a new strategy", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
+      as: "helm",
+    });
+    await syncOnly(stack, RECREATE);
+    expect(objectAt(await findLive(stack, RECREATE), "spec", "strategy")).toEqual({
+      type: "Recreate",
+    });
+  });
+
+  test.concurrent("a dropped serviceAccountName does not come back through its alias", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await syncOnly(stack, ACCOUNT, deployment("web", { pod: { serviceAccountName: "robot" } }));
+    await syncOnly(stack, deployment("web"));
+    expect(await findLive(stack, deployment("web"))).not.toHaveProperty(
+      "spec.template.spec.serviceAccountName",
+    );
+  });
+
+  test.concurrent("a claim that waits for its first pod does not hold that pod", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const [storageClass, claim, volume] = storage(stack.namespace, "WaitForFirstConsumer");
+    await syncOnly(stack, storageClass, claim, volume, CLAIM_USER);
+    expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Bound" } });
+  });
+
+  test.concurrent("an unused claim of a late-binding class outside Git is in sync", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const [storageClass, claim] = storage(stack.namespace, "WaitForFirstConsumer");
+    await admin().create(storageClass);
+    await syncOnly(stack, claim);
+    expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Pending" } });
+  });
+
+  test.concurrent("a claim that should bind immediately holds the next wave", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const [storageClass, claim] = storage(stack.namespace, "Immediate");
+    await commitOnly(stack, storageClass, claim, CLAIM_USER);
+    await stack.pass();
+    await passUntil(stack, "the claim is pending", () =>
+      blockersOf(stack, idIn(stack.namespace, CLAIM_USER)).join().includes("not Bound"),
+    );
+    await runPasses(stack, 2);
+    expect(await findLive(stack, CLAIM_USER)).toBeUndefined();
+  });
+
+  test.concurrent("a token Secret is written once, after its ServiceAccount", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const mark = await auditMark();
+    await commitOnly(stack, TOKEN);
+    await runPasses(stack, 2);
+    await syncOnly(stack, TOKEN, ACCOUNT);
+    const written = (await writesSince(stack, mark)).map(({ name }) => name);
+    expect(written).toEqual(["kept", "robot", "token"]);
+  });
+
+  test.concurrent("an object can wait for a cluster-scoped object outside Git", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const annotations = { "lockstep.dev/after": "APIService.apiregistration.k8s.io/v1.apps@ready" };
+    await syncOnly(stack, settings("late", {}, { annotations }));
+    expect(await findLive(stack, settings("late", {}))).toBeDefined();
+  });
+
+  test.concurrent("a chart's post-delete Job is reported and not run", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const job = {
+      apiVersion: "batch/v1",
+      kind: "Job",
+      metadata: { name: "uninstall", annotations: { "helm.sh/hook": "post-delete" } },
+      spec: {
+        template: {
+          spec: { restartPolicy: "Never", containers: [{ name: "main", image: "storage:1.0.0" }] },
+        },
+      },
+    };
+    await syncOnly(stack, job);
+    expect(await findLive(stack, job)).toBeUndefined();
+    expect(JSON.stringify(stack.stack.status)).toMatch(/uninstall.*post-delete/);
+  });
+});

@@ -1,0 +1,160 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { denyForbiddenSettings } from "../../../support/cluster/admission-policies.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import { sampleRows } from "../../../support/runner/soak.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+const DUPLICATE_ENV: JsonObject = deployment("web", {
+  pod: {
+    containers: [
+      {
+        name: "web",
+        image: "web:1.0.0",
+        env: [
+          { name: "MODE", value: "fast" },
+          { name: "MODE", value: "slow" },
+        ],
+      },
+    ],
+  },
+});
+
+describeReal("Refused manifests", () => {
+  test("a duplicate environment variable is reported with its location, and the commit is not applied", async () => {
+    const stack = await openTestStack();
+    const good = await stack.commit(manifestFiles(settings("a", { mode: "fast" })));
+    await stack.sync();
+    const mark = await auditMark();
+    await stack.commit(manifestFiles(DUPLICATE_ENV, settings("a", { mode: "slow" })));
+    const status = await stack.pass();
+    expect(status.problems.map(({ where, what }) => `${where} ${what}`)).toEqual([
+      expect.stringMatching(/^deployment-web\.yaml:\d+:\d+ .*env.*MODE/),
+    ]);
+    expect(status.revision).toBe(good);
+    expect(await writesSince(stack, mark)).toEqual([]);
+  });
+
+  test.each(
+    sampleRows(
+      [
+        {
+          what: "an unknown field",
+          bad: deployment("web", { spec: { replica: 3 } }),
+          says: ".spec.replica: field not declared in schema",
+        },
+        {
+          what: "a value of another type",
+          bad: deployment("web", { spec: { replicas: "three" } }),
+          says: ".spec.replicas: expected numeric",
+        },
+        {
+          what: "a Secret value that is not a string",
+          bad: {
+            apiVersion: "v1",
+            kind: "Secret",
+            metadata: { name: "web" },
+            data: { key: 987654321 },
+          },
+          says: "at .data.key",
+        },
+      ],
+      ({ what }) => what !== "a value of another type",
+    ),
+  )("$what is reported with its path before its tier is written", async ({ bad, says }) => {
+    const stack = await openTestStack();
+    const { namespace, user } = stack;
+    const next = withMetadata(settings("next", { a: "1" }), {
+      annotations: { "lockstep.dev/after": idIn("", bad) },
+    });
+    const mark = await auditMark();
+    await stack.commit(manifestFiles(bad, settings("beside", { a: "1" }), next));
+    const status = await stack.sync();
+    expect(status.refusals.map(({ id, code, message }) => `${id} ${code} ${message}`)).toEqual([
+      expect.stringContaining(`${idIn(namespace, bad)} invalid`),
+    ]);
+    expect(status.refusals[0]?.message).toContain(says);
+    expect(JSON.stringify([status, stack.logLines])).not.toContain("987654321");
+    const blockers = stack.object(idIn(namespace, next))?.blockers ?? [];
+    expect(blockers.map(({ to, reason }) => `${to} ${reason}`)).toEqual([
+      `${idIn(namespace, bad)} Refused`,
+    ]);
+    const sent = (await auditSince(mark, { user: user.name, namespace }))
+      .filter(({ verb }) => verb === "patch")
+      .map(summarizeEntry);
+    const refusedAt = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
+    const writtenAt = sent.findIndex((each) => !each.includes("dry-run"));
+    expect(refusedAt).toBeGreaterThanOrEqual(0);
+    expect(sent[writtenAt]).toBe("patch configmaps/beside 201");
+    expect(refusedAt).toBeLessThan(writtenAt);
+    expect(await admin().find(targetIn(namespace, next))).toBeUndefined();
+  });
+
+  test.each(
+    sampleRows(
+      [
+        { who: "a policy", bad: settings("bad", { forbidden: "1" }), code: 422 },
+        { who: "the schema", bad: { ...settings("bad", {}), data: { a: { b: "c" } } }, code: 500 },
+      ],
+      ({ who }) => who === "a policy",
+    ),
+  )(
+    "an apply that $who rejects holds only the object's dependents, and drift is still reverted",
+    async ({ bad, code }) => {
+      const stack = await openTestStack({ config: ["apply: { preflight: false }"] });
+      const { namespace } = stack;
+      const before = settings("steady", { a: "1" });
+      await stack.commit(manifestFiles(before));
+      await stack.sync();
+      await denyForbiddenSettings(namespace);
+      const steady = targetIn(namespace, before);
+      await admin().patch(steady, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
+      await untilSeen(stack, steady);
+
+      const onBad = withMetadata(settings("on-bad", { a: "1" }), {
+        annotations: { "lockstep.dev/after": "ConfigMap/bad" },
+      });
+      const onGood = withMetadata(settings("on-good", { a: "1" }), {
+        annotations: { "lockstep.dev/after": "ConfigMap/good" },
+      });
+      const onBoth = withMetadata(settings("on-both", { a: "1" }), {
+        annotations: { "lockstep.dev/after": "ConfigMap/on-good, ConfigMap/on-bad" },
+      });
+      await stack.commit(manifestFiles(bad, settings("good", { a: "1" }), onBad, onGood, onBoth));
+      const mark = await auditMark();
+      const status = await stack.sync();
+
+      expect(status.refusals.map(({ id }) => id)).toEqual([idIn(namespace, bad)]);
+      expect((await writesSince(stack, mark)).map(summarizeEntry).toSorted()).toEqual([
+        `patch configmaps/bad ${code}`,
+        "patch configmaps/good 201",
+        "patch configmaps/on-good 201",
+        "patch configmaps/steady 200",
+        "patch configmaps/steady 200",
+      ]);
+      expect((await admin().get(steady))["data"]).toEqual({ a: "1" });
+      expect(
+        status.drift.map(({ path, manager, action }) => `${path} ${manager} ${action}`),
+      ).toEqual(["/data/extra kubectl-edit reverted"]);
+      expect(stack.object(idIn(namespace, onBad))?.blockers.map(({ reason }) => reason)).toEqual([
+        "Refused",
+      ]);
+      expect(stack.object(idIn(namespace, onBoth))?.phase).toBe("DelayingChanges");
+
+      const quietMark = await auditMark();
+      await runPasses(stack, 5);
+      expect(await writesSince(stack, quietMark)).toEqual([]);
+    },
+  );
+});

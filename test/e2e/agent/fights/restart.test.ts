@@ -1,0 +1,105 @@
+import { expect, test } from "vitest";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
+import type { Target } from "../../../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  briefFights,
+  changeAndReconcile,
+  contestedMessage,
+  type FightFixture,
+  MINUTE_MS,
+  objectWrites,
+  openFight,
+  reconcile,
+} from "../../../support/drift/fight-fixture.ts";
+import { idIn, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+const COLOURS = settings("colours", { sky: "blue" });
+const CALM = settings("calm", { sea: "green" });
+
+async function changeColour(
+  fixture: FightFixture,
+  target: Target,
+  colour: string,
+): ReturnType<typeof changeAndReconcile> {
+  return changeAndReconcile(fixture, target, { as: "painter", patch: { data: { sky: colour } } });
+}
+
+/**
+ * Waits until the fight is stored in the state ConfigMap, which is written at most once a second.
+ */
+async function untilPersisted({ stack, clock }: FightFixture): Promise<void> {
+  const { agentNamespace: namespace, name } = stack;
+  const stateConfigMap = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    namespace,
+    name: `lockstep-${name}`,
+  };
+  clock.move(1_000);
+  await eventually("the state ConfigMap records the fight", async () => {
+    await stack.pass();
+    const reported = textAt(await admin().get(stateConfigMap), "data", "status.json") ?? "";
+    return reported.includes('"contested":true');
+  });
+}
+
+/** Continues in a new agent with the same clock. */
+async function restart(fixture: FightFixture): Promise<FightFixture> {
+  await fixture.stack.stop();
+  return {
+    clock: fixture.clock,
+    stack: await openTestStack({ like: fixture.stack, clock: fixture.clock }),
+  };
+}
+
+describeReal("Fights and restarts", () => {
+  test("a restart during a fight writes nothing, and keeps the count, managers, rate limit and Event series", async () => {
+    const before = await openFight([COLOURS, CALM]);
+    const target = targetIn(before.stack.namespace, COLOURS);
+    const id = idIn(before.stack.namespace, COLOURS);
+    for (let round = 1; round <= 6; round += 1) {
+      await changeColour(before, target, `grey-${round}`);
+    }
+    await untilPersisted(before);
+
+    const mark = await auditMark();
+    const after = await restart(before);
+    await passUntil(
+      after.stack,
+      "the first pass has finished",
+      ({ objects }) => objects.length === 2,
+    );
+    await runPasses(after.stack, 5);
+    expect(await objectWrites(after.stack, mark)).toEqual([]);
+    expect(briefFights(after.stack.stack.status.fights)).toEqual([
+      "/data/sky by painter: 5, contested",
+    ]);
+    expect(contestedMessage(after.stack.stack.status, id)).toMatch(
+      /^painter changed data\.sky 5 times/,
+    );
+
+    after.clock.move(MINUTE_MS);
+    expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
+    expect((await changeColour(after, target, "grey-7")).writes).toEqual([]);
+    after.clock.move(MINUTE_MS);
+    expect((await reconcile(after, target)).writes).toEqual([]);
+    after.clock.move(MINUTE_MS);
+    expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
+    expect(briefFights(after.stack.stack.status.fights)).toEqual([
+      "/data/sky by painter: 7, contested",
+    ]);
+    const events = await admin().list({
+      apiVersion: "v1",
+      kind: "Event",
+      namespace: after.stack.namespace,
+    });
+    expect(events.filter((each) => textAt(each, "reason") === "Contested")).toMatchObject([
+      { count: 3, message: "painter changed data.sky 7 times: further reverts are rate-limited" },
+    ]);
+  });
+});

@@ -1,0 +1,177 @@
+import { randomBytes } from "node:crypto";
+import { expect, onTestFinished, test } from "vitest";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import type { ClockPort } from "../../../../src/ports/clock-port.ts";
+import type { Target } from "../../../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { movableClock } from "../../../support/time/movable-clock.ts";
+import { realClock } from "../../../support/time/real-clock.ts";
+
+describeReal("health rules of the config", () => {
+  test("a failed rule stalls the object and holds its dependents until it recovers", async () => {
+    const clock = movableClock();
+    const { stack, database, object } = await openDatabase(
+      [`ready: status.phase == "Ready"`, `failed: status.phase == "Broken"`],
+      clock,
+    );
+    const app = withMetadata(settings("app", { a: "1" }), {
+      annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
+    });
+    await stack.commit(manifestFiles(object({}), app));
+    await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
+    await writeStatus(database, { phase: "Broken" });
+    const id = idIn(stack.namespace, object({}));
+    await untilSeen(stack, database);
+    await stack.pass();
+    // A reported failure counts after ten seconds.
+    clock.move(10_000);
+    await passUntil(stack, "it is stalled", () => stack.object(id)?.phase === "Stalled");
+    expect(stack.object(id)?.cause).toEqual({
+      pod: "",
+      reason: "Failed",
+      message: `the health rule reports a failure: status.phase is "Broken"`,
+    });
+    await runPasses(stack, 2);
+    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([
+      `Database/db Stalled wants ready has the health rule reports a failure: status.phase is "Broken"`,
+    ]);
+    expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
+
+    await writeStatus(database, { phase: "Ready" });
+    await passUntil(stack, "the app is there", ({ writes }) => writes === 2);
+  });
+
+  test("without a rule or a status, a kind opens no gate and its health is unknown after a minute", async () => {
+    const clock = movableClock();
+    const { stack, database, object } = await openDatabase([], clock);
+    const app = withMetadata(settings("app", { a: "1" }), {
+      annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
+    });
+    const id = idIn(stack.namespace, object({}));
+    await stack.commit(manifestFiles(object({}), app));
+    await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
+    await runPasses(stack, 3);
+    const expectedBlocker = "Database/db NotReady wants ready has it has no status yet";
+    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([expectedBlocker]);
+    expect(stack.object(id)?.phase).toBe("ApplyingChanges");
+
+    clock.move(61_000);
+    await runPasses(stack, 2);
+    expect(stack.object(id)?.phase).toBe("Ready");
+    expect(stack.object(id)?.conditions.map(({ type }) => type)).toEqual(["HealthUnknown"]);
+    expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([expectedBlocker]);
+    expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
+
+    await writeStatus(database, { conditions: [{ type: "Ready", status: "True" }] });
+    await passUntil(stack, "the app is there", ({ writes }) => writes === 2);
+    expect(stack.object(id)?.conditions).toEqual([]);
+  });
+
+  test("a kind with custom version paths gates by that version", async () => {
+    const { stack, database, object } = await openDatabase([
+      `ready: status.phase == "Ready"`,
+      "version: { declared: spec.image.tag, running: status.image }",
+    ]);
+    const after = `Database.${groupOf(database)}/db`;
+    function app(version: string): JsonObject {
+      return withMetadata(settings("app", { version }), {
+        annotations: { "lockstep.dev/after": after },
+      });
+    }
+    await stack.commit(manifestFiles(object({ image: { tag: "1.4.0" } }), app("1.4.0")));
+    await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
+    await writeStatus(database, { phase: "Ready", image: "1.4.0" });
+    await passUntil(stack, "in sync", (status) => status.inSync);
+
+    await stack.commit(manifestFiles(object({ image: { tag: "1.5.0" } }), app("1.5.0")));
+    await passUntil(stack, "the database is changed", ({ writes }) => writes === 3);
+    await runPasses(stack, 5);
+    expect(blockersOf(stack, idIn(stack.namespace, app("1.5.0")))).toEqual([
+      "Database/db VersionBehind wants 1.5.0 has 1.4.0",
+    ]);
+    const target = targetIn(stack.namespace, app("1.5.0"));
+    expect(textAt(await admin().get(target), "data", "version")).toBe("1.4.0");
+    await writeStatus(database, { phase: "Ready", image: "1.5.0" });
+    await eventually("the app follows", async () => {
+      await stack.pass();
+      return textAt(await admin().get(target), "data", "version") === "1.5.0";
+    });
+  });
+});
+
+/** A stack with its own custom kind, which has no conditions. The test acts as its controller. */
+async function openDatabase(
+  rule: readonly string[],
+  clock: ClockPort = realClock,
+): Promise<{
+  readonly stack: TestStack;
+  readonly database: Target;
+  readonly object: (spec: JsonObject) => JsonObject;
+}> {
+  const group = `h${randomBytes(4).toString("hex")}.test.lockstep.dev`;
+  const crd = databaseCrd(group);
+  await admin().create(crd);
+  onTestFinished(async () => {
+    await admin().delete({
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "CustomResourceDefinition",
+      name: `databases.${group}`,
+    });
+  });
+  const stack = await openTestStack({
+    clock,
+    config:
+      rule.length === 0
+        ? []
+        : ["health:", `  - kind: Database.${group}`, ...rule.map((line) => `    ${line}`)],
+  });
+  const apiVersion = `${group}/v1`;
+  await eventually("the kind is served", async () =>
+    admin().list({ apiVersion, kind: "Database", namespace: stack.namespace }),
+  );
+  return {
+    stack,
+    database: { apiVersion, kind: "Database", namespace: stack.namespace, name: "db" },
+    object: (spec) => ({ apiVersion, kind: "Database", metadata: { name: "db" }, spec }),
+  };
+}
+
+function databaseCrd(group: string): JsonObject {
+  const anyObject = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+  const openAPIV3Schema = { type: "object", properties: { spec: anyObject, status: anyObject } };
+  const versionFlags = { served: true, storage: true, subresources: { status: {} } };
+  return {
+    apiVersion: "apiextensions.k8s.io/v1",
+    kind: "CustomResourceDefinition",
+    metadata: { name: `databases.${group}` },
+    spec: {
+      group,
+      scope: "Namespaced",
+      names: { kind: "Database", plural: "databases" },
+      versions: [{ name: "v1", ...versionFlags, schema: { openAPIV3Schema } }],
+    },
+  };
+}
+
+function groupOf({ apiVersion }: Target): string {
+  return apiVersion.split("/")[0] ?? "";
+}
+
+async function writeStatus(target: Target, status: JsonObject): Promise<void> {
+  await admin().patch(
+    target,
+    { merge: { status } },
+    { as: "database-operator", subresource: "status" },
+  );
+}

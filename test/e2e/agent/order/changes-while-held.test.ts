@@ -1,0 +1,104 @@
+import { expect, test } from "vitest";
+import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { type AuditEntry, auditMark } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { settingsInOrder } from "../../../support/manifests/settings-in-order.ts";
+import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
+import {
+  elasticFiles,
+  NEW,
+  openElasticStack,
+  patchesSince,
+} from "../../../support/rollout/elastic-stack.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { interpose } from "../../../support/stack/interpose.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+const NEWER = "9.2.0";
+
+describeReal("Changes while a gate is closed", () => {
+  test("a second commit supersedes a held change, which is never written", async () => {
+    const fixture = await openElasticStack();
+    const { stack, es, kibana, apm } = fixture;
+    const mark = await auditMark();
+    const first = await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
+    await fixture.untilApplied("Elasticsearch");
+    await runPasses(stack, 3);
+    const second = await stack.commit(elasticFiles(NEWER, { kibanaCount: 5 }));
+    await rollOut(es);
+    await untilSeen(stack, es);
+    await runPasses(stack, 3);
+    await rollOutAll(stack, [es, kibana, apm]);
+
+    const written = await writesSince(stack, mark);
+    expect(written.map(briefWrite)).toEqual([
+      `elasticsearches/logs at ${first} version ${NEW}`,
+      `elasticsearches/logs at ${second} version ${NEWER}`,
+      `kibanas/ui at ${second} version ${NEWER}`,
+      `apmservers/traces at ${second} version ${NEWER}`,
+    ]);
+    expect(numberAt(await admin().get(kibana), "spec", "count")).toBe(5);
+  });
+
+  test("a commit during a pass ends the pass after the write in flight", async () => {
+    const names = ["a0", "a1", "a2", "a3", "a4", "a5"];
+    let second = "";
+    const stack = await openTestStack({
+      wrapCluster: (cluster) =>
+        interpose(cluster, {
+          async afterApply({ ref }) {
+            if (ref.id.name !== "a2" || second !== "") return;
+            second = await stack.commit(settingsInOrder(names, "second"));
+            await eventually(
+              "the agent has fetched the second commit",
+              () => stack.stack.source.tip === second,
+            );
+          },
+        }),
+    });
+    const mark = await auditMark();
+    const first = await stack.commit(settingsInOrder(names, "first"));
+    stack.start();
+    await stack.until("in sync", (status) => status.inSync && status.revision === second);
+    const written = await writesSince(stack, mark);
+    const order = written.map((each) => `${each.name} ${revisionOf(each) === first ? 1 : 2}`);
+    expect(order.slice(0, 3)).toEqual(["a0 1", "a1 1", "a2 1"]);
+    expect(order.slice(3)).toEqual(["a0 2", "a1 2", "a2 2", "a3 2", "a4 2", "a5 2"]);
+  });
+
+  test("a target that the agent recreates holds its dependents until it runs", async () => {
+    const fixture = await openElasticStack();
+    const { stack, es, kibana } = fixture;
+    const mark = await auditMark();
+    await stack.commit(elasticFiles(NEW));
+    await fixture.untilApplied("Elasticsearch");
+    await rollOut(es);
+    await admin().delete(es);
+    const recreated = await eventually("it is recreated", async () => {
+      await stack.pass();
+      return admin().find(es);
+    });
+    expect(recreated["status"]).toBeUndefined();
+    await runPasses(stack, 5);
+    expect(await patchesSince(fixture, mark)).toEqual([
+      "patch elasticsearches/logs 200",
+      "patch elasticsearches/logs 201",
+    ]);
+
+    await rollOut(es);
+    await fixture.untilApplied("Kibana");
+    expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
+  });
+});
+
+function briefWrite(entry: AuditEntry): string {
+  const version = textAt(entry.body, "spec", "version") ?? "";
+  return `${entry.resource}/${entry.name} at ${revisionOf(entry)} version ${version}`;
+}
+
+/** The commit that a write came from. */
+function revisionOf(entry: AuditEntry): string {
+  return textAt(entry.body, "metadata", "annotations", "lockstep.dev/revision") ?? "";
+}

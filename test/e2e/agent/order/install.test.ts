@@ -1,0 +1,114 @@
+import { expect, test } from "vitest";
+import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
+import type { Target } from "../../../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { rollOut } from "../../../support/rollout/elastic-operator.ts";
+import { setElasticStatus } from "../../../support/rollout/elastic-status.ts";
+import { createNewProduct, type NewProduct } from "../../../support/rollout/new-product.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+
+const asAdminBecause = "the agent creates the namespace, which install would do for its roles";
+
+describeReal("the first install", () => {
+  test("CRDs and the namespace are created first, and dependents wait for their target's version", async () => {
+    const stack = await openTestStack({ asAdminBecause });
+    const product = createNewProduct("1.4.0");
+    const { database, app, es, kibana } = product;
+    const mark = await auditMark();
+    await stack.commit(product.files);
+    await passUntil(stack, "all that waits for no version is there", ({ writes }) => writes === 6);
+    await runPasses(stack, 5);
+    expect(await pairsWrittenInOrder(mark, product)).toEqual([
+      "namespace, settings",
+      "namespace, logs",
+      "namespace, db",
+      "databases, db",
+    ]);
+
+    // One status has a version but an old generation, and the other has no version.
+    await setElasticStatus(admin(), database, { version: "1.4.0", observedGeneration: 0 });
+    await setElasticStatus(admin(), es, { health: "green", observedGeneration: 1 });
+    await untilSeen(stack, database, es);
+    await runPasses(stack, 5);
+    expect([await exists(app), await exists(kibana)]).toEqual([false, false]);
+
+    await rollOut(database);
+    await passUntil(stack, "one more is there", ({ writes }) => writes === 7);
+    expect([await exists(app), await exists(kibana)]).toEqual([true, false]);
+    await rollOut(es);
+    await passUntil(stack, "all are there", ({ writes }) => writes === 8);
+    await rollOut(app);
+    await rollOut(kibana);
+    await passUntil(stack, "in sync", (status) => status.inSync);
+  });
+
+  test("a running agent installs everything, and sends no request for a kind or namespace that is still missing", async () => {
+    const stack = await openTestStack({ asAdminBecause });
+    const product = createNewProduct("1.4.0");
+    const mark = await auditMark();
+    await stack.commit(product.files);
+    stack.start();
+    for (const target of [product.database, product.es, product.app, product.kibana]) {
+      await eventually(`${target.kind} is there`, async () => exists(target));
+      await rollOut(target);
+    }
+    await stack.until("in sync", (status) => status.inSync);
+    expect(await pairsWrittenInOrder(mark, product)).toEqual([
+      "namespace, settings",
+      "namespace, logs",
+      "namespace, db",
+      "databases, db",
+      "namespace, web",
+      "apps, web",
+      "db status, web",
+      "namespace, ui",
+      "logs status, ui",
+    ]);
+    const requests = await auditSince(mark, { user: stack.user.name });
+    const refused = requests.filter((each) => each.verb === "patch" && each.code >= 400);
+    expect(refused.filter((each) => each.namespace !== stack.agentNamespace)).toEqual([]);
+  });
+});
+
+/**
+ * The entries of `ORDERED_PAIRS` whose first write preceded the second, such as `namespace, db`.
+ */
+async function pairsWrittenInOrder(mark: number, product: NewProduct): Promise<readonly string[]> {
+  const written = await auditSince(mark, { isWrite: true });
+  const names: Readonly<Record<string, string>> = {
+    [product.namespace]: "namespace",
+    [`databases.${product.group}`]: "databases",
+    [`apps.${product.group}`]: "apps",
+  };
+  const order = written
+    .filter((each) => ["", product.namespace].includes(each.namespace) || each.name in names)
+    .map(({ name, subresource }) => `${names[name] ?? name} ${subresource}`.trimEnd());
+  return ORDERED_PAIRS.filter(([first, second]) => {
+    const [firstIndex, secondIndex] = [order.indexOf(first), order.indexOf(second)];
+    return firstIndex >= 0 && firstIndex < secondIndex;
+  }).map((pair) => pair.join(", "));
+}
+
+const ORDERED_PAIRS = [
+  ["namespace", "settings"],
+  ["namespace", "logs"],
+  ["namespace", "db"],
+  ["databases", "db"],
+  ["namespace", "web"],
+  ["apps", "web"],
+  ["db status", "web"],
+  ["namespace", "ui"],
+  ["logs status", "ui"],
+] as const;
+
+async function exists(target: Target): Promise<boolean> {
+  // The request fails while the kind is not served yet.
+  return (
+    (await admin()
+      .find(target)
+      .catch(() => undefined)) !== undefined
+  );
+}

@@ -1,0 +1,97 @@
+import { expect, test } from "vitest";
+import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
+import {
+  elasticFiles,
+  NEW,
+  OLD,
+  openElasticStack,
+  patchesSince,
+} from "../../../support/rollout/elastic-stack.ts";
+import { setElasticStatus } from "../../../support/rollout/elastic-status.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { runPasses } from "../../../support/stack/stack-helpers.ts";
+
+describeReal("the order of tiers", () => {
+  test("one commit upgrades Elasticsearch, Kibana and ApmServer in turn, with their other changes", async () => {
+    const fixture = await openElasticStack();
+    const { stack, es, kibana, apm } = fixture;
+    const kibanaBefore = await admin().get(kibana);
+    const mark = await auditMark();
+    await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
+    await fixture.untilApplied("Elasticsearch");
+    await runPasses(stack, 5);
+    expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
+
+    // The status is healthy and current, but has the old version.
+    await rollOut(es, { version: OLD });
+    const blocker = await fixture.untilKibanaHeld("the status is seen", (line) =>
+      line.includes("VersionBehind"),
+    );
+    expect(blocker).toBe(`Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`);
+    await runPasses(stack, 5);
+    expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
+    expect(await admin().get(kibana)).toEqual(kibanaBefore);
+
+    await rollOut(es);
+    await fixture.untilApplied("Kibana");
+    expect((await admin().get(kibana))["spec"]).toMatchObject({ count: 3, version: NEW });
+    await runPasses(stack, 5);
+    expect(await patchesSince(fixture, mark)).toEqual([
+      "patch elasticsearches/logs 200",
+      "patch kibanas/ui 200",
+    ]);
+
+    await rollOut(kibana);
+    await fixture.untilApplied("ApmServer");
+    expect(await patchesSince(fixture, mark)).toEqual([
+      "patch elasticsearches/logs 200",
+      "patch kibanas/ui 200",
+      "patch apmservers/traces 200",
+    ]);
+    await rollOutAll(stack, [es, kibana, apm]);
+  });
+
+  test("a new version in a status with an old generation opens no gate", async () => {
+    const fixture = await openElasticStack();
+    const { stack, es, kibana } = fixture;
+    const mark = await auditMark();
+    await stack.commit(elasticFiles(NEW));
+    await fixture.untilApplied("Elasticsearch");
+    const live = await admin().get(es);
+    const observed = numberAt(live, "status", "observedGeneration") ?? 0;
+    expect(numberAt(live, "metadata", "generation")).toBe(observed + 1);
+
+    await setElasticStatus(admin(), es, { version: NEW });
+    const blocker = await fixture.untilKibanaHeld("the version is seen", () =>
+      fixture.runningVersions("Elasticsearch").includes(NEW),
+    );
+    expect(blocker).toBe(
+      `Elasticsearch/logs NotObserved wants ${NEW} has generation ${observed + 1} of the Elasticsearch, observed ${observed}`,
+    );
+    await runPasses(stack, 5);
+    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
+
+    // Another manager bumps the generation, and the operator then reports the previous one.
+    const patched = await admin().patch(
+      es,
+      { merge: { metadata: { annotations: { note: "x" } }, spec: { count: 3 } } },
+      { as: "helper" },
+    );
+    expect(numberAt(patched, "metadata", "generation")).toBe(observed + 2);
+    await setElasticStatus(admin(), es, { observedGeneration: observed + 1 });
+    await fixture.untilKibanaHeld("the report is seen", (line) =>
+      line.endsWith(`observed ${observed + 1}`),
+    );
+    await runPasses(stack, 5);
+    expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
+
+    await eventually("the live generation is observed, and Kibana released", async () => {
+      await rollOut(es);
+      await stack.pass();
+      return textAt(await admin().get(kibana), "spec", "version") === NEW;
+    });
+  });
+});

@@ -1,0 +1,90 @@
+import { expect, test } from "vitest";
+import { releaseObject } from "../../../../src/agent/operations/release/object.ts";
+import { ownershipOptions } from "../../../../src/agent/operations/release/stack.ts";
+import { idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
+import {
+  makeStackPair,
+  openFirst,
+  openSecond,
+  type StackPair,
+} from "../../../support/agent/stack-pair.ts";
+import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
+import type { Target } from "../../../support/cluster/kube-client.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+
+const SHARED = settings("shared", { from: "one" });
+const OTHER = settings("shared", { from: "two" });
+
+interface Fixture {
+  readonly family: StackPair;
+  readonly first: TestStack;
+  readonly second: TestStack;
+  readonly target: Target;
+}
+
+/** Opens two stacks with the same object in Git. The first stack has applied it. */
+async function openBoth(): Promise<Fixture> {
+  const family = await makeStackPair();
+  const first = await openFirst(family);
+  await first.commit(manifestFiles(SHARED));
+  await first.sync();
+  await family.commitSecond(manifestFiles(OTHER));
+  const second = await openSecond(family, first);
+  await second.pass();
+  expect(blockersOf(second)).toEqual([`OwnedByOther ${first.name}`]);
+  return { family, first, second, target: targetIn(first.namespace, SHARED) };
+}
+
+function blockersOf(stack: TestStack): readonly string[] {
+  const { blockers = [] } = stack.object(idIn(stack.namespace, SHARED)) ?? {};
+  return blockers.map(({ reason, have }) => `${reason} ${have}`);
+}
+
+async function removeLabelsAndAnnotations(target: Target): Promise<void> {
+  const merge = { metadata: { labels: null, annotations: null } };
+  await admin().patch(target, { merge }, { as: "evil" });
+}
+
+describeReal("An object whose ownership labels were removed", () => {
+  test("its owner restores the labels, and another stack does not take it", async () => {
+    const { family, first, second, target } = await openBoth();
+    await removeLabelsAndAnnotations(target);
+    const mark = await auditMark();
+    await runPasses(second, 2);
+    const restarted = await openTestStack({ like: second, family });
+    await restarted.pass();
+
+    expect([blockersOf(second), blockersOf(restarted)]).toEqual([
+      [`OwnedByOther ${first.name}`],
+      [`OwnedByOther ${first.name}`],
+    ]);
+    expect((await admin().get(target))["data"]).toEqual({ from: "one" });
+    await eventually("the owner restores the labels", async () => {
+      await first.pass();
+      return labelOf(await admin().get(target), "lockstep.dev/stack") === first.name;
+    });
+    await runPasses(second, 2);
+    expect((await admin().get(target))["data"]).toEqual({ from: "one" });
+    expect(await writesSince(second, mark)).toEqual([]);
+  });
+
+  test("another stack can take it once its owner has released it", async () => {
+    const { first, second, target } = await openBoth();
+    await first.stop();
+    const leaving = stackToRelease(first);
+    const ref = { id: { ...idOf(SHARED), namespace: first.namespace }, apiVersion: "v1" };
+    await releaseObject(ref, { ...leaving.ports, ...ownershipOptions(leaving), isDryRun: false });
+    expect((await second.sync()).inSync).toBe(true);
+    expect((await admin().get(target))["data"]).toEqual({ from: "two" });
+  });
+});

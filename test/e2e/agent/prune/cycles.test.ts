@@ -1,0 +1,116 @@
+import { expect, test } from "vitest";
+import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
+import { setLeader } from "../../../support/agent/leadership.ts";
+import {
+  makeStackPair,
+  openFirst,
+  openSecond,
+  type StackPair,
+} from "../../../support/agent/stack-pair.ts";
+import { auditMark } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  manifestFiles,
+  settings,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+
+const KEPT = settings("kept", { a: "1" });
+const ONE = settings("one", { a: "1" });
+const TWO = settings("two", { a: "1" });
+
+async function removeFromGit(stack: TestStack, name: string): Promise<void> {
+  await stack.commit({ [`configmap-${name}.yaml`]: null });
+}
+
+describeReal("Pruning a cycle of orphans across two stacks", () => {
+  test("running agents resolve the cycle without another event", async () => {
+    const { shop, billing } = await openCycle(TWO);
+    shop.start();
+    billing.start();
+    await Promise.all([shop, billing].map(async (each) => each.until("it runs", isInSync)));
+    await removeFromGit(shop, "one");
+    await removeFromGit(billing, "two");
+    await eventually("both are gone", async () => {
+      const found = [ONE, TWO].map(async (each) => admin().find(targetIn(shop.namespace, each)));
+      return (await Promise.all(found)).every((each) => each === undefined);
+    });
+    await shop.until("it is in sync", isInSync);
+    expect(shop.stack.status.orphans).toEqual([]);
+  });
+
+  test("the cycle is resolved when two replicas lead one stack each", async () => {
+    const { shop, billing, family } = await openCycle(TWO);
+    const replica = { ...family, registry: new StackRegistry() };
+    const [otherShop, otherBilling] = [
+      await openTestStack({ like: shop, family: familyOf(replica, billing) }),
+      await openTestStack({ like: billing, family: familyOf(replica, shop) }),
+    ];
+    // Each replica leads one stack and observes both.
+    setLeader(billing.stack, false);
+    setLeader(otherShop.stack, false);
+    await removeFromGit(shop, "one");
+    await removeFromGit(billing, "two");
+    await eventually("both are gone", async () => {
+      for (const each of [shop, billing, otherBilling, otherShop]) {
+        await each.pass();
+      }
+      return [shop, otherBilling].every(({ stack }) => stack.status.orphans.length === 0);
+    });
+    const found = [ONE, TWO].map(async (each) => admin().find(targetIn(shop.namespace, each)));
+    expect(await Promise.all(found)).toEqual([undefined, undefined]);
+  });
+
+  test("an orphan stays while another stack keeps an orphan that depends on it", async () => {
+    const kept = withMetadata(TWO, { annotations: { "lockstep.dev/prune": "disabled" } });
+    const { shop, billing } = await openCycle(kept);
+    await removeFromGit(shop, "one");
+    await removeFromGit(billing, "two");
+    await runPasses(billing, 2);
+    await runPasses(shop, 2);
+    await runPasses(billing, 2);
+    await runPasses(shop, 2);
+    expect(reasonsOf(shop)).toEqual([
+      expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two in stack billing-/),
+    ]);
+    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
+  });
+});
+
+function isInSync({ inSync }: TestStack["stack"]["status"]): boolean {
+  return inSync;
+}
+
+function reasonsOf({ stack }: TestStack): readonly string[] {
+  return stack.status.orphans.map(({ action, reason }) => `${action} ${reason}`);
+}
+
+/** Opens two stacks whose ConfigMaps `one` and `two` depend on each other. */
+async function openCycle(two: typeof TWO): Promise<{
+  readonly family: StackPair;
+  readonly shop: TestStack;
+  readonly billing: TestStack;
+  readonly mark: number;
+}> {
+  const family = await makeStackPair();
+  const shop = await openFirst(family);
+  const billing = await openSecond(family, shop);
+  await shop.commit(manifestFiles(KEPT, ONE));
+  await passUntil(shop, "one is there", isInSync);
+  const after = { annotations: { "lockstep.dev/after": "ConfigMap/one@exists" } };
+  await billing.commit(manifestFiles(settings("stays", { a: "1" }), withMetadata(two, after)));
+  await passUntil(billing, "two is there", isInSync);
+  const reverseEdge = { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } };
+  await shop.commit(manifestFiles(withMetadata(ONE, reverseEdge)));
+  await passUntil(shop, "each is after the other", isInSync);
+  return { family, shop, billing, mark: await auditMark() };
+}
+
+/** The family as one stack sees it, with the other stack's repository. */
+function familyOf(family: StackPair, other: TestStack): StackPair {
+  return { ...family, repositories: new Map([[other.name, other.repository]]) };
+}

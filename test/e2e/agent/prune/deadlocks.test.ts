@@ -1,0 +1,151 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { freshGroup, reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  service,
+  settings,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import { applyOwnedWorkload, writeStatus } from "../../../support/rollout/operator-kinds.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+
+function ingress(name: string): JsonObject {
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "Ingress",
+    metadata: { name: "admin" },
+    spec: { defaultBackend: { service: { name, port: { number: 80 } } } },
+  };
+}
+
+/**
+ * A NodePort Service. The API server assigns ports below 30086 only on request, so these cannot
+ * collide.
+ */
+function nodePortService(name: string, nodePort: number, port = 80): JsonObject {
+  return service(name, { type: "NodePort", ports: [{ port, nodePort }] });
+}
+
+const UNSCHEDULABLE = deployment("trainer", { pod: { nodeSelector: { pool: "none" } } });
+
+describeReal("Pruning that could deadlock", () => {
+  test.concurrent("an operator and its permissions outlive the resources that it finalizes", async ({
+    onTestFinished,
+  }) => {
+    const queue = (await serveKind("Queue", freshGroup()))("orders", { size: 1 });
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const role = {
+      apiVersion: "rbac.authorization.k8s.io/v1",
+      kind: "Role",
+      metadata: { name: "operator" },
+    };
+    const consumer = withMetadata(deployment("consumer"), {
+      annotations: { "lockstep.dev/after": `${idIn(stack.namespace, queue)}@exists` },
+    });
+    await syncOnly(stack, queue, role, deployment("operator"), consumer);
+    const target = targetIn(stack.namespace, queue);
+    await admin().patch(
+      target,
+      { merge: { metadata: { finalizers: ["example.org/drain"] } } },
+      { as: "queue-operator" },
+    );
+    await commitOnly(stack);
+    stack.start();
+    await stack.until("the queue drains", ({ orphans }) =>
+      orphans.some(({ reason }) => reason.includes("example.org/drain")),
+    );
+    expect(await findLive(stack, consumer)).toBeUndefined();
+    for (const each of [role, deployment("operator")]) {
+      expect(await admin().get(targetIn(stack.namespace, each))).not.toHaveProperty(
+        "metadata.deletionTimestamp",
+      );
+    }
+    await admin().patch(
+      target,
+      { merge: { metadata: { finalizers: null } } },
+      { as: "queue-operator" },
+    );
+    await stack.stop();
+    expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
+  });
+
+  test.concurrent("one sync moves a node port to a renamed Service", async ({ onTestFinished }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await syncOnly(stack, nodePortService("web", 30_071));
+    await syncOnly(stack, nodePortService("shop", 30_071));
+    expect(await findLive(stack, service("shop"))).toMatchObject({
+      spec: { ports: [{ nodePort: 30_071 }] },
+    });
+  });
+
+  test.concurrent("a Service behind an Ingress gives up its port only to a valid successor", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await syncOnly(stack, nodePortService("web", 30_072), ingress("web"));
+    await commitOnly(stack, nodePortService("shop", 30_072, 99_999), ingress("shop"));
+    expect((await stack.sync()).orphans).toMatchObject([{ action: "hold" }]);
+    await syncOnly(stack, nodePortService("shop", 30_072), ingress("shop"));
+    expect(await findLive(stack, ingress("shop"))).toMatchObject(ingress("shop"));
+  });
+
+  test.concurrent("an unready workload without older pods holds no delete", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    await commitOnly(stack, UNSCHEDULABLE, ingress("admin"));
+    await stack.pass();
+    await passUntil(
+      stack,
+      "the Ingress is applied",
+      () => stack.object(idIn(stack.namespace, ingress("admin")))?.phase === "Ready",
+    );
+    await commitOnly(stack, UNSCHEDULABLE);
+    await passUntil(stack, "the Ingress is pruned", ({ orphans }) => orphans.length === 0);
+    expect(await findLive(stack, ingress("admin"))).toBeUndefined();
+  });
+
+  test.concurrent.for([
+    { pods: "no pods", held: ["named"] },
+    { pods: "an older pod", held: ["mounted", "named", "backend"] },
+  ])(
+    "an unready custom resource with $pods holds the prune of only $held",
+    async ({ pods, held }, { onTestFinished }) => {
+      const queue = await serveKind("Queue", freshGroup(), { hasStatus: true });
+      const stack = await openTestStack({ registerCleanup: onTestFinished });
+      const changed = queue("orders", { size: 2 });
+      const configMaps = ["mounted", "named", "unrelated"].map((name) => settings(name, {}));
+      const dropped = [...configMaps, service("backend"), ingress("admin")];
+      const keptConfigMaps = ["a", "b", "c", "d"].map((name) => settings(name, {}));
+      await commitOnly(stack, queue("orders", { config: "named" }), ...dropped, ...keptConfigMaps);
+      await stack.pass();
+      const owner = await reportReady(targetIn(stack.namespace, changed));
+      await stack.sync();
+      if (pods !== "no pods") {
+        const volumes = [{ name: "config", configMap: { name: "mounted" } }];
+        await applyOwnedWorkload(owner, deployment("orders-broker", { pod: { volumes } }));
+        await eventually(
+          "its pod exists",
+          async () =>
+            (await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace }))[0],
+        );
+      }
+      await writeStatus(stack, changed, "| Ready=False");
+      await commitOnly(stack, changed, ...keptConfigMaps);
+      await passUntil(stack, "the rest is pruned", ({ orphans }) => orphans.length <= held.length);
+      await runPasses(stack, 2);
+      const live = await Promise.all(dropped.map(async (each) => findLive(stack, each)));
+      expect(live.filter(Boolean)).toMatchObject(held.map((name) => ({ metadata: { name } })));
+      if (pods !== "no pods") await applyOwnedWorkload(owner, deployment("orders-broker"));
+      await reportReady(targetIn(stack.namespace, changed));
+      expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
+    },
+  );
+});

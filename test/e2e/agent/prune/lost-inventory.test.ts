@@ -1,0 +1,266 @@
+import { randomBytes } from "node:crypto";
+import { expect, onTestFinished, test } from "vitest";
+import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
+import { targetOf } from "../../../support/cluster/kube-client.ts";
+import {
+  admin,
+  describeReal,
+  reserveUser,
+  type TestUser,
+} from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { passUntil } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { movableClock } from "../../../support/time/movable-clock.ts";
+
+const KEPT = settings("kept", { a: "1" });
+const DROPPED = settings("dropped", { a: "1" });
+const DATABASE = deployment("database");
+const WEB = deployment("web", {
+  metadata: { annotations: { "lockstep.dev/after": "Deployment.apps/database" } },
+});
+const SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "key" }, stringData: {} };
+
+async function openSyncedStack(...objects: readonly JsonObject[]): Promise<TestStack> {
+  const stack = await openTestStack();
+  await stack.commit(manifestFiles(KEPT, ...objects));
+  await stack.sync();
+  return stack;
+}
+
+async function removeFromGit(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
+  const files = Object.keys(manifestFiles(...objects));
+  await stack.commit(Object.fromEntries(files.map((file) => [file, null])), "Drop it");
+}
+
+function stateConfigMapOf({ name, agentNamespace }: TestStack): Parameters<typeof targetIn>[1] {
+  const metadata = { name: `lockstep-${name}`, namespace: agentNamespace };
+  return { apiVersion: "v1", kind: "ConfigMap", metadata };
+}
+
+async function deleteStateConfigMap(stack: TestStack): Promise<void> {
+  await admin().delete(targetOf(stateConfigMapOf(stack)));
+}
+
+/** The kinds in the stored inventory. */
+async function inventoryKinds(stack: TestStack): Promise<readonly string[]> {
+  const key = "applyset.kubernetes.io/contains-group-kinds";
+  const live = await admin().get(targetOf(stateConfigMapOf(stack)));
+  return (annotationOf(live, key) ?? "").split(",");
+}
+
+/** A user with access to ConfigMaps, Events and Leases only. */
+async function createRestrictedUser(): Promise<TestUser> {
+  const user = await reserveUser({ isAdmin: false });
+  const apiGroup = "rbac.authorization.k8s.io";
+  const metadata = { name: user.name };
+  const rules = [
+    { apiGroups: [""], resources: ["configmaps", "events"], verbs: ["*"] },
+    { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ["*"] },
+    { apiGroups: ["events.k8s.io"], resources: ["events"], verbs: ["*"] },
+  ];
+  const role = { apiVersion: `${apiGroup}/v1`, kind: "ClusterRole", metadata, rules };
+  const binding = {
+    apiVersion: `${apiGroup}/v1`,
+    kind: "ClusterRoleBinding",
+    metadata,
+    roleRef: { apiGroup, kind: "ClusterRole", name: user.name },
+    subjects: [{ kind: "User", apiGroup, name: user.name }],
+  };
+  await admin().create(role);
+  await admin().create(binding);
+  return user;
+}
+
+/** Registers an aggregated API whose Service has no endpoints. */
+async function createUnavailableApi(
+  namespace: string,
+): Promise<{ group: string; api: JsonObject }> {
+  const group = `g${randomBytes(4).toString("hex")}.silent.lockstep.dev`;
+  const service = { name: "nobody", namespace, port: 443 };
+  const api = {
+    apiVersion: "apiregistration.k8s.io/v1",
+    kind: "APIService",
+    metadata: { name: `v1.${group}` },
+    spec: {
+      group,
+      version: "v1",
+      service,
+      groupPriorityMinimum: 1,
+      versionPriority: 1,
+      insecureSkipTLSVerify: true,
+    },
+  };
+  const metadata = { name: "nobody", namespace };
+  await admin().create({ apiVersion: "v1", kind: "Service", metadata, spec: SERVICE_SPEC });
+  await admin().create(api);
+  onTestFinished(async () => admin().delete(targetOf(api)));
+  return { group, api };
+}
+
+const MINUTE_MS = 60_000;
+
+/** The gets and lists of one pass. */
+async function readsOfPass(stack: TestStack): Promise<readonly string[]> {
+  const mark = await auditMark();
+  await stack.pass();
+  const entries = await auditSince(mark, { user: stack.user.name });
+  return entries.filter(({ verb }) => verb === "get" || verb === "list").map(summarizeEntry);
+}
+
+const SERVICE_SPEC = { ports: [{ port: 443 }] };
+
+describeReal("Pruning after the state ConfigMap was lost", () => {
+  test("the inventory is rebuilt before anything is deleted", async () => {
+    const stack = await openSyncedStack(DATABASE, WEB);
+    await deleteStateConfigMap(stack);
+    await removeFromGit(stack, DATABASE, WEB);
+    const restartedStack = await openTestStack({ like: stack });
+    expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [] });
+    expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
+  });
+
+  test("a running agent restores a deleted state ConfigMap with its content", async () => {
+    const stack = await openSyncedStack(DATABASE);
+    stack.start();
+    await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
+    await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
+    // Waits for the last status write, which would otherwise recreate the ConfigMap by itself.
+    const before = await eventually("all is written", async () => {
+      const live = await admin().get(targetOf(stateConfigMapOf(stack)));
+      return textAt(live, "data", "status.json") === renderStatusText(stack.stack.status) && live;
+    });
+    await deleteStateConfigMap(stack);
+    const after = await eventually("it is there again", async () =>
+      admin().find(targetOf(stateConfigMapOf(stack))),
+    );
+    expect(uidOf(after)).not.toBe(uidOf(before));
+    expect(textAt(after, "data", "revision")).toBe(textAt(before, "data", "revision"));
+    expect(await inventoryKinds(stack)).toEqual(["ConfigMap", "Deployment.apps"]);
+  });
+
+  test("kinds that cannot be listed are reported once, are not pruned, and block nothing else", async () => {
+    const stack = await openSyncedStack(DROPPED, SECRET);
+    await deleteStateConfigMap(stack);
+    await removeFromGit(stack, DROPPED, SECRET);
+    const restartedStack = await openTestStack({ like: stack, user: await createRestrictedUser() });
+    const status = await restartedStack.sync();
+    expect([status.inSync, status.refusals, status.orphans]).toEqual([true, [], []]);
+    expect(status.lints.map(({ what }) => what)).toEqual([
+      expect.stringMatching(
+        /, and \d+ more kinds cannot be listed \(permission denied\): |more kinds cannot be listed \(permission denied\): /,
+      ),
+    ]);
+    expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeUndefined();
+    expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeDefined();
+    expect(await inventoryKinds(restartedStack)).toContain("Secret");
+    const asAdminBecause = "only a list of every kind clears the rebuilt inventory";
+    const adminStack = await openTestStack({ like: stack, asAdminBecause });
+    expect(await adminStack.sync()).toMatchObject({ inSync: true, orphans: [], lints: [] });
+    expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeUndefined();
+    expect(await inventoryKinds(adminStack)).toEqual(["ConfigMap"]);
+  });
+
+  test("while an aggregated API is down, nothing is deleted, and the inventory lists its group", async () => {
+    const stack = await openSyncedStack(DROPPED);
+    const { group, api } = await createUnavailableApi(stack.namespace);
+    await deleteStateConfigMap(stack);
+    await removeFromGit(stack, DROPPED);
+    const mark = await auditMark();
+    const asAdminBecause = "the rebuilt inventory would also name each kind that is forbidden";
+    const restartedStack = await openTestStack({ like: stack, asAdminBecause });
+    const status = await passUntil(
+      restartedStack,
+      "it is held",
+      ({ orphans }) => orphans.length > 0,
+    );
+    expect(status.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
+      `hold ${idIn(stack.namespace, DROPPED)}`,
+    ]);
+    expect(status.orphans[0]?.reason).toContain(`*.${group} cannot be listed`);
+    expect(await inventoryKinds(restartedStack)).toEqual([`*.${group}`, "ConfigMap"]);
+    const deletes = await auditSince(mark, { user: restartedStack.user.name, isWrite: true });
+    expect(deletes.filter(({ verb }) => verb === "delete")).toEqual([]);
+    await admin().delete(targetOf(api));
+    await passUntil(
+      restartedStack,
+      "all is gone",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
+    expect(await inventoryKinds(restartedStack)).toEqual(["ConfigMap"]);
+  });
+});
+
+describeReal("Pruning while an aggregated API is down", () => {
+  test("its kinds stay in the inventory, and their possible dependencies are kept", async () => {
+    const stack = await openSyncedStack(DROPPED);
+    const { group, api } = await createUnavailableApi(stack.namespace);
+    // Recreates the inventory of an earlier run, during which the group was served.
+    await admin().patch(targetOf(stateConfigMapOf(stack)), {
+      merge: {
+        metadata: {
+          annotations: { "applyset.kubernetes.io/contains-group-kinds": `Boat.${group},ConfigMap` },
+        },
+      },
+    });
+    await removeFromGit(stack, DROPPED);
+    const restartedStack = await openTestStack({ like: stack });
+    const status = await passUntil(
+      restartedStack,
+      "it is held",
+      ({ orphans }) => orphans.length > 0,
+    );
+    expect(status.orphans[0]?.reason).toContain(`Boat.${group} cannot be listed`);
+    await restartedStack.pass();
+    expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeDefined();
+    expect(await inventoryKinds(restartedStack)).toEqual([`Boat.${group}`, "ConfigMap"]);
+    await admin().delete(targetOf(api));
+    await passUntil(
+      restartedStack,
+      "all is gone",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
+    expect(await inventoryKinds(restartedStack)).toEqual(["ConfigMap"]);
+  });
+
+  test("the API is retried with backoff, and passes in between send no request", async () => {
+    const stack = await openSyncedStack();
+    const { group, api } = await createUnavailableApi(stack.namespace);
+    await admin().patch(targetOf(stateConfigMapOf(stack)), {
+      merge: {
+        metadata: {
+          annotations: { "applyset.kubernetes.io/contains-group-kinds": `Boat.${group},ConfigMap` },
+        },
+      },
+    });
+    const clock = movableClock();
+    const restartedStack = await openTestStack({ like: stack, clock });
+    await passUntil(restartedStack, "it is in sync", ({ inSync }) => inSync);
+    for (let minutes = 0; minutes < 7; minutes += 1) {
+      clock.move(MINUTE_MS);
+      await restartedStack.pass();
+    }
+    expect(await readsOfPass(restartedStack)).toEqual([]);
+    expect(await readsOfPass(restartedStack)).toEqual([]);
+    clock.move(MINUTE_MS);
+    expect(await readsOfPass(restartedStack)).toContain("list apiservices 200");
+    expect(await readsOfPass(restartedStack)).toEqual([]);
+    await admin().delete(targetOf(api));
+    clock.move(MINUTE_MS);
+    await eventually("it is forgotten", async () => {
+      await restartedStack.pass();
+      return (await inventoryKinds(restartedStack)).join() === "ConfigMap";
+    });
+    expect(await readsOfPass(restartedStack)).toEqual([]);
+  });
+});

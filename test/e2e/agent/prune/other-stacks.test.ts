@@ -1,0 +1,130 @@
+import { expect, test } from "vitest";
+import { makeStackPair, openFirst, openSecond } from "../../../support/agent/stack-pair.ts";
+import {
+  type AuditEntry,
+  auditMark,
+  auditSince,
+  isFinalPodDelete,
+} from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+
+const KEPT = settings("kept", { a: "1" });
+const ONE = settings("one", { a: "1" });
+const TWO = settings("two", { a: "1" });
+
+async function removeFromGit(stack: TestStack, ...names: readonly string[]): Promise<void> {
+  await stack.commit(Object.fromEntries(names.map((name) => [`configmap-${name}.yaml`, null])));
+}
+
+function deploymentUsing(
+  name: string | undefined,
+  annotations = {},
+): ReturnType<typeof deployment> {
+  const envFrom = name === undefined ? [] : [{ configMapRef: { name } }];
+  const containers = [{ name: "web", image: "web:1.0.0", envFrom }];
+  const template = { metadata: { labels: { app: "web" }, annotations }, spec: { containers } };
+  return deployment("web", { spec: { template } });
+}
+
+/** Writes of a stack's agent to the stacks' objects, oldest first. */
+async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditEntry[]> {
+  const { namespace, user } = stack;
+  const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
+  return entries.filter(({ resource, code }) => resource !== "events" && code < 300);
+}
+
+describeReal("Pruning beside other stacks", () => {
+  test("a sync or plan of one stack reads the other repositories to find moved objects", async () => {
+    const family = await makeStackPair();
+    const shop = await openFirst(family);
+    await shop.commit(manifestFiles(KEPT, ONE, TWO));
+    await shop.sync();
+    const mark = await auditMark();
+    await removeFromGit(shop, "one", "two");
+    await family.commitSecond(manifestFiles(TWO));
+    const expected = [
+      { id: idIn(shop.namespace, ONE), action: "prune" },
+      {
+        id: idIn(shop.namespace, TWO),
+        action: "keep",
+        reason: `it is moving to stack ${family.names[1]}`,
+      },
+    ];
+    expect((await shop.preview()).orphans).toMatchObject(expected);
+    const restartedStack = await openTestStack({ like: shop, family });
+    expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [expected[1]] });
+    expect((await writesOf(shop, mark)).map(({ verb, name }) => `${verb} ${name}`)).toEqual([
+      "delete one",
+    ]);
+    expect(await admin().find(targetIn(shop.namespace, TWO))).toBeDefined();
+  });
+
+  test("an orphan stays until another stack's workload has stopped using it", async () => {
+    const family = await makeStackPair();
+    const shop = await openFirst(family);
+    const billing = await openSecond(family, shop);
+    await shop.commit(manifestFiles(KEPT, ONE));
+    await billing.commit(manifestFiles(deploymentUsing("one")));
+    await Promise.all([shop.sync(), billing.sync()]);
+    const mark = await auditMark();
+    shop.start();
+    billing.start();
+    await removeFromGit(shop, "one");
+    await shop.until("the other stack's manifests hold the prune", ({ orphans }) =>
+      orphans.some(({ reason }) => reason.includes("which depends on it in Git")),
+    );
+    await billing.commit(
+      manifestFiles(deploymentUsing(undefined, { "test.lockstep.dev/ready": "never" })),
+    );
+    const web = idIn(shop.namespace, deploymentUsing(undefined));
+    await shop.until("its pods hold the prune", ({ orphans }) =>
+      orphans.some(
+        ({ reason }) =>
+          reason ===
+          `waits for ${web} in stack ${billing.name}, which may use it until its rollout completes`,
+      ),
+    );
+    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
+    await billing.commit(manifestFiles(deploymentUsing(undefined)));
+    await shop.until("it is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
+    await Promise.all([shop.stop(), billing.stop()]);
+    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeUndefined();
+    expect((await writesOf(shop, mark)).map(({ verb, name }) => `${verb} ${name}`)).toEqual([
+      "delete one",
+    ]);
+  });
+
+  test("a sync of all stacks waits until the other stack's rollout frees the orphan", async () => {
+    const family = await makeStackPair();
+    const shop = await openFirst(family);
+    const billing = await openSecond(family, shop);
+    await shop.commit(manifestFiles(KEPT, ONE));
+    await billing.commit(manifestFiles(deploymentUsing("one")));
+    await Promise.all([shop.sync(), billing.sync()]);
+    await removeFromGit(shop, "one");
+    await billing.commit(
+      manifestFiles(deploymentUsing(undefined, { "test.lockstep.dev/ready-after": "1s" })),
+    );
+    const mark = await auditMark();
+    const all = await Promise.all([shop.sync(), billing.sync()]);
+    expect(all.map(({ inSync, orphans }) => [inSync, orphans])).toEqual([
+      [true, []],
+      [true, []],
+    ]);
+    const entries = await auditSince(mark, { namespace: shop.namespace, isWrite: true });
+    const events = entries.flatMap((entry) => {
+      if (isFinalPodDelete(entry)) return ["old pod gone"];
+      const isAgent = [shop.user.name, billing.user.name].includes(entry.user);
+      return isAgent && entry.resource !== "events" ? [`${entry.verb} ${entry.name}`] : [];
+    });
+    expect([...new Set(events)]).toEqual(["patch web", "old pod gone", "delete one"]);
+  });
+});

@@ -1,0 +1,81 @@
+import { expect, test } from "vitest";
+import { denyRollouts } from "../../../support/cluster/admission-policies.ts";
+import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
+import { describeReal } from "../../../support/cluster/real-cluster.ts";
+import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
+import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  countRollouts,
+  openInSync,
+  passUntilRolled,
+  secret,
+  secretConsumer,
+  setData,
+} from "../../../support/plan/restart-fixture.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import type { TestStack } from "../../../support/stack/test-stack.ts";
+import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { movableClock } from "../../../support/time/movable-clock.ts";
+
+const WEB = secretConsumer("web", "db");
+const OTHER = secretConsumer("other", "db");
+const DB = secret("db", { a: "one" });
+
+async function changeSecret(stack: TestStack, content: string): Promise<void> {
+  await setData(stack, "db", { a: content });
+  await untilSeen(stack, targetIn(stack.namespace, DB));
+}
+
+/** Counts the patches of `web` since the audit mark, including dry runs. */
+async function countPatchesSince(stack: TestStack, mark: number): Promise<number> {
+  const { namespace, user } = stack;
+  const entries = await auditSince(mark, { user: user.name, namespace });
+  return entries.filter(
+    ({ resource, name, verb }) => resource === "deployments" && name === "web" && verb === "patch",
+  ).length;
+}
+
+describeReal("a restart that the server refuses", () => {
+  test("a policy rejection is reported and retried with backoff, blocks no other restart, and ends with the policy", async () => {
+    const clock = movableClock();
+    const stack = await openInSync([WEB, OTHER], [DB], {
+      config: ["secrets: { window: 0s }"],
+      clock,
+    });
+    const removePolicy = await denyRollouts(targetIn(stack.namespace, WEB));
+    await changeSecret(stack, "two");
+    const id = idIn(stack.namespace, WEB);
+    const other = idIn(stack.namespace, OTHER);
+    await passUntil(
+      stack,
+      "it is refused, and the other one has restarted",
+      ({ refusals }) =>
+        refusals.some((each) => each.id === id) &&
+        stack.object(other)?.phase === "Ready" &&
+        stack.object(other)?.conditions.length === 0,
+    );
+    expect(stack.object(id)).toMatchObject({
+      phase: "Stalled",
+      conditions: [
+        {
+          type: "RestartDue",
+          message: `its pods restart as soon as it can be updated: Secret/${stack.namespace}/db changed`,
+        },
+      ],
+    });
+    const mark = await auditMark();
+    await runPasses(stack, 5);
+    expect(await countPatchesSince(stack, mark)).toBe(0);
+    clock.move(MINUTE_MS);
+    await runPasses(stack, 3);
+    expect(await countPatchesSince(stack, mark)).toBe(1);
+    expect([await countRollouts(stack, WEB), await countRollouts(stack, OTHER)]).toEqual([1, 2]);
+
+    await removePolicy();
+    clock.move(10 * MINUTE_MS);
+    await passUntilRolled(stack, [WEB], 2);
+    await runPasses(stack, 3);
+    expect([await countRollouts(stack, WEB), await countRollouts(stack, OTHER)]).toEqual([2, 2]);
+    expect(stack.stack.status.refusals).toEqual([]);
+  });
+});

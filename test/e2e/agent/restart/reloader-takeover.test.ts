@@ -1,0 +1,74 @@
+import { expect, test } from "vitest";
+import { listAt, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  manifestFiles,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import {
+  countRollouts,
+  create,
+  passUntilRolled,
+  SHORT_WINDOW,
+  secret,
+  secretConsumer,
+  setData,
+} from "../../../support/plan/restart-fixture.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+const WEB = secretConsumer("web", "db");
+const RELOADER_ANNOTATIONS = { "reloader.stakater.com/auto": "true" };
+
+/** What Reloader does to a workload, by either of its strategies, as its field manager. */
+const RELOADER_PATCH = {
+  spec: {
+    template: {
+      metadata: { annotations: { "reloader.stakater.com/last-reloaded-from": "{}" } },
+      spec: {
+        containers: [{ name: "web", env: [{ name: "STAKATER_DB_SECRET", value: "1f2e" }] }],
+      },
+    },
+  },
+};
+
+describeReal("Taking over restarts from another tool", () => {
+  test("a workload that Reloader restarted is taken over without a restart, and Lockstep restarts it afterwards", async () => {
+    const stack = await openTestStack({ config: [SHORT_WINDOW] });
+    await create(stack, secret("db", { a: "one" }, {}));
+    await create(stack, withMetadata(WEB, { annotations: RELOADER_ANNOTATIONS }));
+    await admin().patch(
+      targetIn(stack.namespace, WEB),
+      { strategic: RELOADER_PATCH },
+      { as: "Reloader" },
+    );
+    await stack.commit(manifestFiles(WEB));
+    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    await runPasses(stack, 3);
+    expect(await countRollouts(stack, WEB)).toBe(2);
+    const live = await admin().get(targetIn(stack.namespace, WEB));
+    expect(objectAt(live, "metadata", "annotations")).not.toHaveProperty([
+      "reloader.stakater.com/auto",
+    ]);
+
+    await stack.commit(
+      manifestFiles(withMetadata(WEB, { annotations: { "lockstep.dev/restart": "on" } })),
+    );
+    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    await runPasses(stack, 3);
+    expect(await countRollouts(stack, WEB)).toBe(2);
+    await setData(stack, "db", { a: "two" });
+    await passUntilRolled(stack, [WEB], 3);
+    await runPasses(stack, 3);
+    expect(await countRollouts(stack, WEB)).toBe(3);
+    const [container] = listAt(
+      await admin().get(targetIn(stack.namespace, WEB)),
+      "spec",
+      "template",
+      "spec",
+      "containers",
+    );
+    expect(textAt(listAt(container, "env")[0], "name")).toBe("STAKATER_DB_SECRET");
+  });
+});

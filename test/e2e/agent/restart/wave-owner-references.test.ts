@@ -1,0 +1,160 @@
+import { expect, test } from "vitest";
+import { removeWaveOwners } from "../../../../src/agent/operations/wave-owners.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  valueAt,
+} from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import {
+  deployment,
+  manifestFiles,
+  settings,
+  targetIn,
+} from "../../../support/manifests/kube-manifests.ts";
+import { entriesOf } from "../../../support/ownership/managed-fields.ts";
+import {
+  create,
+  openInSync,
+  secret,
+  secretConsumer,
+} from "../../../support/plan/restart-fixture.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { interpose } from "../../../support/stack/interpose.ts";
+import { passUntil } from "../../../support/stack/stack-helpers.ts";
+import type { TestStack } from "../../../support/stack/test-stack.ts";
+
+const WEB = secretConsumer("web", "db");
+const asAdminBecause = "lockstep disown runs with the credentials of its user";
+
+const SECRETS = [secret("db", { a: "one" }), secret("left", { a: "one" })];
+const DB_ID = { group: "", kind: "Secret", namespace: "", name: "db" };
+
+/** An owner reference as Wave writes it. */
+async function waveOwnerReference(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
+  const live = await admin().get(targetIn(stack.namespace, workload));
+  return {
+    apiVersion: "apps/v1",
+    kind: "Deployment",
+    name: targetIn(stack.namespace, workload).name,
+    uid: uidOf(live),
+    blockOwnerDeletion: true,
+    controller: false,
+  };
+}
+
+async function setOwners(stack: TestStack, name: string, owners: readonly Json[]): Promise<void> {
+  const merge = { metadata: { ownerReferences: [...owners] } };
+  const target = targetIn(stack.namespace, secret(name, {}));
+  await admin().patch(target, { merge }, { as: "manager" });
+}
+
+async function readSecret(stack: TestStack, name: string): Promise<JsonObject> {
+  return admin().get(targetIn(stack.namespace, secret(name, {})));
+}
+
+async function ownersOf(stack: TestStack, name: string): Promise<readonly Json[]> {
+  return listAt(await readSecret(stack, name), "metadata", "ownerReferences");
+}
+
+async function writesSince(stack: TestStack, mark: number): Promise<readonly string[]> {
+  const { namespace, user } = stack;
+  const entries = await auditSince(mark, { user: user.name, namespace, isWrite: true });
+  return entries.map(summarizeEntry).filter((each) => each.includes("secrets"));
+}
+
+/**
+ * An unrelated owner reference. The owner must exist, or the garbage collector removes the
+ * reference.
+ */
+async function createUnrelatedOwner(stack: TestStack): Promise<JsonObject> {
+  await create(stack, settings("keeper", {}));
+  const uid = uidOf(await admin().get(targetIn(stack.namespace, settings("keeper", {}))));
+  return { apiVersion: "v1", kind: "ConfigMap", name: "keeper", uid };
+}
+
+/**
+ * Gives the Secret three owners: Wave's for the stack's workload, Wave's for another workload, and
+ * an unrelated one.
+ */
+async function openOwned(): Promise<{ readonly stack: TestStack; readonly others: JsonObject[] }> {
+  const stack = await openInSync([WEB], SECRETS, { asAdminBecause });
+  await create(stack, deployment("stranger"));
+  const unmanagedOwner = await waveOwnerReference(stack, deployment("stranger"));
+  const web = await waveOwnerReference(stack, WEB);
+  const unrelatedOwner = await createUnrelatedOwner(stack);
+  await setOwners(stack, "db", [unmanagedOwner, web, unrelatedOwner]);
+  return { stack, others: [unmanagedOwner, unrelatedOwner] };
+}
+
+describeReal("A Secret with Wave's owner references", () => {
+  test("disown removes only Wave's references to the stack's workloads, in one write", async () => {
+    const { stack, others } = await openOwned();
+    const before = await readSecret(stack, "db");
+    const mark = await auditMark();
+    await stack.pass();
+    const dryRunResult = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: true });
+    expect(await readSecret(stack, "db")).toEqual(before);
+    expect(await writesSince(stack, mark)).toEqual([]);
+
+    const result = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
+    const { namespace } = stack;
+    expect(result).toEqual({
+      name: stack.name,
+      id: `Secret/${namespace}/db`,
+      source: "present",
+      dryRun: false,
+      disowned: [`Deployment.apps/${namespace}/web`],
+      finalizers: [],
+      kept: [`Deployment.apps/${namespace}/stranger`],
+    });
+    expect(dryRunResult).toEqual({ ...result, dryRun: true });
+    expect(await writesSince(stack, mark)).toEqual(["patch secrets/db 200"]);
+    const after = await readSecret(stack, "db");
+    expect(listAt(after, "metadata", "ownerReferences")).toEqual(others);
+    for (const field of ["data", "type"]) expect(after[field]).toEqual(before[field]);
+    expect(valueAt(after, "metadata", "labels")).toEqual(valueAt(before, "metadata", "labels"));
+    expect(entriesOf(after)).not.toContainEqual(expect.stringContaining("lockstep"));
+
+    await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
+    expect(await writesSince(stack, mark)).toHaveLength(1);
+  });
+
+  test("a concurrent write is not lost", async () => {
+    const { stack, others } = await openOwned();
+    const web = await waveOwnerReference(stack, WEB);
+    const concurrentOwners = [...others.toReversed(), web];
+    let hasRaced = false;
+    const cluster = interpose(stack.stack.setup.ports.cluster, {
+      async beforePatch() {
+        if (hasRaced) return;
+        hasRaced = true;
+        await setOwners(stack, "db", concurrentOwners);
+      },
+    });
+    const { setup } = stack.stack;
+    const racingStack = { setup: { ...setup, ports: { ...setup.ports, cluster } } };
+    await removeWaveOwners(racingStack, DB_ID, { isDryRun: false });
+    expect(hasRaced).toBe(true);
+    expect(await ownersOf(stack, "db")).toEqual(others.toReversed());
+  });
+
+  test("a disowned Secret survives its consumer's deletion, and one that Wave still owns does not", async () => {
+    const stack = await openInSync([WEB, deployment("other")], SECRETS, { asAdminBecause });
+    const web = await waveOwnerReference(stack, WEB);
+    await setOwners(stack, "db", [web]);
+    await setOwners(stack, "left", [web]);
+    await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
+    expect(await ownersOf(stack, "db")).toEqual([]);
+    await stack.commit({ ...manifestFiles(deployment("other")), "deployment-web.yaml": null });
+    await passUntil(stack, "it is gone", ({ inSync }) => inSync);
+    await eventually("what it owned is gone", async () => {
+      const target = targetIn(stack.namespace, secret("left", {}));
+      return (await admin().find(target)) === undefined;
+    });
+    expect((await readSecret(stack, "db"))["data"]).toEqual(secret("db", { a: "one" })["data"]);
+  });
+});

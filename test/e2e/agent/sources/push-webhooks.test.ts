@@ -1,0 +1,80 @@
+import { expect, onTestFinished, test } from "vitest";
+import { WebhookRouter } from "../../../../src/agent/manager/webhooks.ts";
+import { startWebhookServer } from "../../../../src/web/webhooks/server.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { hostRepository } from "../../../support/git/hosted-repository.ts";
+import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+import { realClock } from "../../../support/time/real-clock.ts";
+import { githubHeaders, gitlabHeaders, sendWebhook } from "../../../support/web/webhook-request.ts";
+
+const SECRET = "a secret of hooks";
+
+/** A yearly schedule, so that only events trigger a pass. */
+const YEARLY_SCHEDULE = 'schedule: "0 0 1 1 *"';
+
+/** A synced stack with an HTTPS repository and a webhook listener. */
+async function openWithWebhookServer(): Promise<{
+  readonly stack: TestStack;
+  readonly port: number;
+  /** The number of requests for the branch's tip. */
+  readonly fetchCount: () => number;
+}> {
+  const { folder, source, server } = await hostRepository("an https server");
+  const stack = await openTestStack({ repository: folder, source, config: [YEARLY_SCHEDULE] });
+  const router = new WebhookRouter();
+  onTestFinished(router.add(stack.stack));
+  const hooks = await startWebhookServer(
+    { host: "127.0.0.1", port: 0 },
+    {
+      readSecret: async () => Promise.resolve(SECRET),
+      triggerFetch: (repositories) => router.trigger(repositories),
+      metrics: { webhookHandled: () => undefined },
+      log: stack.stack.setup.ports.log,
+      now: () => realClock.now(),
+    },
+  );
+  onTestFinished(async () => hooks.close());
+  await stack.commit(manifestFiles(settings("colours", { sky: "blue" })));
+  stack.start();
+  await stack.until("all is applied", ({ inSync }) => inSync);
+  await stack.stack.reports.settle();
+  return {
+    stack,
+    port: hooks.port,
+    fetchCount: () => server?.requests.filter((each) => each.startsWith("GET")).length ?? 0,
+  };
+}
+
+describeReal("A push webhook", () => {
+  test("triggers a fetch without waiting for the schedule", async () => {
+    const { stack, port } = await openWithWebhookServer();
+    const commit = await stack.commit(manifestFiles(settings("colours", { sky: "grey" })));
+    const body = JSON.stringify({
+      repository: { clone_url: stack.source.url.replace("https://", "https://bot@") },
+    });
+    const response = await sendWebhook(port, { body, headers: githubHeaders(SECRET, body) });
+    await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
+    expect(response.status).toBe(202);
+    await stack.until("it is applied", ({ revision, inSync }) => inSync && revision === commit);
+    const live = await admin().get(targetIn(stack.namespace, settings("colours", {})));
+    expect(live["data"]).toEqual({ sky: "grey" });
+  });
+
+  test("for another repository or with a wrong secret triggers no fetch", async () => {
+    const { port, fetchCount } = await openWithWebhookServer();
+    const before = fetchCount();
+    const other = JSON.stringify({ repository: { clone_url: "https://localhost/other.git" } });
+    const responses = [
+      await sendWebhook(port, { body: other, headers: githubHeaders(SECRET, other) }),
+      await sendWebhook(port, { body: "{}", headers: gitlabHeaders("guessed") }),
+    ];
+    expect(responses.map(({ status }) => status)).toEqual([202, 401]);
+    // A valid request follows. A fetch triggered by the earlier requests would arrive before its
+    // fetch.
+    await sendWebhook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
+    await eventually("the repository is fetched", () => fetchCount() > before);
+    expect(fetchCount()).toBe(before + 1);
+  });
+});

@@ -1,0 +1,95 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { valueAt } from "../../../../src/core/model/object/json.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { type Files, makeRepository } from "../../../support/git/git-repository.ts";
+import { signTip } from "../../../support/git/signed-tip.ts";
+import { generateSshKey } from "../../../support/git/ssh-server.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
+import { manifestFiles, settings, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import {
+  elasticId,
+  elasticObject,
+  elasticTarget,
+} from "../../../support/rollout/elastic-objects.ts";
+import { rollOutAll } from "../../../support/rollout/elastic-operator.ts";
+import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
+
+async function openVerifying(): Promise<{
+  stack: TestStack;
+  sign: (files: Files) => Promise<string>;
+}> {
+  const folder = await mkdtemp(join(tmpdir(), "verify-"));
+  onTestFinished(async () => rm(folder, { recursive: true }));
+  const key = join(folder, "key");
+  await generateSshKey(key);
+  const repository = await makeRepository(join(folder, "shop.git"));
+  const source = { url: repository, verify: { keysFile: `${key}.pub` } };
+  const stack = await openTestStack({ repository, source });
+  async function sign(files: Files): Promise<string> {
+    await stack.commit(files);
+    return await signTip(repository, key);
+  }
+  return { stack, sign };
+}
+
+function elastic(version: string, count: number): Files {
+  return manifestFiles(
+    elasticObject("Elasticsearch", { name: "logs" }, { version }),
+    elasticObject("Kibana", { name: "ui" }, { version, count, elasticsearchRef: { name: "logs" } }),
+  );
+}
+
+describeReal("a stack that requires signed commits", () => {
+  test("keeps enforcing the last signed commit, also after a restart, until the next one", async () => {
+    const { stack, sign } = await openVerifying();
+    const colours = settings("colours", { sky: "blue" });
+    const kept = settings("kept", {});
+    const target = targetIn(stack.namespace, colours);
+    const revision = await sign(manifestFiles(colours, kept));
+    await stack.sync();
+    await stack.commit({
+      ...manifestFiles(settings("colours", { sky: "red" })),
+      "configmap-kept.yaml": null,
+    });
+    const rejected = { revision, inSync: false, refusals: [{ code: "unverified-commit" }] };
+    expect(await stack.pass()).toMatchObject(rejected);
+
+    await admin().delete(target);
+    const restarted = await openTestStack({ like: stack });
+    expect(await restarted.pass()).toMatchObject(rejected);
+    expect(await admin().get(target)).toMatchObject({ data: { sky: "blue" } });
+    expect(await admin().get(targetIn(stack.namespace, kept))).toMatchObject({ kind: "ConfigMap" });
+
+    await sign(manifestFiles(kept));
+    expect(await restarted.sync()).toMatchObject({ inSync: true });
+    expect(await admin().get(target)).toMatchObject({ data: { sky: "red" } });
+  });
+
+  test("does not revert a held object to an unsigned commit named in its revision annotation", async () => {
+    const { stack, sign } = await openVerifying();
+    const { namespace, repository } = stack;
+    const ui = elasticTarget("Kibana", namespace, "ui");
+    const unverifying = await openTestStack({ like: { ...stack, source: { url: repository } } });
+    const unsigned = await stack.commit(elastic("8.19.2", 7));
+    await rollOutAll(unverifying, [elasticTarget("Elasticsearch", namespace, "logs"), ui]);
+    await runKubectl([
+      "patch",
+      "kibana",
+      "ui",
+      `--namespace=${namespace}`,
+      "--type=merge",
+      '--patch={"spec":{"count":2}}',
+    ]);
+
+    await sign(elastic("9.1.0", 1));
+    const id = elasticId("Kibana", namespace, "ui");
+    await passUntil(stack, "Kibana is held", () => stack.object(id)?.phase === "DelayingChanges");
+    await runPasses(stack, 3);
+    expect(valueAt(await admin().get(ui), "spec", "count")).toBe(2);
+    expect(stack.logLines.join("\n")).toContain(`commit ${unsigned} is not signed`);
+  });
+});

@@ -1,0 +1,89 @@
+import { expect, test } from "vitest";
+import { type JsonObject, objectAt, valueAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import type { Files } from "../../../support/git/git-repository.ts";
+import { runKubectl } from "../../../support/kubectl/user-command.ts";
+import {
+  deployment,
+  idIn,
+  manifestFiles,
+  targetIn,
+  withMetadata,
+} from "../../../support/manifests/kube-manifests.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
+import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+/** A database, and a CronJob that runs only when the test starts it. */
+function filesAt(version: string): Files {
+  return manifestFiles(db(version), cronJob(version));
+}
+
+const RUNS_LONG = { annotations: { "test.lockstep.dev/completes-after": "10m" } };
+
+function db(version: string): JsonObject {
+  return deployment("db", { pod: { containers: [{ name: "db", image: `db:${version}` }] } });
+}
+
+function cronJob(version: string): JsonObject {
+  const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
+  const spec = { restartPolicy: "Never", containers: [{ name: "dump", image: `dump:${version}` }] };
+  const manifest: JsonObject = {
+    apiVersion: "batch/v1",
+    kind: "CronJob",
+    metadata: { name: "dump" },
+    spec: {
+      schedule: "0 0 1 1 *",
+      suspend: true,
+      jobTemplate: { spec: { template: { metadata: RUNS_LONG, spec } } },
+    },
+  };
+  return withMetadata(manifest, { annotations });
+}
+
+const JOB_NAME = "dump-29412345";
+
+/** The Job that the CronJob controller would create on schedule. */
+function jobOf(cron: JsonObject): JsonObject {
+  const { namespace, name } = idOf(cron);
+  const owner = { apiVersion: "batch/v1", kind: "CronJob", name, uid: uidOf(cron) };
+  return {
+    apiVersion: "batch/v1",
+    kind: "Job",
+    metadata: { namespace, name: JOB_NAME, ownerReferences: [{ ...owner, controller: true }] },
+    spec: objectAt(cron, "spec", "jobTemplate", "spec") ?? {},
+  };
+}
+
+describeReal("CronJobs and versions", () => {
+  test("a target is downgraded after its CronJob's higher-version Jobs are gone", async () => {
+    const stack = await openTestStack();
+    const { namespace } = stack;
+    const [target, dependent] = [db("2.0.0"), cronJob("2.0.0")];
+    await stack.commit(filesAt("2.0.0"));
+    await passUntil(stack, "both are there", ({ inSync }) => inSync);
+    const job = jobOf(await admin().get(targetIn(namespace, dependent)));
+    await admin().create(job);
+    await eventually("its pod is there", async () => {
+      const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
+      return pods.some((pod) => labelOf(pod, "job-name") === JOB_NAME);
+    });
+
+    const next = await stack.commit(filesAt("1.0.0"));
+    await passUntil(stack, "the CronJob is downgraded", ({ objects }) =>
+      objects.some(({ id, appliedRevision }) => id.includes("CronJob") && appliedRevision === next),
+    );
+    await runPasses(stack, 5);
+    expect(blockersOf(stack, idIn(namespace, target))).toEqual([
+      "CronJob/dump VersionAhead wants 1.0.0 has 2.0.0",
+    ]);
+    // An old Job does not hold the CronJob itself, because it ends on its own.
+    expect(stack.object(idIn(namespace, dependent))?.phase).toBe("Ready");
+
+    await runKubectl(["delete", "job", JOB_NAME, `--namespace=${namespace}`]);
+    await passUntil(stack, "both are downgraded", ({ inSync }) => inSync);
+    const image = ["spec", "template", "spec", "containers", 0, "image"];
+    expect(valueAt(await admin().get(targetIn(namespace, target)), ...image)).toBe("db:1.0.0");
+  });
+});

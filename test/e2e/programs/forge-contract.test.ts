@@ -1,0 +1,252 @@
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { PullRequest } from "../../../src/ports/forge-port.ts";
+import {
+  type ForgeFixture,
+  makeGiteaFixture,
+  makeGitHubFixture,
+  makeGitLabFixture,
+} from "../../support/forge/forge-fixture.ts";
+import { errorOf } from "../../support/git/source-helpers.ts";
+
+const HEAD = "lockstep/demo/shop-adopt";
+
+function request(): {
+  readonly head: string;
+  readonly base: string;
+  readonly title: string;
+  readonly body: string;
+} {
+  return { head: HEAD, base: "main", title: "Adopt 2 changes", body: "as *found*\n" };
+}
+
+function summarize(found: PullRequest | undefined): string {
+  if (found === undefined) return "none";
+  const { number, state, title, body } = found;
+  return `${number} ${state} ${title}: ${body.trim()}`;
+}
+
+describe.each([
+  { name: "Gitea", make: async () => await makeGiteaFixture() },
+  { name: "GitHub", make: makeGitHubFixture },
+  { name: "GitLab", make: makeGitLabFixture },
+])("a pull request on $name", ({ name, make }) => {
+  let fixture: ForgeFixture | undefined;
+  beforeAll(async () => {
+    fixture = await make();
+  });
+  afterAll(async () => {
+    await fixture?.close();
+  });
+
+  async function setUp(): Promise<{
+    readonly host: ForgeFixture;
+    readonly repository: string;
+    readonly forge: ReturnType<ForgeFixture["open"]>;
+    readonly commit: string;
+  }> {
+    if (fixture === undefined) throw new Error("the forge did not start");
+    const repository = await fixture.makeRepository();
+    const commit = await fixture.push(repository, HEAD);
+    return { host: fixture, repository, forge: fixture.open(repository), commit };
+  }
+
+  test("is found once it is opened, with its head commit and URL", async () => {
+    const { host, repository, forge, commit } = await setUp();
+    expect(await forge.findPullRequest(request())).toBeUndefined();
+    const created = await forge.createPullRequest(request());
+    expect(summarize(created)).toBe("1 open Adopt 2 changes: as *found*");
+    expect(created.headCommit).toBe(commit);
+    expect(created.url).toMatch(new RegExp(`^https?://.*${repository}/.*/1$`));
+    expect(await forge.findPullRequest(request())).toEqual(created);
+    const next = await host.push(repository, HEAD);
+    expect((await forge.findPullRequest(request()))?.headCommit).toBe(next);
+    expect(await forge.findPullRequest({ head: HEAD, base: "other" })).toMatchObject({
+      number: 1,
+      base: "main",
+    });
+    expect(await forge.findPullRequest({ head: `${HEAD}-2`, base: "main" })).toBeUndefined();
+  });
+
+  test("is still found after its base is changed, and by its number after it is closed", async () => {
+    const { host, repository, forge } = await setUp();
+    const { number } = await forge.createPullRequest(request());
+    await host.push(repository, "release");
+    await host.retarget(repository, number, "release");
+    const retargeted = { number, state: "open", base: "release" };
+    expect(await forge.findPullRequest(request())).toMatchObject(retargeted);
+    const other = await forge.createPullRequest(request());
+    expect(await forge.findPullRequest(request())).toMatchObject({ base: "main", state: "open" });
+    await forge.closePullRequest(number);
+    await forge.closePullRequest(other.number);
+    expect((await forge.findPullRequest(request()))?.number).toBe(other.number);
+    const base = "nothing";
+    expect(await forge.findPullRequest({ head: HEAD, base })).toBeUndefined();
+    expect(await forge.findPullRequest({ head: HEAD, base, knownNumber: number })).toMatchObject({
+      ...retargeted,
+      state: "closed",
+    });
+    expect(await forge.findPullRequest({ head: "x", base, knownNumber: number })).toBeUndefined();
+  });
+
+  test("is returned unchanged if another client opened it first", async () => {
+    const { host, repository, forge } = await setUp();
+    const first = await host.open(repository).createPullRequest({ ...request(), title: "By hand" });
+    const second = await forge.createPullRequest(request());
+    expect(second).toEqual(first);
+  });
+
+  test("gets existing and new labels, and keeps those it has", async () => {
+    const { host, repository, forge } = await setUp();
+    await forge.createPullRequest(request());
+    await forge.addLabels(1, ["drift", "kind: report"]);
+    expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report"]);
+    await forge.addLabels(1, ["drift", "🚦"]);
+    expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report", "🚦"]);
+  });
+
+  test("can be updated and commented on", async () => {
+    const { host, repository, forge } = await setUp();
+    await forge.createPullRequest(request());
+    await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "ünï <!-- x -->" });
+    expect(summarize(await forge.findPullRequest(request()))).toBe(
+      "1 open Adopt 3 changes: ünï <!-- x -->",
+    );
+    await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "" });
+    expect(summarize(await forge.findPullRequest(request()))).toBe("1 open Adopt 3 changes: ");
+    await forge.comment(1, "one");
+    await forge.comment(1, "two\n<!-- marker -->");
+    expect(await host.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
+  });
+
+  test("stays closed, and the next one gets a new number", async () => {
+    const { forge } = await setUp();
+    await forge.createPullRequest(request());
+    await forge.closePullRequest(1);
+    expect(summarize(await forge.findPullRequest(request()))).toBe(
+      "1 closed Adopt 2 changes: as *found*",
+    );
+    await forge.closePullRequest(1);
+    expect((await forge.createPullRequest({ ...request(), title: "Again" })).number).toBe(2);
+    expect(summarize(await forge.findPullRequest(request()))).toBe("2 open Again: as *found*");
+    await forge.closePullRequest(2);
+    expect(summarize(await forge.findPullRequest(request()))).toBe("2 closed Again: as *found*");
+  });
+
+  test("is reported as merged after a merge, and closing it then changes nothing", async () => {
+    const { host, repository, forge } = await setUp();
+    await forge.createPullRequest(request());
+    await host.merge(repository, 1);
+    expect(summarize(await forge.findPullRequest(request()))).toBe(
+      "1 merged Adopt 2 changes: as *found*",
+    );
+    await forge.closePullRequest(1);
+    expect((await forge.findPullRequest(request()))?.state).toBe("merged");
+  });
+
+  test("from a fork is ignored, even if its branch has the same name", async () => {
+    const { host, repository, forge } = await setUp();
+    await host.openFromFork(repository, HEAD);
+    expect(await forge.findPullRequest(request())).toBeUndefined();
+    const created = await forge.createPullRequest(request());
+    expect(created.title).toBe("Adopt 2 changes");
+    expect((await forge.findPullRequest(request()))?.number).toBe(created.number);
+  });
+
+  test("a file's URL is below the repository's, with each path segment escaped", async () => {
+    const { repository, forge } = await setUp();
+    const fileRoute = { Gitea: "src/branch", GitHub: "blob", GitLab: "-/blob" }[name];
+    const path = "drift reports/(x)/#1?.md";
+    const page = await forge.findFilePage({ branch: HEAD, path });
+    const { origin, pathname, search, hash } = new URL(page ?? "");
+    expect(origin).toMatch(/^https?:\/\/(?:git(?:hub|lab)\.example|127\.0\.0\.1:\d+)$/);
+    expect(`${pathname}${search}${hash}`).toBe(
+      `/${repository}/${fileRoute}/${HEAD}/drift%20reports/%28x%29/%231%3F.md`,
+    );
+    expect(await forge.findFilePage({ branch: HEAD, path })).toBe(page);
+  });
+
+  test("the newest commit status of a context is read back in every state", async () => {
+    const { forge, commit } = await setUp();
+    expect(await forge.findCommitStatus(commit, "ours")).toBeUndefined();
+    for (const state of ["pending", "superseded", "failure", "success"] as const) {
+      const status = { state, description: `now ${state}` };
+      await forge.setCommitStatus(commit, { ...status, context: "ours" });
+      await forge.setCommitStatus(commit, { context: "ci", state: "success", description: "" });
+      expect(await forge.findCommitStatus(commit, "ours")).toEqual(status);
+    }
+  });
+
+  test("the newest commit status of a context wins, and repeating a status is not an error", async () => {
+    const { host, repository, forge, commit } = await setUp();
+    const context = "lockstep/demo/shop";
+    const pending = { context, state: "pending", description: "holds tier 2" } as const;
+    await forge.setCommitStatus(commit, pending);
+    await forge.setCommitStatus(commit, pending);
+    await forge.setCommitStatus(commit, { context, state: "success", description: "in sync" });
+    const url = "https://lockstep.example/";
+    const failure = { context, state: "failure", description: "no such kind", url } as const;
+    await forge.setCommitStatus(commit, failure);
+    const statuses = await host.statusesOf(repository, commit);
+    expect(statuses[0]).toBe(`${context} ${name === "GitLab" ? "failed" : "failure"} no such kind`);
+    expect(statuses.some((each) => each === `${context} success in sync`)).toBe(true);
+  });
+
+  test("texts up to the limits are accepted, and longer ones are not sent", async () => {
+    const { host, repository, forge, commit } = await setUp();
+    const { title, body, description } = forge.limits;
+    const longestTexts = {
+      title: "t".repeat(title),
+      body: `${"ü".repeat(1_000)}${"b".repeat(body - 1_000)}`,
+    };
+    await forge.createPullRequest({ ...request(), ...longestTexts });
+    expect(await forge.findPullRequest(request())).toMatchObject(longestTexts);
+    await forge.setCommitStatus(commit, {
+      context: "c",
+      state: "success",
+      description: "d".repeat(description),
+    });
+    const oversizedCalls = [
+      forge.createPullRequest({ ...request(), title: `${longestTexts.title}t` }),
+      forge.updatePullRequest(1, { title: "t", body: `${longestTexts.body}b` }),
+      forge.comment(1, `${longestTexts.body}b`),
+      forge.setCommitStatus(commit, {
+        context: "c",
+        state: "success",
+        description: "d".repeat(description + 1),
+      }),
+    ];
+    const codes = await Promise.all(
+      oversizedCalls.map(async (call) => (await errorOf(call)).split(":")[0]),
+    );
+    expect(codes).toEqual(["too-large", "too-large", "too-large", "too-large"]);
+    expect(await host.commentsOf(repository, 1)).toEqual([]);
+  });
+
+  test("API errors have codes", async () => {
+    const { host, repository, forge } = await setUp();
+    const missingRepository = host.open(`${repository}-lost`);
+    const wrongTokenClient = host.open(repository, { connection: { token: "0123456789abcdef" } });
+    const codes = await Promise.all(
+      [
+        wrongTokenClient.findPullRequest(request()),
+        wrongTokenClient.comment(1, "x"),
+        missingRepository.findPullRequest(request()),
+        missingRepository.createPullRequest(request()),
+        forge.updatePullRequest(77, { title: "t", body: "b" }),
+        forge.closePullRequest(77),
+      ].map(async (call) => (await errorOf(call)).split(":")[0]),
+    );
+    expect(codes).toEqual([
+      "unauthorized",
+      "unauthorized",
+      "not-found",
+      "not-found",
+      "not-found",
+      "not-found",
+    ]);
+    const missingBranchError = await errorOf(
+      forge.createPullRequest({ ...request(), head: "nothing" }),
+    );
+    expect(missingBranchError.split(":")[0]).toBe(name === "Gitea" ? "not-found" : "refused");
+  });
+});

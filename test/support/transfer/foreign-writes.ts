@@ -1,0 +1,240 @@
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+} from "../../../src/core/model/object/json.ts";
+import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
+import { KubeError, type Target, targetOf } from "../cluster/kube-client.ts";
+import { admin } from "../cluster/real-cluster.ts";
+import { withMetadata } from "../manifests/kube-manifests.ts";
+import { entryOf } from "../ownership/managed-fields.ts";
+import type { FuzzKind } from "./kinds.ts";
+import { mergeParts } from "./merge-parts.ts";
+import type { ForeignWrite, FuzzCase, Start } from "./random-case.ts";
+
+/** The manager that the stacks' configuration allows. */
+export const ALLOWED_MANAGER = "tuner";
+export const EARLIER_NAME = "oldstep";
+const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
+
+export function targetIn(namespace: string, { kind, name }: FuzzCase): Target {
+  return { apiVersion: kind.apiVersion, kind: kind.kind, namespace, name };
+}
+
+/** Creates the object as it was before the first sync. */
+export async function createInitialObject(fuzzCase: FuzzCase, namespace: string): Promise<void> {
+  const { preexisting } = fuzzCase;
+  const body = mergeParts(preexisting, { metadata: { namespace } });
+  await STARTS[fuzzCase.start](body, fuzzCase);
+}
+
+const STARTS: Readonly<Record<Start, (body: JsonObject, fuzzCase: FuzzCase) => Promise<unknown>>> =
+  {
+    none: async () => undefined,
+    "kubectl apply": async (body) =>
+      admin().create(
+        withMetadata(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }),
+        {
+          as: "kubectl-client-side-apply",
+        },
+      ),
+    "kubectl create": async (body) => admin().create(body, { as: "kubectl-create" }),
+    "our name, Update": async (body) => admin().create(body, { as: "lockstep" }),
+    "an earlier name": async (body) => admin().apply(body, { as: EARLIER_NAME }),
+    "a peer's apply": async (body) => admin().apply(body, { as: "argocd-controller" }),
+    "unnamed client": async (body) => admin().create(body),
+    async reset(body) {
+      await admin().create(body, { as: "somebody" });
+      await reset(targetOf(body));
+    },
+    "another version": async (body, { kind }) =>
+      admin().create(
+        { ...body, apiVersion: kind.otherVersion ?? kind.apiVersion },
+        { as: "kubectl-create" },
+      ),
+  };
+
+/** Performs a foreign write on a live object. A rejected write is skipped. */
+export async function tryForeignWrite(
+  write: ForeignWrite,
+  fuzzCase: FuzzCase,
+  namespace: string,
+): Promise<void> {
+  try {
+    await sendForeignWrite(write, fuzzCase, targetIn(namespace, fuzzCase));
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.status >= 500) throw error;
+  }
+}
+
+// oxlint-disable-next-line complexity -- one line for each act
+async function sendForeignWrite(
+  { act, by, part, addition }: ForeignWrite,
+  { kind, first }: FuzzCase,
+  target: Target,
+): Promise<void> {
+  const identity = identityOf(target);
+  const other = { ...target, apiVersion: kind.otherVersion ?? kind.apiVersion };
+  const otherVersionIdentity = identityOf(other);
+  switch (act) {
+    case "co-own a part":
+      await applyAs(by, mergeParts(identity, part.fields));
+      return;
+    case "co-own all":
+      await applyAs(by, mergeParts(first, identity));
+      return;
+    case "copy our entry":
+      await copyLockstepEntry(target, { manager: by });
+      return;
+    case "copy our entry as legacy":
+      await copyLockstepEntry(target, { manager: "kubectl-client-side-apply" });
+      return;
+    case "copy our entry as ancient-changes":
+      await copyLockstepEntry(target, { manager: "ancient-changes" });
+      return;
+    case "co-own at another version":
+      await applyAs(by, mergeParts(otherVersionIdentity, part.fields));
+      return;
+    case "add by apply":
+      await applyAs(by, mergeParts(identity, addition));
+      return;
+    case "add by update":
+      await updateAs(by, target, addition);
+      return;
+    case "add at another version":
+      await updateAs(by, other, addition);
+      return;
+    case "change a part":
+      await updateAs(by, target, withChangedValues(part.fields));
+      return;
+    case "change a part and change it back":
+      await updateAs(by, target, withChangedValues(part.fields));
+      await updateAs(by, target, part.fields);
+      return;
+    case "allowed: add by update":
+      await updateAs(ALLOWED_MANAGER, target, kind.allowedAddition);
+      return;
+    case "allowed: add by apply":
+      await applyAs(ALLOWED_MANAGER, mergeParts(identity, kind.allowedAddition));
+      return;
+    case "allowed: co-own a part":
+      await applyAs(ALLOWED_MANAGER, mergeParts(identity, part.fields));
+      return;
+    case "reset":
+      await reset(target);
+      return;
+    case "strip our entry":
+      await removeLockstepEntry(target);
+      return;
+    case "twelve managers":
+      await writeAsMany(target);
+      return;
+    case "write status":
+      await writeStatus(target, kind);
+      return;
+    case "scale":
+      await scale(target, kind);
+      return;
+    case "add a finalizer":
+      await admin().patch(
+        target,
+        { merge: { metadata: { finalizers: ["example.com/hold"] } } },
+        { as: "x-tool" },
+      );
+      return;
+    case "forge our name":
+      await updateAs("lockstep", target, addition);
+  }
+}
+
+async function applyAs(as: string, body: JsonObject): Promise<void> {
+  await admin().apply(body, { as, force: true });
+}
+
+/** Updates the object with a GET and a PUT, as an editor does. */
+async function updateAs(as: string, target: Target, fields: JsonObject): Promise<void> {
+  const live = await admin().get(target);
+  await admin().update(mergeParts(live, fields), { as });
+}
+
+/** Changes the values, but keeps the shape and the merge keys. */
+function withChangedValues(fields: JsonObject): JsonObject {
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, value]): [string, Json] => [
+      name,
+      changedValue(name, value),
+    ]),
+  );
+}
+
+function changedValue(name: string, value: Json): Json {
+  if (isJsonObject(value)) return withChangedValues(value);
+  if (Array.isArray(value)) {
+    return value.map((item: Json) => (isJsonObject(item) ? withChangedValues(item) : item));
+  }
+  if (["name", "protocol", "operator", "key"].includes(name)) return value;
+  if (typeof value === "number" && !/port/i.test(name)) return value + 1;
+  return name === "value" || name === "a" ? "changed" : value;
+}
+
+/** Adds a copy of Lockstep's entry, as an Update by another manager. */
+async function copyLockstepEntry(
+  target: Target,
+  { manager }: { readonly manager: string },
+): Promise<void> {
+  const live = await admin().get(target);
+  const lockstepEntry = entryOf(live, "lockstep Apply");
+  // Replacing an existing entry would leave its fields without an owner.
+  if (lockstepEntry === undefined || entryOf(live, `${manager} Update`) !== undefined) return;
+  const copy = { ...lockstepEntry, manager, operation: "Update" };
+  await writeEntries(target, live, [...listAt(live, "metadata", "managedFields"), copy]);
+}
+
+async function removeLockstepEntry(target: Target): Promise<void> {
+  const live = await admin().get(target);
+  const lockstepEntry = entryOf(live, "lockstep Apply");
+  const others = listAt(live, "metadata", "managedFields").filter(
+    (entry) => entry !== lockstepEntry,
+  );
+  if (others.length > 0) await writeEntries(target, live, others);
+}
+
+async function writeEntries(
+  target: Target,
+  live: JsonObject,
+  entries: readonly Json[],
+): Promise<void> {
+  const json = [
+    { op: "replace", path: "/metadata/managedFields", value: entries },
+    { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
+  ];
+  await admin().patch(target, { json }, { as: "forger" });
+}
+
+async function reset(target: Target): Promise<void> {
+  await admin().patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as: "resetter" });
+}
+
+/** Writes as twelve managers. The server keeps ten Update entries and merges the oldest. */
+async function writeAsMany(target: Target): Promise<void> {
+  for (let index = 0; index < 12; index += 1) {
+    const labels = { [`many-${index}`]: "1" };
+    await admin().patch(target, { merge: { metadata: { labels } } }, { as: `many-${index}` });
+  }
+}
+
+async function writeStatus(target: Target, { status }: FuzzKind): Promise<void> {
+  if (status === undefined) return;
+  await admin().patch(target, { merge: { status } }, { as: "operator", subresource: "status" });
+}
+
+async function scale(target: Target, { kind }: FuzzKind): Promise<void> {
+  if (kind !== "Deployment") return;
+  const merge = { spec: { replicas: 4 } };
+  await admin().patch(target, { merge }, { as: "kubectl", subresource: "scale" });
+}
+
+function identityOf({ apiVersion, kind, name, namespace }: Target): JsonObject {
+  return { apiVersion, kind, metadata: { name, namespace: namespace ?? "" } };
+}

@@ -1,0 +1,122 @@
+import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { type Random, seededRandom } from "../../property/simulation/random.ts";
+import { type DroppableFields, FUZZ_KINDS, type FuzzKind } from "./kinds.ts";
+import { mergeParts } from "./merge-parts.ts";
+
+/** How an object is created before the first sync. */
+const STARTS = [
+  "none",
+  "none",
+  "none",
+  "kubectl apply",
+  "kubectl create",
+  "our name, Update",
+  "an earlier name",
+  "a peer's apply",
+  "unnamed client",
+  "reset",
+  "another version",
+] as const;
+export type Start = (typeof STARTS)[number];
+
+/** What other managers do to a managed object. */
+const WRITE_KINDS = [
+  "co-own a part",
+  "co-own a part",
+  "co-own all",
+  "copy our entry",
+  "copy our entry as legacy",
+  "copy our entry as ancient-changes",
+  "co-own at another version",
+  "add by apply",
+  "add by update",
+  "add at another version",
+  "change a part",
+  "change a part and change it back",
+  "allowed: add by update",
+  "allowed: add by apply",
+  "allowed: co-own a part",
+  "reset",
+  "strip our entry",
+  "twelve managers",
+  "write status",
+  "scale",
+  "add a finalizer",
+  "forge our name",
+] as const;
+type WriteKind = (typeof WRITE_KINDS)[number];
+
+/** Field manager names of interactive clients. */
+const CLIENT_MANAGERS = ["kubectl-edit", "k9s", "Mozilla", "aaa", "zzz", "kubectl-patch"] as const;
+
+/** A foreign write with its random parameters. */
+export interface ForeignWrite {
+  readonly act: WriteKind;
+  readonly by: string;
+  readonly part: DroppableFields;
+  readonly addition: JsonObject;
+}
+
+/** One object's history, determined by its seed. */
+export interface FuzzCase {
+  readonly seed: number;
+  readonly kind: FuzzKind;
+  readonly name: string;
+  readonly start: Start;
+  /** The object as it was created by hand, in the first commit, and in the last commit. */
+  readonly preexisting: JsonObject;
+  readonly first: JsonObject;
+  readonly last: JsonObject;
+  readonly writes: readonly ForeignWrite[];
+}
+
+export function generateCase(seed: number): FuzzCase {
+  const random = seededRandom(seed);
+  const kind = FUZZ_KINDS[seed % FUZZ_KINDS.length] ?? FUZZ_KINDS[0];
+  const name = `o-${seed}`;
+  const before = kind.parts.filter(() => random.chance(0.8));
+  const first = before.filter(() => random.chance(0.9));
+  const last = first.filter(() => random.chance(0.4));
+  const start = random.pick(STARTS);
+  const extra = pickOne(random, kind.additions) ?? {};
+  return {
+    seed,
+    kind,
+    name,
+    start,
+    preexisting: mergeParts(bodyOf(kind, name, before), extra),
+    first: bodyOf(kind, name, first),
+    last: bodyOf(kind, name, last),
+    writes: Array.from({ length: random.int(5) }, () => generateWrite(random, kind, first)),
+  };
+}
+
+/** Describes a case on one line. */
+export function describeCase({ seed, kind, start, writes }: FuzzCase): string {
+  const writeSummary = writes
+    .map(({ act, by, part }) => `${act} (${by}, ${part.ownedPath})`)
+    .join("; ");
+  return `seed ${seed}: ${kind.kind}, start: ${start}; then: ${writeSummary}`;
+}
+
+function generateWrite(
+  random: Random,
+  kind: FuzzKind,
+  parts: readonly DroppableFields[],
+): ForeignWrite {
+  return {
+    act: random.pick(WRITE_KINDS),
+    by: random.pick(CLIENT_MANAGERS),
+    part: pickOne(random, parts) ?? { fields: {}, ownedPath: "" },
+    addition: pickOne(random, kind.additions) ?? {},
+  };
+}
+
+function pickOne<Item>(random: Random, items: readonly Item[]): Item | undefined {
+  return items[random.int(items.length)];
+}
+
+function bodyOf(kind: FuzzKind, name: string, parts: readonly DroppableFields[]): JsonObject {
+  const start = { apiVersion: kind.apiVersion, kind: kind.kind, metadata: { name }, ...kind.base };
+  return parts.map(({ fields }) => fields).reduce(mergeParts, start);
+}

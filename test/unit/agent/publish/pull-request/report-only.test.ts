@@ -1,0 +1,64 @@
+import { expect, test } from "vitest";
+import { parseProposals } from "../../../../../src/core/drift/proposals/storage.ts";
+import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
+import {
+  openProposalStack,
+  pass,
+  publishObserved,
+  publishReverted,
+  REPORT_INTERVAL_MS,
+  restartAgent,
+} from "../../../../support/agent/proposal-fixture.ts";
+import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
+
+const WITH_PASSWORD = "https://anna:hunter2@db.example/";
+
+async function poll(fake: FakeStack): Promise<void> {
+  await fake.clock.pass(REPORT_INTERVAL_MS);
+  await fake.stack.pullRequests.settle();
+}
+
+test("drift with a credential is reported and stored without its value", async () => {
+  const fake = await openProposalStack();
+  await publishReverted(fake, WITH_PASSWORD);
+  await poll(fake);
+  const { storedText } = fake.stack.pullRequests;
+  expect(fake.forge.pulls).toMatchObject([
+    { state: "open", body: expect.stringContaining("holds a credential") },
+  ]);
+  expect(fake.forge.branchTip?.files.has("a.yaml")).toBe(false);
+  expect(JSON.stringify([fake.forge.pulls, storedText])).not.toContain("hunter2");
+  expect(parseProposals(storedText).proposals).toEqual(
+    fake.stack.pullRequests.pullRequestState.proposals,
+  );
+});
+
+test.each(["closed", "merged"] as const)(
+  "a %s report-only pull request is not opened again after a restart, until there is new drift",
+  async (state) => {
+    const first = await openProposalStack();
+    await publishReverted(first, WITH_PASSWORD);
+    first.forge.editPullRequest(1, { state });
+    await poll(first);
+    await pass(first);
+    const fake = await restartAgent(first);
+    await publishReverted(fake, WITH_PASSWORD);
+    await poll(fake);
+    expect(fake.forge.pulls).toHaveLength(1);
+
+    await publishObserved(fake, proposedDrift("y", { live: WITH_PASSWORD }));
+    expect(fake.forge.pulls[1]?.title).toMatch(/^Report 2 changes/);
+  },
+);
+
+test("a report-only pull request is closed when its drift is gone", async () => {
+  const fake = await openProposalStack();
+  await publishObserved(
+    fake,
+    proposedDrift("x", { class: "missing", path: "", live: undefined, desired: undefined }),
+  );
+  expect(fake.forge.pulls[0]?.body).toContain("the object was deleted");
+  await publishObserved(fake);
+  await poll(fake);
+  expect(fake.forge.pulls).toMatchObject([{ state: "closed" }]);
+});
