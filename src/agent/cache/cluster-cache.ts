@@ -5,16 +5,14 @@ import { put, toggle } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
-import { type JsonObject, textAt } from "../../core/model/object/json.ts";
+import { type JsonObject } from "../../core/model/object/json.ts";
 import { idOf, labelOf, resourceVersionOf } from "../../core/model/object/live-object.ts";
 import {
   apiVersionOf,
-  groupOf,
   type ObjectId,
   type ObjectKey,
   type ObjectRef,
   objectKey,
-  versionOf,
 } from "../../core/model/object/object-id.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import { mayHaveReferences } from "../../core/plan/context/live-edges.ts";
@@ -28,17 +26,12 @@ import {
 import { findWorkloadNamespaces } from "../../core/rollout/owned/scope.ts";
 import { findRelatedReads, type RelatedReads } from "../../core/rollout/pods/related-reads.ts";
 import type { ConfigSourceRead } from "../../core/rollout/restart/source-view.ts";
-import type {
-  KindFacts,
-  OwnedResources,
-  RolloutStatus,
-} from "../../core/rollout/rollout-status.ts";
+import type { OwnedResources, RolloutStatus } from "../../core/rollout/rollout-status.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import {
   isMemberSelection,
-  type KindAtVersion,
   kindKeyOf,
   memberLabelSelector,
   namedSelection,
@@ -49,6 +42,7 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateStore } from "../state/store.ts";
 import { Autoscalers, indexReplicasPaths } from "./autoscalers.ts";
 import { DigestKeys } from "./digest-keys.ts";
+import { KindFactsCache } from "./kind-facts.ts";
 import { listMembers, MemberKinds } from "./member-kinds.ts";
 import { isSameOwned, type OwnedLists } from "./owned-lists.ts";
 import { OwnedObjects } from "./owned-objects.ts";
@@ -71,19 +65,13 @@ const NAMED_WATCHES_MAX = 500;
  */
 const OWNER_DEPTH_MAX = 8;
 
-/** The default for a kind that is not served, whose status conventions are unknown. */
-export const NO_FACTS: KindFacts = {
-  hasStatusSubresource: false,
-  declaresObservedGeneration: false,
-};
-
 /** The cluster as the watches show it. The maps are updated in place, and only by `observe`. */
 export interface ObservedState
   extends Pick<
     Snapshot,
     | "observations"
     | "rollouts"
-    | "gone"
+    | "deletedJobs"
     | "edits"
     | "members"
     | "autoscalers"
@@ -138,8 +126,7 @@ export class ClusterCache {
   readonly #edits = new Map<ObjectKey, WatchedHistory>();
   readonly #members = new Set<ObjectKey>();
   readonly #orphans = new Set<ObjectKey>();
-  /** Keyed by `apiVersion/kind`. */
-  readonly #kindFacts = new Map<string, KindFacts>();
+  readonly #kindFacts: KindFactsCache;
   /**
    * Keys to refresh at the next observation. Unlike the work queue, adding a key requests no pass.
    */
@@ -160,6 +147,7 @@ export class ClusterCache {
     this.#references = new ReferencedObjects(setup, this.watches);
     this.#relatedObjects = new RelatedObjects(this.watches);
     this.#ownedObjects = new OwnedObjects(setup.ports, queue);
+    this.#kindFacts = new KindFactsCache(setup.ports.cluster);
     this.#digestKeys = new DigestKeys(setup);
     this.#catalogue = indexAssociations(setup.rules.associations);
   }
@@ -232,7 +220,7 @@ export class ClusterCache {
       members: this.#members,
       autoscalers: {
         ...this.#autoscalers.read(),
-        replicasPaths: indexReplicasPaths(this.#kindFacts),
+        replicasPaths: indexReplicasPaths(this.#kindFacts.all),
       },
       ...this.kinds.findListFailures(),
       ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
@@ -435,27 +423,9 @@ export class ClusterCache {
       this.#agentWatches.waitForInitialLists(),
     ]);
     this.#agentWatches.takeResync();
-    await this.#readFacts([...members, ...targets.map(namedSelection)]);
-  }
-
-  async #readFacts(kinds: readonly KindAtVersion[]): Promise<void> {
-    for (const { apiVersion, kind } of kinds) {
-      const key = `${apiVersion}/${kind}`;
-      const servedKind = await this.#setup.ports.cluster.findKind({
-        group: groupOf(apiVersion),
-        kind,
-        version: versionOf(apiVersion),
-      });
-      if (
-        put(
-          this.#kindFacts,
-          key,
-          reuseIfEqual(this.#kindFacts.get(key), servedKind?.facts ?? NO_FACTS),
-        )
-      ) {
-        this.#needsResync = true;
-      }
-    }
+    await this.#kindFacts.update([...members, ...targets.map(namedSelection)], () => {
+      this.#needsResync = true;
+    });
   }
 
   #refresh(index: RevisionIndex): Set<ObjectKey> {
@@ -565,8 +535,7 @@ export class ClusterCache {
       object !== undefined && mayHaveReferences(object, this.#catalogue),
     );
     if (object === undefined) return this.#rolloutStatuses.delete(key);
-    const facts =
-      this.#kindFacts.get(`${textAt(object, "apiVersion")}/${textAt(object, "kind")}`) ?? NO_FACTS;
+    const facts = this.#kindFacts.factsOf(object);
     const previous = this.#rolloutStatuses.get(key);
     if (
       previous?.object === object &&

@@ -24,7 +24,8 @@ import {
 import type { ConfigSourceRead } from "../../../core/rollout/restart/source-view.ts";
 import type { RolloutStatus } from "../../../core/rollout/rollout-status.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
-import { type ClusterCache, NO_FACTS } from "../../cache/cluster-cache.ts";
+import type { ClusterCache } from "../../cache/cluster-cache.ts";
+import { NO_FACTS } from "../../cache/kind-facts.ts";
 import type { OwnedLists } from "../../cache/owned-lists.ts";
 import { listRelated } from "../../cache/related-objects.ts";
 import { podSelection } from "../../runtime/selections.ts";
