@@ -45,8 +45,9 @@ export async function startOrJoinCluster(options: EmbeddedOptions): Promise<Embe
     } catch (error) {
       const isLockedByOther = error instanceof EmbeddedError && error.code === "in-use";
       if (!isLockedByOther) throw error;
-      if (await isListening(kubeconfig))
+      if (await isListening(kubeconfig)) {
         return { kubeconfig, isStartedHere: false, close: async () => {} };
+      }
       if (Date.now() > deadline) throw error;
     }
     await delay(JOIN_POLL_MS);

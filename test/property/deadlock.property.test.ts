@@ -122,8 +122,9 @@ function openFixture(stackMembers: readonly Member[]): {
   const live = new Map<string, JsonObject>();
   for (const [index, desired] of before.entries()) {
     const previous = stackMembers[index]?.before;
-    if (previous !== undefined)
+    if (previous !== undefined) {
       live.set(objectKey(desired.id), liveAfterRollout(desired, OLD, previous.version));
+    }
   }
   let rollingKeys = new Set<string>();
   return {
@@ -134,8 +135,9 @@ function openFixture(stackMembers: readonly Member[]): {
     write: (keys) => {
       for (const [index, desired] of git.entries()) {
         const key = objectKey(desired.id);
-        if (rollingKeys.has(key))
+        if (rollingKeys.has(key)) {
           live.set(key, liveAfterRollout(desired, NEW, stackMembers[index]?.now.version ?? ""));
+        }
         if (keys.includes(key)) live.set(key, liveDuringRollout(desired, live.get(key)));
       }
       rollingKeys = new Set(keys);

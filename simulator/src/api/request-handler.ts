@@ -134,8 +134,9 @@ async function handleTarget(
  */
 function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget): void {
   const deprecationWarning = deprecationOf(resource);
-  if (deprecationWarning !== undefined)
+  if (deprecationWarning !== undefined) {
     response.setHeader("warning", warningHeaders([deprecationWarning]));
+  }
 }
 
 function serveWatch(client: WatchClient, routed: RoutedRequest): void {

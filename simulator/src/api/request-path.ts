@@ -60,8 +60,9 @@ function parseGroup(
   const groupResources = catalogue.resources().filter((each) => each.group === group);
   if (group === "" || groupResources.length === 0) return NOT_FOUND_TEXT;
   if (version === undefined) return discoveryTarget({ kind: "group", group });
-  if (!groupResources.some((each) => each.version === version))
+  if (!groupResources.some((each) => each.version === version)) {
     return notFoundTarget(groupResources);
+  }
   return parseGroupVersion({ group, version, segments }, catalogue);
 }
 
@@ -73,8 +74,9 @@ function parseGroupVersion(
     .resources()
     .filter((each) => each.group === group && each.version === version);
   const isCustom = groupResources.every((each) => each.isCustom);
-  if (segments.length === 0)
+  if (segments.length === 0) {
     return discoveryTarget({ kind: "resources", group, version, isCustom });
+  }
   const isWatch = segments[0] === "watch" && segments.length > 1;
   const parsed = parseObjects(isWatch ? segments.slice(1) : segments, (plural) =>
     catalogue.find({ group, version, plural }),

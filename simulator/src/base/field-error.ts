@@ -139,8 +139,9 @@ export function formatFieldError(error: FieldError): string {
 
 function formatTypeAndValue({ kind, value, supported }: FieldError): string {
   const label = ERROR_TYPE_LABELS[kind];
-  if (KINDS_HIDING_VALUE.has(kind) || (value === undefined && !KINDS_PRINTING_NULL.has(kind)))
+  if (KINDS_HIDING_VALUE.has(kind) || (value === undefined && !KINDS_PRINTING_NULL.has(kind))) {
     return label;
+  }
   return `${label}: ${formatValue(value)}${kind === "not-supported" ? formatSupportedValues(supported) : ""}`;
 }
 

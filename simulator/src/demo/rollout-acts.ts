@@ -73,8 +73,9 @@ export async function runUpgrade(demo: DemoContext): Promise<string | undefined>
   narrator.printLines(changedLines(changes));
   await narrateUntil(demo, before, ({ inSync, revision }) => inSync && revision === commit);
   stop();
-  if (skewedIds.size > 0)
+  if (skewedIds.size > 0) {
     return `${[...skewedIds].join(", ")} ran a newer version than its dependency`;
+  }
   await narrator.printParagraphs([
     `In ${checkCount} checks of the running versions, no object was ahead of its dependencies. A downgrade runs in the reverse order.`,
   ]);
@@ -110,8 +111,9 @@ export function changedLines(files: readonly EditedFile[]): readonly Line[] {
 /** The changed end of a line, from the last separator before the first difference. */
 function changedSuffix(before: string, newLine: string): string {
   let commonLength = 0;
-  while (commonLength < newLine.length && newLine[commonLength] === before[commonLength])
+  while (commonLength < newLine.length && newLine[commonLength] === before[commonLength]) {
     commonLength += 1;
+  }
   const from =
     Math.max(newLine.lastIndexOf(":", commonLength), newLine.lastIndexOf(" ", commonLength)) + 1;
   return newLine.slice(from);

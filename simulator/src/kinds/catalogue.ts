@@ -64,8 +64,9 @@ function sortForDiscovery(resources: readonly Resource[]): readonly Resource[] {
   for (const { group, version } of resources) {
     const service = `${version}.${group}`;
     const firstService = firstServiceByGroup.get(group);
-    if (firstService === undefined || service < firstService)
+    if (firstService === undefined || service < firstService) {
       firstServiceByGroup.set(group, service);
+    }
   }
   return resources.toSorted(
     (a, b) =>

@@ -109,8 +109,9 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
     config: scaleConfig,
   });
   if (applied.conflicts.length > 0 && !force) throw conflictError(applied.conflicts);
-  if (!isJsonEqual(liveScale, applied.object))
+  if (!isJsonEqual(liveScale, applied.object)) {
     rejectCustomKind(resource, conversionFailure(config));
+  }
   const next = withReplicas(live, resource, valueAt(applied.object, "spec", "replicas") ?? 0);
   const scale = applied.managers;
   return withManagers(next, ownersAfterScale({ parent, scale }, resource));

@@ -210,8 +210,9 @@ const KUBECTL_APPLIER = "kubectl";
  */
 function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet | undefined {
   const lastApplied = objectAt(parseJson(lastAppliedAnnotation(live)));
-  if (lastApplied === undefined || textAt(lastApplied, "apiVersion") !== apiVersionOf(resource))
+  if (lastApplied === undefined || textAt(lastApplied, "apiVersion") !== apiVersionOf(resource)) {
     return undefined;
+  }
   const { schema } = resource;
   if (findTypeErrors(lastApplied, schema, { isLive: false }).length > 0) return undefined;
   const { added, modified, removed } = compareValues(lastApplied, live, schema);

@@ -85,8 +85,9 @@ function itemKey({ listNamespace, namespace, name }: ListItem): string {
 
 function parseToken(token: string): Json {
   const invalidOffset = token.search(/[^A-Za-z0-9_-]/);
-  if (invalidOffset !== -1)
+  if (invalidOffset !== -1) {
     throw invalidTokenError(`illegal base64 data at input byte ${String(invalidOffset)}`);
+  }
   const bytes = Buffer.from(token, "base64url");
   try {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON

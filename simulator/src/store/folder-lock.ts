@@ -83,9 +83,9 @@ function removeStaleLock(path: string, staleLock: { movedPath: string; text: str
     if (systemCode(error) === "ENOENT") return;
     throw error;
   }
-  if (readLock(staleLock.movedPath)?.text === staleLock.text)
+  if (readLock(staleLock.movedPath)?.text === staleLock.text) {
     rmSync(staleLock.movedPath, { force: true });
-  else renameSync(staleLock.movedPath, path);
+  } else renameSync(staleLock.movedPath, path);
 }
 
 /** @throws {EmbeddedError} If the path is not a small regular file. */

@@ -211,8 +211,9 @@ function checkLimits(
   if (next.objects > limits.objectsMax) {
     throw storeFullError(`more than ${String(limits.objectsMax)} objects`);
   }
-  if (next.bytes > limits.bytesMax)
+  if (next.bytes > limits.bytesMax) {
     throw storeFullError(`more than ${String(limits.bytesMax)} bytes`);
+  }
 }
 
 function storeFullError(description: string): StatusError {

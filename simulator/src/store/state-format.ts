@@ -118,8 +118,9 @@ export function parseState(bytes: Buffer, path: string): ParsedState {
     const parsed = readRecord(line);
     if (parsed === undefined) throw corruptStateError(path, line.start);
     if (index >= snapshotEnd) revision += 1;
-    if (index >= snapshotEnd && parsed.revision !== revision)
+    if (index >= snapshotEnd && parsed.revision !== revision) {
       throw corruptStateError(path, line.start);
+    }
     changes.push(parsed.change);
   }
   const snapshotBytes = endOffset(lines.slice(0, snapshotEnd));
@@ -159,8 +160,9 @@ function linesOf(bytes: Buffer): Line[] {
 function readHeader(line: Line | undefined, path: string): Header {
   const value = line === undefined ? undefined : decodeStateLine(line.bytes);
   const version = numberAt(value, "version");
-  if (textAt(value, "format") !== STATE_FORMAT || version === undefined)
+  if (textAt(value, "format") !== STATE_FORMAT || version === undefined) {
     throw corruptStateError(path, 0);
+  }
   if (version !== STATE_VERSION) throw versionMismatchError(path, version);
   const revision = numberAt(value, "revision");
   const objects = numberAt(value, "objects");

@@ -268,8 +268,9 @@ function formatMetric(desired: Json, currentStatus: Json | undefined): string {
     const averageSuffix = type === "External" || type === "Object" ? " (avg)" : "";
     return `${name}${formatCurrentValue(current, "averageValue")}/${formatScalar(average, "")}${averageSuffix}`;
   }
-  if (isResource)
+  if (isResource) {
     return `${name}${formatUtilization(current, "<unknown>")}/${formatUtilization(target, "<auto>")}`;
+  }
   return `${formatCurrentValue(current, "value")}/${formatScalar(valueAt(target, "value"), "")}`;
 }
 

@@ -43,8 +43,9 @@ function describeStatus(
   { status, headers }: ResponseSummary,
   { api, section, action, statusText }: FailedRequest & { readonly statusText: string },
 ): { readonly code: ForgeErrorCode; readonly text: string } {
-  if (status < 400)
+  if (status < 400) {
     return { code: "bad-answer", text: describeRedirect(headers, { api, section, statusText }) };
+  }
   switch (status) {
     case 401:
       return {

@@ -218,8 +218,9 @@ export class KubernetesLease implements LeasePort {
       return undefined;
     }
     this.#throwOnError(response, name);
-    if (lastLease !== undefined && !isLaterVersionOf(response.body, lastLease))
+    if (lastLease !== undefined && !isLaterVersionOf(response.body, lastLease)) {
       this.#unreportedResets.add(name);
+    }
     this.#lastLeases.set(name, response.body);
     return response.body;
   }
@@ -279,8 +280,9 @@ export class KubernetesLease implements LeasePort {
       path: this.#query("/api/v1/namespaces"),
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
     });
-    if (response.status >= 400 && response.status !== 409)
+    if (response.status >= 400 && response.status !== 409) {
       this.#throwOnError(notFoundResponse, lease);
+    }
   }
 
   async #send(request: ApiRequest): Promise<ApiResponse> {

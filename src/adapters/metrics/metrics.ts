@@ -70,8 +70,9 @@ export function createMetrics(): ScrapedMetrics {
       phasesByStack.set(stack, new Set([...(phasesByStack.get(stack) ?? []), ...counts.keys()]));
     },
     contested(stack, fights) {
-      for (const labels of contestedLabelsByStack.get(stack) ?? [])
+      for (const labels of contestedLabelsByStack.get(stack) ?? []) {
         instruments.contested.remove(labels);
+      }
       const series = fights.map(({ count, ...field }) => ({ count, labels: { stack, ...field } }));
       for (const { labels, count } of series) instruments.contested.set(labels, count);
       contestedLabelsByStack.set(

@@ -87,8 +87,9 @@ export function describeOwned(
   const builtInFailures = failures.filter(({ selection: { apiVersion, kind } }) =>
     isBuiltInKind({ apiVersion, kind }),
   );
-  if (descendants.length + builtInFailures.length === 0 && templateWorkload === undefined)
+  if (descendants.length + builtInFailures.length === 0 && templateWorkload === undefined) {
     return undefined;
+  }
   const failedScopes = new Set(
     builtInFailures.map(({ selection }) => `${selection.kind} ${selection.namespace}`),
   );

@@ -42,8 +42,9 @@ export class RelatedObjects {
    * running version.
    */
   track(key: ObjectKey, related: RelatedReads | undefined): readonly JsonObject[] | undefined {
-    for (const each of this.#selections.get(key) ?? [])
+    for (const each of this.#selections.get(key) ?? []) {
       this.#dependents.delete(scopeKey(each), key);
+    }
     this.#selections.delete(key);
     if (related === undefined) return undefined;
     const selections = selectionsOf(related);

@@ -77,13 +77,15 @@ export class ResponseCache {
       .find((each) => each !== undefined);
     const writtenObject = this.#writtenObjects.get(key);
     if (writtenObject === undefined) return watchedObject;
-    if (watchedObject !== undefined && isTruncated(watchedObject, writtenObject))
+    if (watchedObject !== undefined && isTruncated(watchedObject, writtenObject)) {
       return writtenObject;
+    }
     const caughtUpWatches = watches.filter((each) => hasCaughtUp(each.state(), writtenObject));
     // Membership comes from the label-selector watches, so keep the write until one of those has
     // caught up.
-    if (caughtUpWatches.some(({ selection }) => selection.name === ""))
+    if (caughtUpWatches.some(({ selection }) => selection.name === "")) {
       this.#writtenObjects.delete(key);
+    }
     if (caughtUpWatches.length > 0) return watchedObject;
     return watchedObject !== undefined &&
       uidOf(watchedObject) === uidOf(writtenObject) &&

@@ -42,8 +42,9 @@ export async function requireStackInCluster(stacks: readonly StackIdentity[]): P
     }
   }
   for (const { applySetIds, ports } of stacks) {
-    if ((await ports.cluster.findKindsOf(memberLabelSelector(...applySetIds))).kinds.length > 0)
+    if ((await ports.cluster.findKindsOf(memberLabelSelector(...applySetIds))).kinds.length > 0) {
       return;
+    }
   }
   const names = stacks.map(({ name }) => name).join(" or ");
   throw new ClusterError(

@@ -45,8 +45,9 @@ async function removeWaveOwnersOnce(
     [];
   for (const owner of owners) {
     const live = await readOwner(setup, owner, id.namespace);
-    if (live !== undefined)
+    if (live !== undefined) {
       stackOwners.push({ key: keyOf(owner, id.namespace), uid: owner.uid, live });
+    }
   }
   const uids = new Set(stackOwners.map(({ uid }) => uid));
   if (uids.size > 0 && !isDryRun) {

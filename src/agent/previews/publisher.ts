@@ -124,8 +124,9 @@ export class PreviewPublisher {
     if (signal.aborted || !elector.isLeader || errors.has("cluster")) return;
     const pulls = await this.#ports.forge.previews.listOpen(setup.config.source.branch);
     const openNumbers = new Set(pulls.map(({ number }) => number));
-    for (const number of this.#records.keys())
+    for (const number of this.#records.keys()) {
       if (!openNumbers.has(number)) this.#records.delete(number);
+    }
     if (this.#hasSeenTip) await this.#updateAll(pulls, signal);
   }
 

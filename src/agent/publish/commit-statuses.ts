@@ -179,8 +179,9 @@ function findDueTime(
   if (postedStatus === "none") return retryAtMs;
   // Later trouble, such as a replaced pod, is not caused by the commit, so success is final.
   if (postedStatus.state === "success") return undefined;
-  if (postedStatus.state !== desiredStatus.state && desiredStatus.state !== "pending")
+  if (postedStatus.state !== desiredStatus.state && desiredStatus.state !== "pending") {
     return retryAtMs;
+  }
   const isSame =
     postedStatus.state === desiredStatus.state &&
     postedStatus.description === desiredStatus.description;

@@ -176,8 +176,9 @@ export class Recorder {
     if (executor.slowKeys.length > 0) return unionScopes(currentScope, recordedScope);
     const kinds: string[] = [];
     for (const kind of recordedScope.kinds) {
-      if (!currentScope.kinds.includes(kind) && (await this.#mayHaveMembers(kind)))
+      if (!currentScope.kinds.includes(kind) && (await this.#mayHaveMembers(kind))) {
         kinds.push(kind);
+      }
     }
     return kinds.length === 0
       ? currentScope
@@ -215,8 +216,9 @@ export class Recorder {
     const phases = new Map<string, number>();
     const objects = status.notEnforcing === undefined ? status.objects : [];
     const notReadyObjects = withoutReady(objects);
-    if (notReadyObjects.length < objects.length)
+    if (notReadyObjects.length < objects.length) {
       phases.set("Ready", objects.length - notReadyObjects.length);
+    }
     for (const { phase } of notReadyObjects) phases.set(phase, (phases.get(phase) ?? 0) + 1);
     metrics.phases(stack, phases);
     const contested = status.fights.filter((each) => each.contested).slice(0, CONTESTED_MAX);

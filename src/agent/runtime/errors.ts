@@ -87,7 +87,8 @@ export async function retryConflicts<Result>(attempt: () => Promise<Result>): Pr
  * it is unreadable.
  */
 export function liveOrThrow(observation: Observation, prefix = ""): JsonObject | undefined {
-  if (observation.kind === "unreadable")
+  if (observation.kind === "unreadable") {
     throw new ClusterError("forbidden", prefix + observation.reason);
+  }
   return observation.kind === "present" ? observation.object : undefined;
 }

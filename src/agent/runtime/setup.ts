@@ -54,7 +54,7 @@ export interface StackPorts {
 
 /** The ids that follow from a stack's name and its earlier names. */
 interface StackIds
-  extends Pick<StackRules, "applySetId" | "earlierSets">,
+  extends Pick<StackRules, "applySetId" | "earlierApplySetIds">,
     Pick<StackSetup, "stateId" | "earlierStateIds"> {}
 
 /** The ports and settings of a stack, which do not change while it runs. */

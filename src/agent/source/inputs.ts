@@ -179,8 +179,12 @@ export class StackInputs {
   }
 
   async #checkKey({ keyFingerprint }: ActiveInputs): Promise<void> {
-    if (keyFingerprint === undefined || (await this.#history.keyedDigest())("") === keyFingerprint)
+    if (
+      keyFingerprint === undefined ||
+      (await this.#history.keyedDigest())("") === keyFingerprint
+    ) {
       return;
+    }
     this.deactivate();
     throw new ClusterError(
       "conflict",

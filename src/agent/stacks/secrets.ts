@@ -27,8 +27,9 @@ export class SecretCollector {
     }
     for (const watch of watches) {
       if (kindKeyOf(watch.selection) !== "Secret") continue;
-      for (const secret of watch.state().objects.values())
+      for (const secret of watch.state().objects.values()) {
         this.knownSecrets.addSecret(stack, secret);
+      }
     }
   }
 }

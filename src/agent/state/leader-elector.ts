@@ -97,8 +97,9 @@ export class LeaderElector {
       const isRenewed = remainingMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;
       this.#otherExpiresAtMs = state.expiresAtMs;
       this.#nextAttemptDelayMs = isRenewed ? RENEW_MS - POLL_MS : POLL_MS;
-      if (remainingMs > 0)
+      if (remainingMs > 0) {
         this.#nextAttemptDelayMs = Math.min(remainingMs + 10, this.#nextAttemptDelayMs);
+      }
       this.#otherHolder = state.holder === "" ? NEXT_HOLDER : state.holder;
       this.#stepDown();
       return;

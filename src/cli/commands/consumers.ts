@@ -27,10 +27,12 @@ export async function showConsumers(
   const id = parsed.value;
   const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
   const unknownResult = results.find((each) => each.kind === "unknown");
-  if (unknownResult?.error !== undefined)
+  if (unknownResult?.error !== undefined) {
     return showApiError(command, unknownResult.error, context);
-  if (unknownResult !== undefined)
+  }
+  if (unknownResult !== undefined) {
     return showValidationErrors(command, unknownResult.problems, context);
+  }
   const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
   showDocument(command, { stacks }, context, renderConsumers);
   return EXIT_CODES.success;

@@ -177,8 +177,9 @@ async function runServersAndStacks(
               }
               previous = next;
               // The hint's commands would have no effect on a standby, or on a stack that is off.
-              if (!next.inSync || otherHolder !== undefined || isStackOff(next) || hint === "")
+              if (!next.inSync || otherHolder !== undefined || isStackOff(next) || hint === "") {
                 return;
+              }
               progress.print(hint);
               hint = "";
             },

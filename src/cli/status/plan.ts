@@ -161,8 +161,9 @@ function isTakenOver({ takesOver = [] }: ObjectStatus): boolean {
 
 function verbOf(object: ObjectStatus): Verb | undefined {
   const { action } = object;
-  if (action === "keep")
+  if (action === "keep") {
     return isRevertRequested(object) ? "acknowledge" : verbOfUnappliedObject(object);
+  }
   if (action === "apply" || action === "revert") {
     return isTakenOver(object) ? "take over" : writeVerbOf(object);
   }

@@ -143,8 +143,9 @@ function isSameSet(part: FieldSet, whole: FieldSet): boolean {
 
 function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): boolean {
   const { analysis, entry, allowedPaths } = search;
-  if (setsPath(analysis.git ?? {}, path) || isOwnedByAllowed(allowedPaths, path, node))
+  if (setsPath(analysis.git ?? {}, path) || isOwnedByAllowed(allowedPaths, path, node)) {
     return false;
+  }
   if (isExemptPath(analysis, formatPath(path)) || isAllowedOwner(analysis, entry, path)) {
     return false;
   }

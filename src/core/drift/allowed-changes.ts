@@ -102,8 +102,9 @@ function findMismatchAllowance(
   const rule = findAllowRule(entry, target, rules);
   if (rule !== undefined && rule.paths.length > 0) return allowanceOfRule(rule);
   if (isBuiltInKind(object.live) || !mayInferAllowance(entry, target.path, rules)) return undefined;
-  if (isSetByGit)
+  if (isSetByGit) {
     return isReserialized(entry, mismatch, object) ? SERIALIZATION_ALLOWANCE : undefined;
+  }
   // An added item changes a list that Git sets, so it is not allowed.
   if (path.at(-1)?.kind !== "field") return undefined;
   const why = inferAllowance(entry, path, context);

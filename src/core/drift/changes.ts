@@ -211,8 +211,9 @@ function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | und
     findChangeAllowance(entry, change, context),
   );
   // Before the first sync, a member that Git lacks may come from an older manifest.
-  if (analysis.ownEntry === undefined && allowances.some((each) => each?.by === "controller"))
+  if (analysis.ownEntry === undefined && allowances.some((each) => each?.by === "controller")) {
     return undefined;
+  }
   return allowances.includes(undefined) ? undefined : allowances[0];
 }
 

@@ -191,8 +191,9 @@ function heldOf({ objects }: ReportInput["status"]): readonly HeldObject[] {
       id,
       tier,
       // The report branch stores only the texts of a blocker.
-      blockers: blockers.map(({ denied: _, anyVersion: __, unreportedVersion: ___, ...blocker }) =>
-        maskBlocker(blocker),
+      blockers: blockers.map(
+        ({ denied: _denied, anyVersion: _any, unreportedVersion: _unreported, ...blocker }) =>
+          maskBlocker(blocker),
       ),
       ...deadlockOf(conditions),
     }))

@@ -195,8 +195,9 @@ function runningVersion({ have }: Parameters<Message>[0]): string {
  * is not worded as an error.
  */
 function unknownVersion(gate: Parameters<Message>[0]): string {
-  if (gate.unreportedVersion === undefined)
+  if (gate.unreportedVersion === undefined) {
     return withDetail("the version that it runs is not known")(gate);
+  }
   const suffix = gate.unreportedVersion === "recreated" ? " (recreated since it was applied)" : "";
   return `it has not reported a version yet${suffix}`;
 }

@@ -189,8 +189,9 @@ function withEdgeRemoval(
   { identity, last, edgeRemoval }: Pick<SpecOptions, "identity" | "last" | "edgeRemoval">,
   desiredSpec: DesiredSpec,
 ): DesiredSpec {
-  if (edgeRemoval?.target === identity.index)
+  if (edgeRemoval?.target === identity.index) {
     return { ...desiredSpec, version: 1 + random.int(last?.version ?? 1) };
+  }
   if (edgeRemoval?.dependent !== identity.index) return desiredSpec;
   return {
     ...desiredSpec,

@@ -190,8 +190,9 @@ function setVersions(environment: SimEnvironment): void {
 
 /** Runs the object's operator until it has settled, or clearly never will. */
 function runUntilSettled(environment: SimEnvironment, object: SimObject): void {
-  for (let time = 0; time < STEPS_MAX && !isSettled(object); time += 1)
+  for (let time = 0; time < STEPS_MAX && !isSettled(object); time += 1) {
     operateOne(environment, object);
+  }
   for (let time = 0; time < 6; time += 1) operateOne(environment, object);
 }
 

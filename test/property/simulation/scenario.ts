@@ -120,11 +120,11 @@ export class Scenario {
     if (roll < 45) editExternally(this.#environment);
     else if (roll < 60) toggleWatchLag(this.#environment, this.#holder().port.watches);
     else if (roll < 72) disruptOperator(this.#environment);
-    else if (roll < 80)
+    else if (roll < 80) {
       this.#faultInjector.toggleRejection(
         objectKey(objectIdOf(someObject(this.#environment).identity)),
       );
-    else if (roll < 93) this.#faultInjector.scheduleKill();
+    } else if (roll < 93) this.#faultInjector.scheduleKill();
     else this.#moveLease();
   }
 
@@ -156,8 +156,9 @@ export class Scenario {
     this.#environment.trace(() => `pass of ${agent.name} at ${agent.stack.source.tip.slice(0, 6)}`);
     const faults = this.#monitor.violations.length;
     const outcome = await passOnce(agent);
-    for (const fault of this.#monitor.violations.slice(faults))
+    for (const fault of this.#monitor.violations.slice(faults)) {
       this.#environment.trace(() => `FAULT ${fault}`);
+    }
     if (outcome !== undefined) return;
     this.#environment.trace(() => `${agent.name} is killed`);
     const others = this.#agents.filter((each) => each !== agent);
@@ -228,8 +229,9 @@ export class Scenario {
     if (isWrite) this.#environment.trace(() => `  ${line.verb} ${line.key}`);
     this.#faultInjector.maybeKill(line, agent.port);
     if (isWrite) this.#faultInjector.lateRequests.serveAll();
-    if (!this.#faultInjector.isStopped && this.#random.chance(0.06))
+    if (!this.#faultInjector.isStopped && this.#random.chance(0.06)) {
       this.#interleaveEvent(line, agent);
+    }
     this.#faultInjector.maybeReject(line);
   }
 

@@ -21,8 +21,9 @@ const CHUNK = 250;
 /** The seed ranges of one test file. With `SIM_SEED`, only that seed, in the first file. */
 export function chunksOf(part: number): readonly SeedRange[] {
   const singleSeed = numberFrom("SIM_SEED");
-  if (singleSeed !== undefined)
+  if (singleSeed !== undefined) {
     return [{ from: singleSeed, to: part === 0 ? singleSeed + 1 : singleSeed }];
+  }
   const size = Math.ceil((numberFrom("SIM_SEEDS") ?? SEEDS) / PARTS);
   const [first, result] = [part * size, (part + 1) * size];
   const count = Math.ceil(size / CHUNK);

@@ -30,8 +30,9 @@ function reconcileLive(object: SimObject, live: JsonObject, random: Random): voi
 function continueDeletion(object: SimObject, random: Random): void {
   const [first] = podsOf(object);
   if (first !== undefined) removePod(object, first);
-  else if (!object.isHanging && (!object.hasFinalizer || random.chance(0.1)))
+  else if (!object.isHanging && (!object.hasFinalizer || random.chance(0.1))) {
     object.live = undefined;
+  }
 }
 
 function removePod(object: SimObject, removedPod: SimPod): void {

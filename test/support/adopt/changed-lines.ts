@@ -28,8 +28,13 @@ export function linesOfEditedNode(text: string, edit: LiveEdit): LineRange {
 export function commentsAbove(text: string, edit: LiveEdit): readonly string[] {
   const { lines, ancestors } = findNodesOnPath(text, edit);
   const [parent = NO_NODE, child = NO_NODE] = ancestors.slice(-2);
-  if (edit.live !== undefined || ancestors.length <= edit.steps.length || !hasOneChild(parent.node))
+  if (
+    edit.live !== undefined ||
+    ancestors.length <= edit.steps.length ||
+    !hasOneChild(parent.node)
+  ) {
     return [];
+  }
   return text
     .split(/\r?\n/)
     .slice(lineOf(lines, parent.start) + 1, lineOf(lines, child.start))
@@ -92,8 +97,9 @@ function rangeOf(node: unknown): readonly [number, number] {
 export function changedLines(before: string, after: string): LineRange {
   const [old = [], current = []] = [before, after].map((text) => text.split(/\r?\n/));
   let first = 0;
-  while (first < old.length && first < current.length && isSameLine(old[first], current[first]))
+  while (first < old.length && first < current.length && isSameLine(old[first], current[first])) {
     first += 1;
+  }
   let commonSuffixCount = 0;
   while (
     commonSuffixCount < Math.min(old.length, current.length) - first &&

@@ -130,8 +130,9 @@ function listLines(state: GeneratorState, depth: number): readonly string[] {
   const count = state.draw(fc.integer, { min: 1, max: 3 });
   const isKeyed = state.draw(fc.boolean);
   return Array.from({ length: count }, (_, index) => index).flatMap((index) => {
-    if (!isKeyed)
+    if (!isKeyed) {
       return [...drawCommentLines(state), `- ${drawScalar(state)}${drawTrailingComment(state)}`];
+    }
     const otherLines = chance(state.draw, 4) ? [] : mapLines(state, depth - 1);
     const linesWithoutMerge = otherLines.filter((line) => !line.startsWith("<<"));
     return [
@@ -161,8 +162,9 @@ function plainValue(state: GeneratorState, kind: number, depth: number): YamlVal
   if (kind <= 3) return inline(drawScalar(state));
   if (kind === 4) return drawBlockText(state);
   if (kind === 5) return inline(drawFlow(state, 2));
-  if (kind === 6)
+  if (kind === 6) {
     return { inlineText: "{", nestedLines: ["a: 1, # one", 'b: "x"', "}"], isList: false };
+  }
   if (kind <= 8) return { inlineText: "", nestedLines: listLines(state, depth), isList: true };
   return { inlineText: "", nestedLines: mapLines(state, depth - 1), isList: false };
 }

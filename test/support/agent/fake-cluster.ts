@@ -362,8 +362,9 @@ class FakeWatch implements ResourceWatch {
     const objects =
       this.#kind() === "not-served" ? new Map() : this.#cluster.select(this.selection);
     if (this.selection.kind === "Job") {
-      for (const [key, job] of this.#objects)
+      for (const [key, job] of this.#objects) {
         if (!objects.has(key)) this.#deletedJobs.set(key, job);
+      }
     }
     const changed = syncMap(this.#objects, objects);
     this.#version += changed.length;

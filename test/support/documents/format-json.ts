@@ -16,8 +16,9 @@ function format(value: unknown, position: Position): string {
   if (Array.isArray(value)) {
     const line = `[${value.map((item) => JSON.stringify(item)).join(", ")}]`;
     const isScalarList = value.every((item) => typeof item !== "object" || item === null);
-    if (value.length === 0 || (isScalarList && position.column + line.length < LINE_MAX))
+    if (value.length === 0 || (isScalarList && position.column + line.length < LINE_MAX)) {
       return line;
+    }
     const items = value.map(
       (item) => innerIndent + format(item, { indent: innerIndent, column: innerIndent.length }),
     );

@@ -87,8 +87,9 @@ function recordBootstrap(): readonly Change[] {
   );
   fixture.stop();
   const { internalErrors } = fixture;
-  if (internalErrors.length > 0)
+  if (internalErrors.length > 0) {
     throw new Error("the controllers have defects", { cause: internalErrors });
+  }
   return changes;
 }
 

@@ -9,8 +9,9 @@ export async function forgeErrorOf(call: Promise<unknown>, secret: string): Prom
     await call;
   } catch (error) {
     const errorDump = inspect(error, { depth: 20, showHidden: true });
-    if (errorDump.includes(secret))
+    if (errorDump.includes(secret)) {
       throw new Error("the error contains the secret", { cause: error });
+    }
     if (error instanceof ForgeError) return error;
     throw error;
   }

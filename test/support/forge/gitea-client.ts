@@ -152,8 +152,9 @@ export class GiteaClient {
         headers: { authorization },
       });
       await deleteResponse.body.dump();
-      if (deleteResponse.statusCode >= 300)
+      if (deleteResponse.statusCode >= 300) {
         throw new Error(`a token of ${user}: ${deleteResponse.statusCode}`);
+      }
     }
   }
 

@@ -132,9 +132,9 @@ function setStatus(commit: string, body: JsonObject, repository: MockRepository)
     const message = `Cannot transition status via :enqueue from :pending (Reason(s): Status cannot transition via "enqueue")`;
     return { status: 400, json: { message } };
   }
-  if (pendingStatus === undefined)
+  if (pendingStatus === undefined) {
     repository.statuses.unshift({ commit, context, state, description });
-  else Object.assign(pendingStatus, { state, description });
+  } else Object.assign(pendingStatus, { state, description });
   return { status: 201, json: { id: repository.statuses.length } };
 }
 

@@ -70,8 +70,9 @@ export function checkAttribution(record: FieldRecord, drift: DriftStatus): reado
   return entriesUnder(record.written, drift.path).flatMap(([path, { changer, atMs }]) => {
     const isRecorded = drift.attribution === "recorded";
     const acceptedManagers = isRecorded ? [drift.manager] : reportedManagers;
-    if (!acceptedManagers.includes(changer))
+    if (!acceptedManagers.includes(changer)) {
       return [describeError(drift, `${changer} wrote ${path}`)];
+    }
     // An entry's time is that of the manager's last write to the object, so it cannot precede this
     // change.
     const isEarlier = isRecorded && Date.parse(drift.at) + 1_000 < atMs - MAX_TIMESTAMP_LAG_MS;

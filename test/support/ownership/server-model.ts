@@ -188,8 +188,9 @@ function collectChanges(
     removedFields.delete(text);
     if (previous === undefined) paths.added.push(childPath, ...pathsBelow(child, childPath));
     else {
-      if (!isContainerValue(child) && !isJsonEqual(previous[1], child))
+      if (!isContainerValue(child) && !isJsonEqual(previous[1], child)) {
         paths.modified.push(childPath);
+      }
       collectChanges({ before: previous[1], after: child, path: childPath }, paths);
     }
   }

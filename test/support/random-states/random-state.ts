@@ -74,8 +74,9 @@ export function generateState(seed: number, namespace: string): RandomState {
   const scenario = generateScenario(namespace, seededRandom(seed));
   const { random, members } = scenario;
   const edges: ExpectedEdge[] = [];
-  if (!scenario.hasNamespace && random.chance(0.75))
+  if (!scenario.hasNamespace && random.chance(0.75)) {
     addObject(scenario, namespaceObject(namespace), "");
+  }
   const count = 3 + random.int(6);
   for (let index = 0; index < count; index += 1) {
     const kind = pickKind(scenario);

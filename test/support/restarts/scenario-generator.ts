@@ -165,8 +165,9 @@ function generateSourceEvent(
 ): ScenarioEvent | undefined {
   const { name, content, isInGit, isLabelled } = source;
   if (earlierEvents.some(({ what }) => what !== "content")) return undefined;
-  if (earlierEvents.length > 0)
+  if (earlierEvents.length > 0) {
     return { what: "content", name, content: generateContent(random, content) };
+  }
   if (content === undefined) {
     return { what: "recreate", name, content: random.pick([0, 0, 1 + random.int(1000)]) };
   }

@@ -102,8 +102,9 @@ function changeSource(source: ScenarioSource, event: ScenarioEvent): ScenarioSou
 
 function changeWorkload(workload: ScenarioWorkload, event: ScenarioEvent): ScenarioWorkload {
   if (event.what === "image") return { ...workload, tag: workload.tag + 1 };
-  if (event.what === "annotate")
+  if (event.what === "annotate") {
     return { ...workload, annotationCounter: workload.annotationCounter + 1 };
+  }
   return event.what === "use" ? { ...workload, uses: event.uses } : workload;
 }
 

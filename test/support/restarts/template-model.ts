@@ -101,8 +101,9 @@ function updateBaseline(
 ): { readonly now: Baseline | undefined; readonly isChanged: boolean } {
   const source = state.sources.get(sourceName);
   const previous = before.known.get(`${name} ${sourceName}`);
-  if (source === undefined || restartAnnotation === "off")
+  if (source === undefined || restartAnnotation === "off") {
     return { now: undefined, isChanged: false };
+  }
   const { content, isLabelled } = source;
   if (content === undefined) {
     return { now: previous ?? (isOptional ? { kind: "absent" } : undefined), isChanged: false };

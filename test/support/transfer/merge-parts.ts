@@ -70,8 +70,9 @@ export function valueIn(body: Json, path: readonly string[]): Json | undefined {
   let current: Json | undefined = body;
   for (const name of path) {
     if (isJsonList(current)) current = current.find((item) => itemKey(item) === name);
-    else
+    else {
       current = isJsonObject(current) && Object.hasOwn(current, name) ? current[name] : undefined;
+    }
   }
   return current;
 }

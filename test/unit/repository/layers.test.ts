@@ -44,7 +44,7 @@ const MODULE_MEMOS = [
   "core/report/documents/status-predicates.ts: withoutReady",
   "core/report/messages/objects.ts: findKinds",
   "core/drift/ownership/fields/manager-entry.ts: readManagerEntries",
-  "core/drift/ownership/fields/path.ts: parseOtherOnce",
+  "core/drift/ownership/fields/path.ts: parseItemElementCached",
 ];
 
 const ROOT = join(import.meta.dirname, "../../..");

@@ -79,8 +79,9 @@ export class OpenApiCache {
       .filter((each) => groupVersionPath(each) === path);
     if (versionResources.length === 0) return undefined;
     const candidates = this.#groupCache.get(path);
-    if (candidates !== undefined && haveSameItems(candidates.versionResources, versionResources))
+    if (candidates !== undefined && haveSameItems(candidates.versionResources, versionResources)) {
       return candidates.document;
+    }
     const document = serializeWithHash(buildV3Document(versionResources, this.#context));
     this.#groupCache.set(path, { versionResources, document });
     return document;

@@ -166,6 +166,7 @@ export function checkContentType({ verb, isCustom, contentType, hasBody }: Reque
   const readsBody = verb === "create" || verb === "update" || hasBody;
   const isProtobuf = contentType === PROTOBUF_MEDIA_TYPE && !isCustom;
   const isAccepted = contentType === "" || OBJECT_MEDIA_TYPES.includes(contentType) || isProtobuf;
-  if (readsBody && !isAccepted)
+  if (readsBody && !isAccepted) {
     throw unsupportedMediaType([...OBJECT_MEDIA_TYPES, PROTOBUF_MEDIA_TYPE]);
+  }
 }

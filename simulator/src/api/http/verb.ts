@@ -104,8 +104,9 @@ function customSubresourceVerb(method: string, target: ObjectsTarget): Verb {
   const definition = resource.subresources.find((each) => each.name === subresource);
   if (definition === undefined) throw notFound(resource, name);
   const verb = method === "POST" ? "create" : OBJECT_VERBS.get(method);
-  if (verb === undefined || !definition.verbs.includes(verb))
+  if (verb === undefined || !definition.verbs.includes(verb)) {
     throw methodNotSupported(verb ?? "", resource);
+  }
   return verb;
 }
 

@@ -128,8 +128,9 @@ function nextRolloutWrites(state: DeploymentState, view: ClusterView): readonly 
   const scaleDownWrites = scaleDownOldReplicaSets(spec, replicaSets).flatMap((each) =>
     scaleReplicaSet(deployment, replicasAnnotations(spec), each),
   );
-  if (spec.isRecreate && (scaleDownWrites.length > 0 || hasOldPods(state, view)))
+  if (spec.isRecreate && (scaleDownWrites.length > 0 || hasOldPods(state, view))) {
     return scaleDownWrites;
+  }
   if (replicaSets.current === undefined) return createCurrentReplicaSet(state);
   const syncWrites = syncCurrentReplicaSet(state);
   if (syncWrites.length > 0) return syncWrites;

@@ -89,8 +89,9 @@ export function msUntilDeadline(state: DeploymentState): number | undefined {
   const condition = conditionOf(deployment, "Progressing");
   const reason = textAt(condition, "reason");
   const deadlineStartMs = deadlineStart(condition, state);
-  if (spec.deadlineSeconds === undefined || deadlineStartMs === undefined || spec.isPaused)
+  if (spec.deadlineSeconds === undefined || deadlineStartMs === undefined || spec.isPaused) {
     return undefined;
+  }
   if (reason === "NewReplicaSetAvailable" || reason === "ProgressDeadlineExceeded") {
     return undefined;
   }

@@ -99,8 +99,9 @@ function expectedPodCounts(
   const maxUnavailable = valueAt(budget, "spec", "maxUnavailable");
   if (typeof minAvailable === "number") return { expected: pods.length, desired: minAvailable };
   const expected = expectedScale(pods, view);
-  if (minAvailable !== undefined)
+  if (minAvailable !== undefined) {
     return { expected, desired: resolveIntOrPercent(minAvailable, expected, "up") };
+  }
   return {
     expected,
     desired: Math.max(0, expected - resolveIntOrPercent(maxUnavailable, expected, "up")),

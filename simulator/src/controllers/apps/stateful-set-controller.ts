@@ -281,8 +281,9 @@ function rollingUpdate(state: StatefulSetState): readonly Write[] {
   ) {
     const pod = pods.get(ordinal);
     if (pod === undefined) return [];
-    if (podRevision(pod) !== updateRevision && !isTerminating(pod))
+    if (podRevision(pod) !== updateRevision && !isTerminating(pod)) {
       return deleteStatefulPod(statefulSet, pod);
+    }
     if (!isRunningAndAvailable(state, pod)) return [];
   }
   return [];

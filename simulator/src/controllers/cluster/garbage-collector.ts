@@ -107,8 +107,9 @@ function collectDependent(object: JsonObject, view: ClusterView): readonly Write
   const invalidOwner = owners.find(({ state }) => state === "other-namespace");
   if (invalidOwner !== undefined) return [warnOfInvalidNamespace(object, invalidOwner.reference)];
   const departedOwners = owners.filter(({ state }) => state !== "there");
-  if (departedOwners.length === 0 || departedOwners.some(({ state }) => state === "unknown"))
+  if (departedOwners.length === 0 || departedOwners.some(({ state }) => state === "unknown")) {
     return [];
+  }
   if (departedOwners.length < owners.length) {
     const uids = departedOwners.map(({ reference }) => textAt(reference, "uid") ?? "");
     return [removeOwnerReferences(object, new Set(uids))];

@@ -178,8 +178,9 @@ export function findMissingReference(
     const message = sources
       .map((source) => missingSourceMessage(source, namespace, view))
       .find((each) => each !== undefined);
-    if (message !== undefined)
+    if (message !== undefined) {
       return { kind, consumerName: textAt(consumer, "name") ?? "", message };
+    }
   }
   return undefined;
 }

@@ -45,8 +45,9 @@ export function createPodSyncStates(podStartMs: number): PodSyncStates {
   function nextStartMs(pod: JsonObject, now: number): number {
     const ownerUid = textAt(controllerOf(pod), "uid") ?? uidOf(pod);
     const startMs = Math.max(now, lastStartByOwner.get(ownerUid) ?? 0) + podStartMs;
-    for (const [otherUid, lastStartMs] of lastStartByOwner)
+    for (const [otherUid, lastStartMs] of lastStartByOwner) {
       if (lastStartMs < now) lastStartByOwner.delete(otherUid);
+    }
     lastStartByOwner.set(ownerUid, startMs);
     return startMs;
   }

@@ -57,8 +57,9 @@ function affectedObjects(
   if (
     kind === "deleted" ||
     !(isInCollection(location, CONFIG_MAPS) || isInCollection(location, SECRETS))
-  )
+  ) {
     return [];
+  }
   return view
     .list(PODS, location.namespace)
     .filter((pod) => nodeNameOf(pod) !== "" && textAt(pod, "status", "phase") === "Pending")

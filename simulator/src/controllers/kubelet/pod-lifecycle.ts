@@ -97,8 +97,9 @@ function startInitContainers(sync: PodSync, initSpecs: readonly Container[]): Re
 }
 
 function startInitContainer(container: Container, sync: PodSync): StartResult {
-  if (container.lastStatus !== undefined && isInitialized(container.lastStatus))
+  if (container.lastStatus !== undefined && isInitialized(container.lastStatus)) {
     return unchangedResult(container);
+  }
   const started = startContainer(container, attemptOf(sync));
   const isSidecar = textAt(container.spec, "restartPolicy") === "Always";
   if (valueAt(started.status, "state", "running") === undefined || isSidecar) return started;
@@ -116,8 +117,9 @@ function recordAttempt(
   const podIp = textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp);
   const status = podStatus(pod, { ...statuses, podIp }, { now: view.now, hostIp });
   for (const { status: each } of started) {
-    if (valueAt(each, "state", "running") !== undefined)
+    if (valueAt(each, "state", "running") !== undefined) {
       pulledImages.add(textAt(each, "image") ?? "");
+    }
   }
   const writes = [...writeStatus(pod, status), ...started.flatMap((each) => each.events)];
   const failedResult = started.find((each) => each.needsRetry);
@@ -289,8 +291,9 @@ export function stopPod(sync: PodSync): ReconcileResult {
   const isNotRunning = isFinished(pod) || nodeNameOf(pod) === "";
   const events = syncState.stopAt === undefined && !isNotRunning ? killingEvents(sync) : [];
   syncState.stopAt ??= view.now + (isNotRunning ? 0 : stopTimeMs(sync));
-  if (view.now < syncState.stopAt)
+  if (view.now < syncState.stopAt) {
     return { writes: events, requeueAfterMs: syncState.stopAt - view.now };
+  }
   const hasFinalizers = listAt(pod, "metadata", "finalizers").length > 0;
   if (!hasFinalizers) return { writes: [...events, remove(pod, { gracePeriodSeconds: 0 })] };
   return isNotRunning ? NO_WRITES : { writes: [...events, ...writeKilledStatus(sync)] };

@@ -67,8 +67,9 @@ function affectedObjects(
 ): readonly ObjectLocation[] {
   const { location, object, before } = change;
   if (isInCollection(location, SERVICES)) return [location];
-  if (isInCollection(location, managedCollection) && isInCollection(managedCollection, ENDPOINTS))
+  if (isInCollection(location, managedCollection) && isInCollection(managedCollection, ENDPOINTS)) {
     return [{ ...location, ...SERVICES }];
+  }
   if (isInCollection(location, managedCollection)) {
     return selfOrController(change, { collection: SERVICES, kind: "Service" });
   }

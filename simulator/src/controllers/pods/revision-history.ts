@@ -45,8 +45,9 @@ export function syncRevisionHistory(
   const data = revisionData(owner);
   const latestRevision = revisions.at(-1);
   const equalRevision = revisions.findLast((each) => isJsonEqual(each["data"], data));
-  if (equalRevision !== undefined && equalRevision === latestRevision)
+  if (equalRevision !== undefined && equalRevision === latestRevision) {
     return { revisions, updateRevision: equalRevision, writes: [] };
+  }
   const nextNumber = (latestRevision === undefined ? 0 : revisionNumber(latestRevision)) + 1;
   if (equalRevision !== undefined) {
     return {

@@ -43,8 +43,9 @@ export function scheduler(): Controller {
 /** A changed node or claim, or a deleted pod, requeues the unscheduled pods. */
 function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
   const { location, kind } = change;
-  if (isInCollection(location, PODS) && kind !== "deleted")
+  if (isInCollection(location, PODS) && kind !== "deleted") {
     return needsScheduling(change.object) ? [location] : [];
+  }
   if (![PODS, NODES, VOLUME_CLAIMS].some((each) => isInCollection(location, each))) return [];
   return view
     .list(PODS, isInCollection(location, VOLUME_CLAIMS) ? location.namespace : "")

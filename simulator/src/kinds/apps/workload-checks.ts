@@ -173,8 +173,9 @@ function deadlineErrors(spec: JsonObject): readonly FieldError[] {
     typeof deadline !== "number" ||
     typeof minReadySeconds !== "number" ||
     deadline > minReadySeconds
-  )
+  ) {
     return [];
+  }
   return [
     invalid("spec.progressDeadlineSeconds", deadline, "must be greater than minReadySeconds"),
   ];

@@ -117,8 +117,9 @@ function boundsError(
     return `beginning of range (${start}) below minimum (${field.min}): ${expression}`;
   }
   if (end > field.max) return `end of range (${end}) above maximum (${field.max}): ${expression}`;
-  if (start > end)
+  if (start > end) {
     return `beginning of range (${start}) beyond end of range (${end}): ${expression}`;
+  }
   return stepSize === 0 ? `step of range should be a positive number: ${expression}` : undefined;
 }
 

@@ -147,8 +147,9 @@ function userOrGroupErrors(
   fieldPath: string,
   kind: string,
 ): readonly FieldError[] {
-  if (!SUBJECT_KINDS.includes(kind))
+  if (!SUBJECT_KINDS.includes(kind)) {
     return [notSupported(`${fieldPath}.kind`, kind, SUBJECT_KINDS)];
+  }
   const group = textAt(subject, "apiGroup") ?? "";
   return group === RBAC_GROUP ? [] : [notSupported(`${fieldPath}.apiGroup`, group, [RBAC_GROUP])];
 }

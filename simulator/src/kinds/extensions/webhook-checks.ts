@@ -84,8 +84,9 @@ function nameErrors(name: string, fieldPath: string): readonly FieldError[] {
 function sideEffectErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {
   const effects = textAt(webhook, "sideEffects");
   const supported = ["None", "NoneOnDryRun"];
-  if (effects === undefined)
+  if (effects === undefined) {
     return [required(fieldPath, `must specify one of ${supported.join(", ")}`)];
+  }
   return supported.includes(effects) ? [] : [notSupported(fieldPath, effects, supported)];
 }
 

@@ -74,8 +74,9 @@ function withClusterIp(service: JsonObject, context: ClusterContext): JsonObject
   const clusterIps = listAt(spec, "clusterIPs");
   // Allocate nothing if `clusterIPs` is set, so that validation sees it unchanged. IPv6 addresses
   // are never allocated.
-  if (clusterIps.length > 0 || listAt(spec, "ipFamilies")[0] === "IPv6")
+  if (clusterIps.length > 0 || listAt(spec, "ipFamilies")[0] === "IPv6") {
     return { ...service, spec };
+  }
   const clusterIP = requested ?? freeAddress(context);
   return { ...service, spec: { ...spec, clusterIP, clusterIPs: [clusterIP] } };
 }

@@ -85,8 +85,9 @@ function sliceAddressErrors(
   { index, type }: { readonly index: number; readonly type: string },
 ): readonly FieldError[] {
   const fieldPath = `${listPath}[${index}]`;
-  if (type === "FQDN")
+  if (type === "FQDN") {
     return dnsSubdomainErrors(address).map((each) => invalid(fieldPath, address, each));
+  }
   const errors = ipAddressErrors(address).map((each) => invalid(fieldPath, address, each));
   if (errors.length > 0 || !ADDRESS_TYPES.includes(type)) return errors;
   const matchesAddressType = type === "IPv4" ? isIPv4(address) : isIPv6(address);

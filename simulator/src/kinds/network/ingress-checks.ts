@@ -65,8 +65,9 @@ function annotationErrors(
   className: string | undefined,
 ): readonly FieldError[] {
   const annotatedClass = textAt(object, "metadata", "annotations", CLASS_ANNOTATION);
-  if (className === undefined || annotatedClass === undefined || annotatedClass === className)
+  if (className === undefined || annotatedClass === undefined || annotatedClass === className) {
     return [];
+  }
   const detail = "must match `ingressClassName` when both are specified";
   return [invalid(`annotations.${CLASS_ANNOTATION}`, annotatedClass, detail)];
 }

@@ -149,8 +149,9 @@ function hostPortConflicts(
       const number = numberAt(port, "hostPort") ?? 0;
       if (!isJsonObject(port) || number === 0) return [];
       const key = `${textAt(port, "protocol") ?? ""}/${textAt(port, "hostIP") ?? ""}/${number}`;
-      if (usedHostPorts.has(key))
+      if (usedHostPorts.has(key)) {
         return [duplicate(`${fieldPath}[${index}].ports[${place}].hostPort`, key)];
+      }
       usedHostPorts.add(key);
       return [];
     }),

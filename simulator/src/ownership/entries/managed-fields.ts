@@ -42,8 +42,9 @@ function readManager(entry: Json): Manager | undefined {
   const operation = textAt(entry, "operation");
   const apiVersion = textAt(entry, "apiVersion") ?? "";
   const isKnownOperation = operation === "Apply" || operation === "Update";
-  if (!isKnownOperation || apiVersion === "" || textAt(entry, "fieldsType") !== "FieldsV1")
+  if (!isKnownOperation || apiVersion === "" || textAt(entry, "fieldsType") !== "FieldsV1") {
     return undefined;
+  }
   const fields = fieldsOf(isJsonObject(entry) ? entry["fieldsV1"] : undefined);
   if (fields === undefined) return undefined;
   return {

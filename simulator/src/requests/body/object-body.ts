@@ -152,8 +152,9 @@ function customObject(
 ): JsonObject {
   const kind = nonEmptyStringAt(value, "kind");
   const apiVersion = nonEmptyStringAt(value, "apiVersion") ?? "";
-  if (kind === undefined)
+  if (kind === undefined) {
     throw unrecognizedError(call, { type, reason: missingKindMessage(call.body) });
+  }
   const expected = apiVersionOf(type);
   if (apiVersion !== expected) {
     throw badRequest(

@@ -45,8 +45,9 @@ export function parseYamlBody(text: string): ParsedBody {
   const json = parseAsJson(text);
   if (json !== undefined) return json;
   const [document] = parseYaml(text, YAML_TOKENS_MAX, Number.POSITIVE_INFINITY);
-  if (document === undefined)
+  if (document === undefined) {
     return { ok: true, value: null, duplicates: new Map(), duplicateKeyErrors: [] };
+  }
   const duplicateKeyErrors: string[] = [];
   for (const { what: description, line, repeatedKey } of document.problems) {
     if (repeatedKey === undefined) {

@@ -54,8 +54,9 @@ export function requireLive(call: ObjectCall, context: ClusterContext): JsonObje
 export function ensureNamespaceMatches(object: JsonObject, call: ObjectCall): JsonObject {
   const bodyNamespace = textAt(object, "metadata", "namespace");
   const { namespace: _, ...metadata } = objectAt(object, "metadata") ?? {};
-  if (!call.resource.isNamespaced)
+  if (!call.resource.isNamespaced) {
     return bodyNamespace === undefined ? object : { ...object, metadata };
+  }
   if (bodyNamespace === call.namespace) return object;
   if (bodyNamespace !== undefined && bodyNamespace !== "") {
     throw badRequest(

@@ -172,8 +172,9 @@ function applyMove(document: PatchDocument, { from, path }: PatchOperation): voi
 }
 
 function applyTest(document: PatchDocument, { path, value }: PatchOperation): void {
-  if (value === undefined || !document.equalsAt(parsePointer(path), value))
+  if (value === undefined || !document.equalsAt(parsePointer(path), value)) {
     throw new PatchFailure();
+  }
 }
 
 /** The segments of a JSON pointer. Text before the first slash is dropped. The root is rejected. */

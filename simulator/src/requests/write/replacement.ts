@@ -130,8 +130,9 @@ export function checkResourceVersion({ call, live, next }: Replacement): void {
       invalid("metadata.resourceVersion", 0, "must be specified for an update"),
     ]);
   }
-  if (requestedVersion !== textAt(live, "metadata", "resourceVersion"))
+  if (requestedVersion !== textAt(live, "metadata", "resourceVersion")) {
     throw staleVersionConflict(resource, name);
+  }
 }
 
 /**

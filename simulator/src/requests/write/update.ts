@@ -44,8 +44,9 @@ function putObject(object: JsonObject, request: WriteRequest): CallResult {
 function createByUpdate(next: JsonObject, request: WriteRequest): WriteResult {
   const { call } = request;
   const { resource } = call;
-  if (!allowsCreateOnUpdate(resource) || call.subresource !== "")
+  if (!allowsCreateOnUpdate(resource) || call.subresource !== "") {
     throw notFound(resource, call.name);
+  }
   const uid = textAt(next, "metadata", "uid") ?? "";
   if (uid !== "") throw uidMismatchError(call, uid);
   const defaulted = resource.strategy.setDefaults(wipeSystemFields(withoutResourceVersion(next)));

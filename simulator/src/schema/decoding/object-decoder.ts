@@ -77,8 +77,9 @@ function pruneField(name: string, value: Json, walk: WalkContext): Json | undefi
 
 function pruneValue(value: Json, walk: WalkContext): Json {
   const { schema, path } = walk;
-  if (isJsonObject(value))
+  if (isJsonObject(value)) {
     return pruneObject(value, { ...walk, isResource: schema.isEmbeddedObject });
+  }
   const { items } = schema;
   if (!isJsonList(value) || (items === undefined && schema.preservesUnknownFields)) return value;
   const itemSchema = items ?? schema;

@@ -126,8 +126,9 @@ function decodeByteList(
   position: DecodePosition,
 ): ScalarResult {
   const invalidItem = list.find((each) => typeof each !== "number" || !isByte(each));
-  if (invalidItem !== undefined)
+  if (invalidItem !== undefined) {
     return decodeError(typeError(invalidItem, { ...schema, ...BYTE }, position));
+  }
   const bytes = list.filter((each) => typeof each === "number");
   return decodedScalar(Buffer.from(bytes).toString("base64"));
 }

@@ -76,8 +76,9 @@ export function parseTime(raw: string, precision: TimePrecision): ParsedTime {
     return { kind: "wrong", message: `${messagePrefix}${layoutPhrase}: ${error}` };
   }
   const trailingError = trailingErrorOf(parts, remaining);
-  if (trailingError !== undefined)
+  if (trailingError !== undefined) {
     return { kind: "wrong", message: `${messagePrefix}: ${trailingError}` };
+  }
   return { kind: "parsed", text: formatUtc(parts, precision) };
 }
 

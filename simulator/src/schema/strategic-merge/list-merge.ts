@@ -254,8 +254,9 @@ class ItemIndex {
    */
   indexOf(item: Json): number {
     const index = this.#indices.get(canonicalText(keyOf(item, this.#mergeKey)));
-    if (index === undefined && this.#firstKeylessItem !== undefined)
+    if (index === undefined && this.#firstKeylessItem !== undefined) {
       keyOf(this.#firstKeylessItem, this.#mergeKey);
+    }
     return index ?? -1;
   }
 }

@@ -179,8 +179,9 @@ function checkOneOf(branches: readonly CheckResult[], path: string): CheckResult
   const passed = branches.filter(isPassed);
   if (branches.length === 0 || passed.length === 1) return passed[0] ?? NOTHING_CHECKED;
   const text = "must validate one and only one schema (oneOf).";
-  if (passed.length === 0)
+  if (passed.length === 0) {
     return withBestBranch(branches, schemaError(path, `${text} Found none valid`));
+  }
   const detail = `${text} Found ${passed.length} valid alternatives`;
   return { errors: [schemaError(path, detail)], matchCount: 0 };
 }

@@ -194,8 +194,9 @@ function validateRequirement(requirement: LabelRequirement): LabelRequirement {
     ];
   });
   const [firstError = ""] = errors;
-  if (errors.length > 0)
+  if (errors.length > 0) {
     throw parseError(errors.length === 1 ? firstError : `[${errors.join(", ")}]`);
+  }
   return requirement;
 }
 

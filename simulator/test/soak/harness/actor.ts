@@ -250,8 +250,9 @@ function agentOf({ url, ca }: KubeAddress): Agent {
 function queryString({ as, ...extraFields }: Query): string {
   const query = new URLSearchParams();
   if (as !== undefined) query.set("fieldManager", as);
-  for (const [key, value] of Object.entries(extraFields))
+  for (const [key, value] of Object.entries(extraFields)) {
     if (value !== undefined) query.set(key, value);
+  }
   const text = query.toString();
   return text === "" ? "" : `?${text}`;
 }

@@ -40,8 +40,9 @@ test("the files have mode 0600, and temporary files are removed", async () => {
   }
   await loadOrCreateCredentials(folder, NOW);
   // They are also removed when nothing needs to be written.
-  for (const temporaryFile of ["tls.crt.99.new", "tls.key.new"])
+  for (const temporaryFile of ["tls.crt.99.new", "tls.key.new"]) {
     writeFileSync(join(folder, temporaryFile), "half");
+  }
   await loadOrCreateCredentials(folder, NOW);
   const modes = readdirSync(folder).map(
     (name) => `${name} ${(statSync(join(folder, name)).mode & 0o777).toString(8)}`,

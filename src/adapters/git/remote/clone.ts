@@ -367,8 +367,9 @@ export class RemoteClone {
       });
     } catch (error) {
       const translatedError = translateGitError(error, this.#errorContext());
-      if (!(translatedError instanceof SourceError) || translatedError.code !== "unreachable")
+      if (!(translatedError instanceof SourceError) || translatedError.code !== "unreachable") {
         throw error;
+      }
     }
   }
 

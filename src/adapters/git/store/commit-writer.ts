@@ -152,8 +152,9 @@ async function readFileIn(
   const [first = "", ...remainingSegments] = segments;
   const entry = (await readEntries(store, tree)).find(({ name }) => name === toStoredName(first));
   if (entry === undefined) return undefined;
-  if (remainingSegments.length > 0)
+  if (remainingSegments.length > 0) {
     return isTree(entry) ? await readFileIn(store, entry.oid, remainingSegments) : undefined;
+  }
   if (!entry.mode.startsWith("100")) return undefined;
   const bytes = await store.read(entry.oid, "blob");
   return bytes.length > TEXT_BYTES_MAX ? undefined : Buffer.from(bytes).toString("utf8");

@@ -91,9 +91,9 @@ export class TreeReader {
       const entries = await this.#read(folder);
       for (const { kind, name, oid } of entries) {
         const path = `${folder.prefix}${name}`;
-        if (kind === "folder")
+        if (kind === "folder") {
           pendingFolders.push({ prefix: `${path}/`, oid, depth: folder.depth + 1 });
-        else found.push({ path, kind, oid });
+        } else found.push({ path, kind, oid });
       }
       if (found.length > ENTRIES_MAX) {
         throw new SourceError("too-large", `the tree has more than ${ENTRIES_MAX} files`);

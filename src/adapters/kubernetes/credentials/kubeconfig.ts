@@ -134,8 +134,9 @@ async function readKubeconfig(path: string): Promise<KubeconfigEntry | undefined
     );
   }
   if (fields === null) return undefined;
-  if (!isJsonObject(fields))
+  if (!isJsonObject(fields)) {
     throw invalidFileError(`kubeconfig ${path}`, "expected a YAML mapping");
+  }
   return { fields, folder: dirname(resolve(path)) };
 }
 

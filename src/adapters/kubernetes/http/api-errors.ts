@@ -154,8 +154,9 @@ function describeError(
   code: ClusterErrorCode,
   subject: ErrorSubject,
 ): string {
-  if (subject.isSecret && MAY_ECHO_VALUES.has(code))
+  if (subject.isSecret && MAY_ECHO_VALUES.has(code)) {
     return describeWithoutValues(response.body, code);
+  }
   const message = messageOf(response.body);
   const causes = causesOf(response.body).filter(({ field }) => field !== "" && field !== "[]");
   const text =

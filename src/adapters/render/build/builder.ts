@@ -60,8 +60,9 @@ export class Builder {
       const exits = await this.#runAll(build, files, decrypted);
       const texts: string[] = [];
       for (const exit of exits) {
-        if (!exit.ok)
+        if (!exit.ok) {
           throw await this.#buildError(build, exit.stderr, isSecret ? files : undefined);
+        }
         texts.push(exit.output.toString());
       }
       const [text = "", secondText = text] = texts;

@@ -101,9 +101,9 @@ export class BuildInputs {
     const reads = Array.from(this.#files, async ([path, { file, handling }]) =>
       limit(async () => {
         const bytes = await file.read();
-        if (handling !== "copy" || !isNonManifestFile(file.path))
+        if (handling !== "copy" || !isNonManifestFile(file.path)) {
           rejectLfsPointer(file.path, bytes);
-        else if (isLfsPointer(bytes)) pointers.set(file.path, bytes);
+        } else if (isLfsPointer(bytes)) pointers.set(file.path, bytes);
         const parts =
           handling === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
         for (const [name, part] of parts) {

@@ -94,8 +94,9 @@ export class Tree {
 
   async getFile(folder: string, requestedPath: string, where: string): Promise<TreeFile> {
     const { file } = await this.get(folder, requestedPath, where);
-    if (file === undefined)
+    if (file === undefined) {
       throw invalidPathError({ where, requestedPath }, "is a folder, not a file");
+    }
     return file;
   }
 

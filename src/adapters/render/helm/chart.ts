@@ -55,8 +55,9 @@ export async function addChart(collector: Collector, location: ChartLocation): P
     const version = lockedVersion(lock.value, { name, repository, range }) ?? range;
     // Helm itself reports a dependency that is invalid or missing.
     if (repository === "" || !CHART_NAME.test(name)) continue;
-    if (vendoredCharts.some((each) => each.name === name && satisfies(each.version, range)))
+    if (vendoredCharts.some((each) => each.name === name && satisfies(each.version, range))) {
       continue;
+    }
     const where = locateText(dependencyFile.path, dependencyFile.text, `name: ${name}`);
     const target = posix.join(location.target, "charts", name);
     if (vendoredCharts.some((each) => each.name === name)) {

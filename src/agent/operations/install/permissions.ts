@@ -156,8 +156,9 @@ function stateAccess(
     { ...state, verbs: [...READ, ...APPLY] },
     { ...LEASE, namespace, verbs: ["get", ...APPLY] },
   ];
-  if (hasRestarts)
+  if (hasRestarts) {
     accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
+  }
   if (hasInputs) accessRules.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
   // RBAC cannot limit a POST by name.
   if (hasRestarts || hasInputs) accessRules.push({ ...SECRET, namespace, verbs: ["create"] });

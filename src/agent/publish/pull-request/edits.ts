@@ -208,8 +208,9 @@ async function planRenderedEdits(
     isCancelled: () => !elector.isLeader,
   });
   if (drifts.length > 0) assertLeader(elector);
-  if (!adoption.hadTransientError)
+  if (!adoption.hadTransientError) {
     pullRequestState.renderedEditsCache = { desired, drifts, adoption };
+  }
   return adoption;
 }
 

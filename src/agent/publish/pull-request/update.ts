@@ -78,8 +78,9 @@ async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   const base = currentInputs(context);
   const plannedEdits = await planEdits(context);
   const outcome = plannedEdits === undefined ? "same" : await publishOrClose(update, plannedEdits);
-  if (outcome !== "lost")
+  if (outcome !== "lost") {
     pullRequestState.publishedInputs = { ...base, ...plannedEdits?.publishedInputs };
+  }
   return outcome;
 }
 
@@ -130,8 +131,9 @@ async function publishOrClose(update: Update, plannedEdits: PlannedEdits): Promi
       (reportedIn === undefined || reportedIn === openNumber) &&
       reportedIds.has(driftIdentity(drift)),
   );
-  if (plannedEdits.adoption.edited.length > 0 || hasReport)
+  if (plannedEdits.adoption.edited.length > 0 || hasReport) {
     return await publishEdits(update, plannedEdits);
+  }
   return await closePullRequest(context, ports.forge, latest);
 }
 

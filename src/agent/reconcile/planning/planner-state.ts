@@ -277,8 +277,9 @@ export class PlannerState {
       if (result.type === "object" && result.value.kind === "absent") {
         cache.recordAbsence(result.object);
       }
-      if (result.type === "manifest-at")
+      if (result.type === "manifest-at") {
         this.#generatedValues.addEarlierManifest(result.key, result.value);
+      }
     }
     for (const key of slowKeys) {
       this.#builder.markSlow(key);

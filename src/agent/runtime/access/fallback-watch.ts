@@ -131,12 +131,14 @@ export class FallbackWatch implements ResourceWatch {
       states.find(({ kind }) => kind === "syncing") ??
       states.find(({ kind }) => kind !== "synced") ??
       states[0];
-    if (this.#clusterWideWatch === undefined)
+    if (this.#clusterWideWatch === undefined) {
       this.#worstState ??= [...this.#skippedParts.values()][0];
+    }
     for (const map of [this.#objects, this.#deletedJobs, this.#edits]) map.clear();
     for (const state of states) {
-      for (const key of [...state.objects.keys(), ...state.deletedJobs.keys()])
+      for (const key of [...state.objects.keys(), ...state.deletedJobs.keys()]) {
         this.#copy(key, state);
+      }
     }
     if (!this.isPartial) return;
     // Stop the cluster-wide watch, whose retries would fill the audit log with denied requests.

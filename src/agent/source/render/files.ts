@@ -155,8 +155,9 @@ async function warnOfDefaultRules(
     if (
       entry.kind !== "file" ||
       (await inspectUnrenderedFile({ path, entry }, options)).length === 0
-    )
+    ) {
       continue;
+    }
     const what = `the file is skipped by ${describeFluxRule(rule)}; in ${SOURCE_IGNORE}, add "!${rule.pattern}" to apply it or "${rule.pattern}" to confirm`;
     warnings.push({ where: path, what });
   }

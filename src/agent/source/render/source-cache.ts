@@ -87,8 +87,9 @@ class VersionCache<Value> {
       0,
       VERSIONS_MAX,
     );
-    while (keptVersions.length > VERSIONS_MIN && totalSize(keptVersions) > PATH_SIZE_MAX)
+    while (keptVersions.length > VERSIONS_MIN && totalSize(keptVersions) > PATH_SIZE_MAX) {
       keptVersions.pop();
+    }
     this.#byPath.set(path, keptVersions);
     return value;
   }

@@ -60,8 +60,9 @@ function moveCredentials(value: Json, credentials: Credential[]): Json {
     if (typeof child !== "string") {
       return [key, FREE_FORM_SECTIONS.has(key) ? child : moveCredentials(child, credentials)];
     }
-    if (key.endsWith("File"))
+    if (key.endsWith("File")) {
       return [key, `${CREDENTIALS_FOLDER}/${registerCredential("file", child, credentials)}`];
+    }
     if (key.endsWith("Env")) registerCredential("env", child, credentials);
     return [key, child];
   });

@@ -91,8 +91,9 @@ function findPromotionConflict(
     };
   }
   const first = inSameRepository.find(({ stack }) => textAt(stack, "promote", "branch") === branch);
-  if (first === undefined || promotionSettingsKey(first) === promotionSettingsKey(stackEntry))
+  if (first === undefined || promotionSettingsKey(first) === promotionSettingsKey(stackEntry)) {
     return undefined;
+  }
   return {
     what: `has the same branch as stacks[${first.index}].promote, but other settings`,
     expected: "the same source ref, after and pullRequest, because they are promoted together",

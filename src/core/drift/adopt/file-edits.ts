@@ -77,8 +77,9 @@ function editIndependent(
   const appliedEdits = new Set<DocumentEdit>();
   const pendingEdits = edits.filter((_, index) => isRetryable(outcomes[index]));
   const edited = editInBatch(state, pendingEdits, { appliedEdits, budget });
-  for (const [index, edit] of edits.entries())
+  for (const [index, edit] of edits.entries()) {
     if (appliedEdits.has(edit)) outcomes[index] = "edited";
+  }
   return edited;
 }
 

@@ -108,8 +108,9 @@ function renderIntro(content: PullRequestContent): string {
   const [was, it] = count === 1 ? ["was", "it"] : ["were", "they"];
   const openCount = count - revertedCount;
   const summary = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
-  if (revertedCount === 0)
+  if (revertedCount === 0) {
     return `${summary}, and still ${openCount === 1 ? "differs" : "differ"} from Git.`;
+  }
   if (openCount === 0) return `${summary}, and ${it} ${was} reverted.`;
   return `${summary}: ${revertedCount} reverted, ${openCount} still in the cluster.`;
 }

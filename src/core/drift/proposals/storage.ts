@@ -73,8 +73,12 @@ const OVERHEAD_LENGTH_MAX = 500;
  * newest.
  */
 export function serializeProposals({ proposals, notes }: StoredProposals): string {
-  if (proposals.length === 0 && JSON.stringify(notes) === JSON.stringify(EMPTY_PULL_REQUEST_RECORD))
+  if (
+    proposals.length === 0 &&
+    JSON.stringify(notes) === JSON.stringify(EMPTY_PULL_REQUEST_RECORD)
+  ) {
     return "";
+  }
   const newest = proposals.toReversed();
   const ranked = newest.toSorted((a, b) => rankOf(b) - rankOf(a));
   const budget = SERIALIZED_LENGTH_MAX - JSON.stringify({ notes, offers: [] }).length;

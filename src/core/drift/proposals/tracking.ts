@@ -160,8 +160,9 @@ export function applyPullRequestState(
   if (
     pullRequest === undefined ||
     (pullRequest.state === "merged" && pullRequest.base === syncedBranch)
-  )
+  ) {
     return proposals;
+  }
   const isDeclined = pullRequest.state !== "open";
   return mapChanged(proposals, (proposal) =>
     proposal.pullRequest === pullRequest.number && proposal.isDeclined !== isDeclined

@@ -402,7 +402,8 @@ function reachableFrom(
 ): ReadonlySet<string> {
   const reachable = new Set(directReferences.get(folder));
   // The loop also visits the folders that it adds.
-  for (const each of reachable)
+  for (const each of reachable) {
     for (const next of directReferences.get(each) ?? []) reachable.add(next);
+  }
   return reachable;
 }

@@ -65,8 +65,9 @@ export function withoutIdentities(
   if (secrets.length === 0) return secrets;
   const remainingSecrets = new Set(secrets);
   for (const { id, apiVersion } of manifests) {
-    for (const identity of [apiVersion, id.kind, id.namespace, id.name])
+    for (const identity of [apiVersion, id.kind, id.namespace, id.name]) {
       remainingSecrets.delete(identity);
+    }
   }
   return [...remainingSecrets];
 }
@@ -82,8 +83,9 @@ function matchRenders(
   const byKey = new Map(second.map((each) => [objectKey(each.id), each]));
   const pairs = first.map(({ id }, index) => {
     const samePosition = second[index];
-    if (samePosition === undefined || objectKey(samePosition.id) === objectKey(id))
+    if (samePosition === undefined || objectKey(samePosition.id) === objectKey(id)) {
       return samePosition;
+    }
     return (
       byKey.get(objectKey(id)) ??
       (TASK_KINDS.has(kindKey(id)) && samePosition.id.kind === id.kind ? samePosition : undefined)

@@ -87,8 +87,9 @@ export function assembleManifests(
     ...findDuplicates(manifests),
     ...manifests.flatMap((manifest) => validateManifest(manifest, options.ownObjects)),
   ];
-  if (problems.length > 0)
+  if (problems.length > 0) {
     return { ok: false, problems, readableManifests: uniqueByKey(manifests) };
+  }
   return {
     ok: true,
     value: {

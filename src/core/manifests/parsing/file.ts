@@ -42,8 +42,9 @@ export function* parseFileInSteps(
   const { path, text } = file;
   const hasObjectKeys = containsObjectKey(text);
   const controlCharacterError = findControlCharacter(text);
-  if (controlCharacterError !== undefined)
+  if (controlCharacterError !== undefined) {
     return rejectOrSkip(controlCharacterError, file, hasObjectKeys);
+  }
   const shouldParse = hasObjectKeys || text.length <= NON_MANIFEST_LENGTH_MAX;
   if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
   return yield* readDocuments(file, hasObjectKeys, variables);

@@ -177,8 +177,9 @@ function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonOb
           withPathPrefix(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
         );
       }
-      for (const candidate of candidates)
+      for (const candidate of candidates) {
         addMerged(candidate, { members, merged: mergedKeys }, nodeContext);
+      }
       continue;
     }
     const name = keyOf(key, path, walk);

@@ -115,9 +115,11 @@ export function findReplaced(a: readonly object[], b: readonly object[]): readon
   const positions: number[] = [];
   if (a === b) return positions;
   const commonLength = Math.min(a.length, b.length);
-  for (let index = 0; index < commonLength; index += 1)
+  for (let index = 0; index < commonLength; index += 1) {
     if (a[index] !== b[index]) positions.push(index);
-  for (let index = commonLength; index < Math.max(a.length, b.length); index += 1)
+  }
+  for (let index = commonLength; index < Math.max(a.length, b.length); index += 1) {
     positions.push(index);
+  }
   return positions;
 }

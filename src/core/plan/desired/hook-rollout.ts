@@ -180,8 +180,9 @@ function isSupportDue(
   { operations }: Hook,
   { state, isInstalling }: SupportContext,
 ): boolean {
-  if (operations.includes(state.operation) || state.runs.get(key)?.status === "pending")
+  if (operations.includes(state.operation) || state.runs.get(key)?.status === "pending") {
     return true;
+  }
   return isInstalling && operations.includes("install");
 }
 

@@ -373,8 +373,9 @@ export function readWrittenRevision(
   rules: StackRules,
 ): string | undefined {
   const annotatedValue = annotationOf(live, CONTROL_KEYS.revision);
-  if (annotatedValue === undefined || stored === "" || annotatedValue === stored)
+  if (annotatedValue === undefined || stored === "" || annotatedValue === stored) {
     return annotatedValue;
+  }
   const isOurs = findOwners(live, REVISION_PATH).some((entry) => isOwnEntry(entry, rules.manager));
   return isOurs ? annotatedValue : undefined;
 }

@@ -111,8 +111,9 @@ export function decideDrift(
   const applied =
     typeof result === "object" && result.kind === "applied" ? result.object : undefined;
   const confirmedDrift = findConfirmedDrift(driftInput(subject, applied), subject);
-  if (isPendingQueries(confirmedDrift))
+  if (isPendingQueries(confirmedDrift)) {
     return { ...NO_DRIFT, hasQueries: true, queries: confirmedDrift.queries };
+  }
   const { found: differences, ignored, allowedPaths, byVersion } = confirmedDrift;
   const found = differences.filter((each) =>
     isReportable(each, {

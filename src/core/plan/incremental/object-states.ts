@@ -110,8 +110,13 @@ export class StateTable {
     const { live, ...settings } = snapshot.autoscalers;
     const { live: previousLive, ...previousSettings } = this.#autoscalers;
     const areSettingsSame = dequal(settings, previousSettings);
-    if (areSettingsSame && snapshot.desired === this.#desired && haveSameItems(live, previousLive))
+    if (
+      areSettingsSame &&
+      snapshot.desired === this.#desired &&
+      haveSameItems(live, previousLive)
+    ) {
       return;
+    }
     const before = this.#unmanagedInputs?.autoscalers ?? new Map<ObjectKey, unknown>();
     this.#autoscalers = { ...settings, live: [...live], listFailed: new Map(settings.listFailed) };
     const desired = { manifests: this.#findAutoscalers(snapshot.desired.manifests) };

@@ -235,8 +235,9 @@ function findWorkloadUse(
 ): PossibleUse | undefined {
   const id = idOf(orphan);
   if (UNUSED_BY_PODS.has(kindKey(id))) return undefined;
-  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout))
+  if (plan.ref.id.namespace === id.namespace && mayCreateOlderPod(rollout)) {
     return possibleUseIf(true);
+  }
   const templates = [
     rollout.object,
     ...findOwnedReplicaSets(rollout).filter((each) => statusCount(each, "replicas") !== 0),

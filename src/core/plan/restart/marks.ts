@@ -130,7 +130,7 @@ function observeSources(
   return decideSourceMarks(inputs, sources, known, context);
 }
 
-interface Timing extends Pick<RestartState, "isAlone" | keyof typeof NOT_DUE> {
+interface Timing extends Pick<RestartState, "isRestartOnly" | keyof typeof NOT_DUE> {
   readonly markDecision: MarkDecision;
 }
 

@@ -47,8 +47,9 @@ export function findSource(
     return { current, predicted: undefined, isContentUnknown: false, queries };
   }
   const prediction = predictContent(step, context);
-  if (prediction === undefined)
+  if (prediction === undefined) {
     return { current, predicted: undefined, isContentUnknown: true, queries };
+  }
   const next: ConfigSourceState = isWatched(prediction, consumer.item, context)
     ? { kind: "present", object: prediction, isLive: false }
     : { kind: "unwatched" };

@@ -50,8 +50,9 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
   // An unreadable object does not count as deleted.
   const isGone = item.observation?.kind === "absent";
   const hasJobEnded = item.jobOutcome !== undefined;
-  if (!isGone || hasJobEnded || item.lastApplied.kind === "none")
+  if (!isGone || hasJobEnded || item.lastApplied.kind === "none") {
     return [...found, ...ignoredDrifts];
+  }
   const missing = missingDrift(item.manifest.id);
   return [plannedDrift(missing, actionOfMissing(decision, item), item), ...found];
 }

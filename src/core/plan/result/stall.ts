@@ -54,8 +54,9 @@ function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
   const verdictCause = verdict.kind === "failed" ? verdict.cause : undefined;
   const podCause = findStallCause(rollout);
   const reason = verdict.kind === "failed" ? "Failed" : "ProgressDeadlineExceeded";
-  if (isBuiltInKind(rollout.object))
+  if (isBuiltInKind(rollout.object)) {
     return podCause ?? verdictCause ?? { pod: "", reason, message };
+  }
   // Prefer a failure that the operator reports over a pod that is only waiting.
   const isReported = verdict.kind === "failed" && verdictCause === undefined;
   return (

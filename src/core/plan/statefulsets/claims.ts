@@ -168,8 +168,9 @@ const INFERRED_CLAIMS_MAX = 1_000;
  */
 function compare(claim: Json, template: Json, before: Json | undefined): Difference | undefined {
   const immutableDifference = compareImmutableFields(claim, template);
-  if (immutableDifference !== undefined)
+  if (immutableDifference !== undefined) {
     return { text: `${immutableDifference}, which cannot be changed` };
+  }
   const [have, want, previousSize] = [claim, template, before].map((each) =>
     parseQuantity(valueAt(each, ...SIZE)),
   );

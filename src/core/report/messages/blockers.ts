@@ -94,8 +94,9 @@ function rankOf({ origin }: PermanentWait): number {
 function describeEdgeRemoval(wait: PermanentWait): string {
   const [dependent, target] = [objectKey(wait.dependent), objectKey(wait.target)];
   const { origin } = wait;
-  if (origin === AFTER_ORIGIN)
+  if (origin === AFTER_ORIGIN) {
     return `remove or relax ${target} in ${CONTROL_KEYS.after} of ${dependent}`;
+  }
   return origin.startsWith(ANNOTATION_ORIGIN_PREFIX)
     ? `change ${origin.slice(ANNOTATION_ORIGIN_PREFIX.length)} of ${dependent}, so that it no longer comes after ${target}`
     : `add ${target}@none to ${CONTROL_KEYS.after} of ${dependent}`;

@@ -111,8 +111,8 @@ export function reviewPullRequest(input: PreviewInput): Review {
 }
 
 function withoutObservation({
-  denied: _,
-  unreportedVersion: __,
+  denied: _denied,
+  unreportedVersion: _unreported,
   ...blocker
 }: BlockerStatus): BlockerStatus {
   return { ...blocker, have: "" };

@@ -47,8 +47,9 @@ function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): b
   };
   for (let size = -1; size !== undecided.size; ) {
     size = undecided.size;
-    for (const [id, each] of undecided)
+    for (const [id, each] of undecided) {
       if (isPermanentlyHeld(each, targetStates)) undecided.delete(id);
+    }
   }
   return undecided.size === 0;
 }

@@ -206,8 +206,9 @@ function explainOwner(
   rules: StackRules,
 ): Pick<OwnerBlame, "standing" | "why"> {
   const role = managerRoleOf(entry, rules);
-  if (location.unmanagedPath !== undefined)
+  if (location.unmanagedPath !== undefined) {
     return explainUnmanagedOwner(location.unmanagedPath, role);
+  }
   if (role === "own") return { standing: role, why: explainOwn(location) };
   const allowed = explainAllowance(entry, location, rules);
   const nestedUnmanagedPath = findUnmanagedInside(location.unmanaged, location.path);

@@ -44,8 +44,9 @@ export class ObjectStatuses {
       const cached = this.#objects[this.#positions.get(id) ?? -1];
       const status = cached !== undefined && dequal(cached, computed) ? cached : computed;
       if (status !== this.#objects[index]) changed.set(index, status);
-      if ((plan.step ?? plan.acknowledge ?? plan.restartsPods) !== undefined)
+      if ((plan.step ?? plan.acknowledge ?? plan.restartsPods) !== undefined) {
         indexesWithWrites.push(index);
+      }
     }
     this.#plans = plans;
     this.#indexesWithWrites = indexesWithWrites;

@@ -62,8 +62,9 @@ export class StateChanges {
 
   #findRollout({ previous, status }: Pass): readonly Change[] {
     if (previous.inSync) this.#rolledOutRevision = previous.revision;
-    if (!status.inSync || status.revision === this.#rolledOutRevision || isStackOff(status))
+    if (!status.inSync || status.revision === this.#rolledOutRevision || isStackOff(status)) {
       return [];
+    }
     const summary = `rolled out commit ${shortCommit(status.revision)}`;
     return [{ event: "rolled-out", summary, details: [] }];
   }

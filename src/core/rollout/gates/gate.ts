@@ -58,8 +58,9 @@ export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): G
  * version.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
-  if (endpoint.isFinishedJob === true || edge.gate.kind === "range")
+  if (endpoint.isFinishedJob === true || edge.gate.kind === "range") {
     return endpoint.isFinishedJob === true;
+  }
   return endpoint.isDowngradeHeld === true && assessPresence(endpoint).kind === "ok";
 }
 

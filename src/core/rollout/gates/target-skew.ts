@@ -135,8 +135,9 @@ function checkUpgrade(check: TargetCheck): GateResult {
   const minVersion = minVersionOf(endpoint, { paths, trust: edge.trust });
   switch (minVersion.kind) {
     case "version":
-      if (!mayExceed(newVersion, minVersion.version, edge.compare))
+      if (!mayExceed(newVersion, minVersion.version, edge.compare)) {
         return checkStatusIsCurrent(check);
+      }
       return compareVersions(newVersion, minVersion.version, edge.compare) > 0
         ? versionBehindGate(check, minVersion.version)
         : unknownMinVersionGate(check, {

@@ -45,8 +45,9 @@ export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
   const isComplete = versions.hasVisiblePods || versions.isScaledDown;
   if (versions.declared !== undefined && !isComplete) {
-    if (endpoint.change === "sent" || !isRolloutComplete(endpoint, versions))
+    if (endpoint.change === "sent" || !isRolloutComplete(endpoint, versions)) {
       return { kind: "highest" };
+    }
   }
   return findUnknownBound(versions) ?? boundOf(versionStringsOf(endpoint, options), highestOf);
 }

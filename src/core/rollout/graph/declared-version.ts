@@ -172,8 +172,9 @@ function containerOf(pod: JsonObject, name: string): Json | undefined {
 export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionPath {
   const kind = kindKey(idOf(body));
   const [configured, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
-  if (configured === undefined || builtIn === undefined)
+  if (configured === undefined || builtIn === undefined) {
     return configured ?? builtIn ?? DEFAULT_PATH;
+  }
   return {
     ...configured,
     podLabel: configured.podLabel ?? builtIn.podLabel,

@@ -60,8 +60,9 @@ export function assessHealth(rollout: RolloutStatus): Verdict {
 
 /** The worse of the operator's verdict and its workloads' verdict, with both messages. */
 function combineVerdicts(statusVerdict: Verdict, workloadVerdict: Verdict): Verdict {
-  if (statusVerdict.kind === "ok" || workloadVerdict.kind === "ok")
+  if (statusVerdict.kind === "ok" || workloadVerdict.kind === "ok") {
     return firstNotOk([statusVerdict, workloadVerdict]);
+  }
   const message = `${statusVerdict.message}; ${workloadVerdict.message}`;
   return { ...(workloadVerdict.kind === "failed" ? workloadVerdict : statusVerdict), message };
 }

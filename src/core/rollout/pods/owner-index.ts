@@ -81,8 +81,9 @@ export class OwnerIndex {
   findAncestors(key: ObjectKey): ReadonlySet<string> {
     const ownerKeys = new Set(referencedOwnerKeys(this.#objects.get(key) ?? {}));
     for (const ownerKey of ownerKeys) {
-      for (const owner of referencedOwnerKeys(this.#byOwnerKey.get(ownerKey) ?? {}))
+      for (const owner of referencedOwnerKeys(this.#byOwnerKey.get(ownerKey) ?? {})) {
         ownerKeys.add(owner);
+      }
     }
     return ownerKeys;
   }

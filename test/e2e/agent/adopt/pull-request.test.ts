@@ -22,7 +22,6 @@ data:
   sky: blue # until autumn
   grass: "green"
 `;
-const EVERY_MS = 300_000;
 const DAY_MS = 86_400_000;
 
 describeReal("A stack's pull request on Gitea", () => {

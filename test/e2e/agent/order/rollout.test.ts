@@ -26,8 +26,9 @@ describeReal("the order of rolling updates", () => {
     const entries = await auditSince(mark, { namespace: stack.namespace });
     const remainingPods = new Set(oldPods);
     const events = entries.flatMap((entry) => {
-      if (isFinalPodDelete(entry) && remainingPods.delete(entry.name))
+      if (isFinalPodDelete(entry) && remainingPods.delete(entry.name)) {
         return ["an old db pod is gone"];
+      }
       const isAgentRequest = entry.user === user.name && entry.resource === "deployments";
       return isAgentRequest && entry.verb === "patch" && !entry.isDryRun
         ? [`${entry.name} is written`]

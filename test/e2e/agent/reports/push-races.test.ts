@@ -59,8 +59,9 @@ describeReal("Drift reports on Gitea", () => {
       const before = await linesOf(clone, ["rev-list", "--all", "--not", "main"]);
       const foreignCommits: string[] = [];
       proxy.before = async (request) => {
-        if (foreignCommits.length === RACES || !isRaceRequest(request, foreignCommits.length))
+        if (foreignCommits.length === RACES || !isRaceRequest(request, foreignCommits.length)) {
           return;
+        }
         foreignCommits.push(
           await clone.push(reportBranch, { [`notes/${foreignCommits.length}.md`]: "foreign" }),
         );

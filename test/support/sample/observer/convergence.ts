@@ -28,8 +28,9 @@ function explainMismatch(
   if (object.version !== desired.version) {
     return `wants 9.${object.version}.0 instead of 9.${desired.version}.0`;
   }
-  if (object.replicas !== desired.size)
+  if (object.replicas !== desired.size) {
     return `wants ${object.replicas} pods instead of ${desired.size}`;
+  }
   if (object.hasForeignEdit) return "still has a foreign edit";
   if (hasHiddenPods(object)) return isSettled(object) ? undefined : "is not settled";
   const pods = history.podsAt(object.name, Number.POSITIVE_INFINITY);

@@ -73,8 +73,9 @@ function observationOf(row: Row): Observation | undefined {
     resourceWatches.push(resourceWatch);
   }
   if (row.isAbsent === true) cache.recordAbsence(keyOf(objectAt("u@1")));
-  if (row.writtenVersion !== undefined)
+  if (row.writtenVersion !== undefined) {
     cache.recordWrite(objectKey(REF.id), objectAt(row.writtenVersion));
+  }
   return cache.observe(objectKey(REF.id), resourceWatches);
 }
 

@@ -53,8 +53,9 @@ export function* valuesEdits(
   });
   const fileValues = file.documents[0]?.value ?? null;
   for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
-    for (const override of overridesOf(change, fileValues, values))
+    for (const override of overridesOf(change, fileValues, values)) {
       yield* editSource(file, override);
+    }
   }
 }
 

@@ -156,7 +156,8 @@ export function splitDocuments(text: string): readonly TextPart[] {
 
 export function countLineBreaks(text: string): number {
   let count = 0;
-  for (let offset = text.indexOf("\n"); offset >= 0; offset = text.indexOf("\n", offset + 1))
+  for (let offset = text.indexOf("\n"); offset >= 0; offset = text.indexOf("\n", offset + 1)) {
     count += 1;
+  }
   return count;
 }

@@ -146,8 +146,9 @@ function replaceInline(oldNode: OldNode, newText: string, text: string): readonl
   if (!startsOnLaterLine(oldNode, text)) return [{ ...span, text: newText }];
   const head: Splice = { start: afterPrefix, end: afterPrefix, text: ` ${newText}` };
   const commentsEnd = leadingCommentsEnd(oldNode, text);
-  if (commentsEnd === undefined)
+  if (commentsEnd === undefined) {
     return [head, { start: lineEnd(text, afterPrefix), end: span.end, text: "" }];
+  }
   // A trailing comment on the last line ends up below the leading comments.
   const to = lineEnd(text, span.end);
   const comment = text.slice(span.end, to).trimStart();

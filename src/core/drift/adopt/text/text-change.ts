@@ -40,8 +40,9 @@ function applyAt(value: Json | undefined, steps: readonly Step[], change: TextCh
     return { ...map, [step]: applyAt(valueAt(map, step), remainingSteps, change) };
   }
   const list = isJsonList(value) ? value : [];
-  if (remainingSteps.length > 0)
+  if (remainingSteps.length > 0) {
     return list.with(step, applyAt(list[step], remainingSteps, change));
+  }
   if (change.kind === "remove") return list.toSpliced(step, 1);
   if (change.kind === "insert") return list.toSpliced(step, 0, change.value);
   return list.toSpliced(step, 1, applyToValue(list[step], change));

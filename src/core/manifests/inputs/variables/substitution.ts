@@ -98,8 +98,9 @@ export function findSubstituted(
   substituted: Json,
 ): readonly (readonly Step[])[] {
   if (original === substituted) return [];
-  if (typeof original !== "object" || typeof substituted !== "object" || substituted === null)
+  if (typeof original !== "object" || typeof substituted !== "object" || substituted === null) {
     return [[]];
+  }
   const members = isJsonList(substituted)
     ? [...substituted.entries()]
     : Object.entries(substituted);

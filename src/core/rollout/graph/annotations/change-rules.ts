@@ -43,9 +43,9 @@ export function findChangeRuleEdges(set: ObjectSet): SetEdges {
         isOtherObject(each, annotation),
       );
       if (members.length === 0) warnings.push(emptyGroupWarning(annotation, rule.group));
-      if (edges.length + members.length > EDGES_MAX)
+      if (edges.length + members.length > EDGES_MAX) {
         problems.push(problemOf(annotation, TOO_MANY_EDGES));
-      else {
+      } else {
         edges.push(...members.map((member) => edgeBetween(annotation, rule.order, member.object)));
       }
     }

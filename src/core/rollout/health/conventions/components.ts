@@ -88,8 +88,9 @@ function isMapOfComponents(value: JsonObject): boolean {
 function readComponent({ body, steps }: Component, generation: number): readonly Signal[] {
   if (!isJsonObject(body) || body["enabled"] === false) return [];
   return Object.entries(body).flatMap(([key, value]) => {
-    if (MAIN_KEYS.includes(key) && isMistypedState(value))
+    if (MAIN_KEYS.includes(key) && isMistypedState(value)) {
       return [unexpectedTypeSignal(...steps, key)];
+    }
     const meaning = meaningOfField(key, value, generation);
     if (meaning === undefined) return [];
     // Other values are left out, since some operators keep credentials in the status.

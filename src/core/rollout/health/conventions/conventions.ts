@@ -48,8 +48,9 @@ export function assessByConventions(rollout: RolloutStatus): Verdict {
       object,
     );
   }
-  if (signals.length > 0 || !expectsStatus(rollout) || isReconciledWithoutSignals(rollout))
+  if (signals.length > 0 || !expectsStatus(rollout) || isReconciledWithoutSignals(rollout)) {
     return OK;
+  }
   return hasStatus(object) ? inconclusive(describeStatusFields(object), object) : NO_STATUS;
 }
 

@@ -24,7 +24,7 @@ const RESOURCES = new Map(
  * The agent's permissions, each as `verb namespace/resource/name`. An empty part means all, and a
  * trailing `?` marks an optional permission.
  */
-function grantedPermissions({ settings = {}, inGit = [], targets = [], leaving = [], ...extra }) {
+function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans = [], ...extra }) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "." }, ...settings }];
   const text = JSON.stringify({
     cluster: { name: "a", connect: "in-cluster" },
@@ -42,7 +42,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], leaving =
   const content = {
     stack: config.stacks[0],
     desired,
-    orphans: leaving.map((each) => ({ ...parseObjectId(each), ownMode: extra.ownMode })),
+    orphans: orphans.map((each) => ({ ...parseObjectId(each), ownMode: extra.ownMode })),
     recordedKinds: extra.recordedKinds,
   };
   const edges = (extra.tenantEdges ?? []).map(([dependent, target]) => ({

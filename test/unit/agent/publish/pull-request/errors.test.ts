@@ -43,8 +43,9 @@ describe("forge errors", () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     const { branchTip } = fake.forge;
-    if (branchTip !== undefined)
+    if (branchTip !== undefined) {
       fake.forge.branchTip = { ...branchTip, commit: "theirs", isOurs: false };
+    }
     await fake.clock.pass(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     expect(fake.forge.writes).toHaveLength(2);
@@ -67,8 +68,9 @@ describe("forge errors", () => {
     expect(restarted.stack.errors.list().length).toBe(0);
     const rebuiltTip = restarted.forge.branchTip;
     expect(rebuiltTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
-    if (rebuiltTip !== undefined)
+    if (rebuiltTip !== undefined) {
       restarted.forge.branchTip = { ...rebuiltTip, commit: "theirs", isOurs: false };
+    }
     await restarted.clock.pass(REPORT_INTERVAL_MS);
     await publishObserved(restarted, proposedDrift("x", { live: "4" }));
     expect(restarted.stack.errors.get("forge")?.message).toMatch(
@@ -80,8 +82,9 @@ describe("forge errors", () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     const { branchTip } = fake.forge;
-    if (branchTip !== undefined)
+    if (branchTip !== undefined) {
       fake.forge.branchTip = { ...branchTip, commit: "theirs", isOurs: false };
+    }
     fake.forge.editPullRequest(1, { state: "merged" });
     await fake.clock.pass(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));

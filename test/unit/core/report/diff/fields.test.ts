@@ -43,7 +43,7 @@ test("a Secret shows its keys, but neither data nor annotations", () => {
 
 test("an object with decrypted values shows none, not even in the key of a list item", () => {
   const fieldsV1 = { "f:spec": { "f:hosts": { 'k:{"ip":"hidden/1"}': { "f:ip": {} } } } };
-  const served = [
+  const serverObjects = [
     {
       metadata: {
         managedFields: [
@@ -55,7 +55,7 @@ test("an object with decrypted values shows none, not even in the key of a list 
   const text = linesOf(
     { spec: { hosts: [{ ip: "hidden/1" }] } },
     { spec: { hosts: [] } },
-    { isSensitive: true, served },
+    { isSensitive: true, serverObjects },
   );
   expect(text).toBe("  spec.hosts[(secret)]:\n-   (secret)");
 });
