@@ -41,14 +41,16 @@ const CONCURRENCY = 4;
 /** The ports that a stack's previews use. None is shared with the sync. */
 export interface PreviewPorts {
   readonly forge: ForgePort & { readonly previews: PreviewForge };
-  /** A stub that discards reports. */
+  /** A stub that discards drift reports. */
   readonly reportBranch: ReportBranchPort;
   readonly openSource: (stack: StackConfig) => SourcePort;
   /** Opens renderers that decrypt nothing. */
   readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
 }
 
-/** A pull request's head commit, and a source in which that commit has the merged content. */
+/**
+ * A pull request's head commit, and a Git source that serves the merged content for that commit.
+ */
 export interface Merge {
   readonly head: string;
   readonly sourceAt: (path: string) => SourcePort;
@@ -198,8 +200,8 @@ export class PreviewPlanner {
     const desired = changes.comparison.toPlan(mergedRender.desired);
     const previewStack = new Reconciler(this.#setupFor(merge), new StackRegistry(), {
       checkOut: async (_, { digests }) => {
-        // Load the digest key. It authenticates the stored receipts, which save a dry run for each
-        // unchanged object.
+        // Load the digest key. It authenticates the stored receipts (digests of earlier checks),
+        // which save a dry run for each unchanged object.
         await digests?.(this.#stack.source.inputs.receiptSecret !== undefined);
         return { ok: true, value: { ...mergedRender, desired } };
       },
@@ -208,6 +210,7 @@ export class PreviewPlanner {
     try {
       await previewStack.source.fetch();
       const { status, planned } = await previewStack.pass({ isPreview: true });
+      // `refusals` lists API errors. One without an object id concerns the whole stack.
       const stackError = status.refusals.find(({ id }) => id === "");
       if (planned === undefined) {
         throw new ClusterError("unreachable", stackError?.message ?? "the plan is incomplete");

@@ -21,7 +21,7 @@ const INTERVAL_MS = 1_000;
  * fails.
  */
 const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
-/** The longest that a preview waits for a running pass. */
+/** The longest that a preview waits for a running pass to end. */
 const YIELD_MS_MAX = 10_000;
 const POLL_MS = 50;
 
@@ -32,6 +32,7 @@ interface PreviewRecord {
   readonly head: string;
   /** The stack's tip and state, and the merge base, when the preview was made. */
   readonly baseKey: string;
+  /** A digest of the inputs of the preview. Absent if it must be retried. */
   readonly fingerprint?: string | undefined;
   readonly retry?: { readonly atMs: number; readonly failures: number };
 }
@@ -71,8 +72,8 @@ export class PreviewPublisher {
   onPassEnded(): void {
     const { elector, source, hasFinished } = this.#stack;
     const state = `${elector.isLeader} ${source.tip} ${source.desired?.revision}`;
-    // Pods are replaced all the time, so refresh only the first time that the stack settles after a
-    // commit.
+    // Once the stack has settled at a commit (`hasFinished` was true), later changes of health are
+    // ignored, because pods are replaced all the time.
     if (
       this.#lastStackState === `${state} true` ||
       this.#lastStackState === `${state} ${hasFinished}`
@@ -157,8 +158,8 @@ export class PreviewPublisher {
       if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
       const isRefresh = this.#records.get(pull.number)?.head === pull.headCommit;
       await this.#updateAndRecord(pull, { planner, tip, stackState });
-      // Start a new round, so that a new push does not wait behind the refreshes that a merge
-      // causes.
+      // Start a new round, so that a newly pushed pull request does not wait behind the many
+      // previews that a merge made outdated.
       if (isRefresh && this.#isRefreshRequested) return;
     }
   }
@@ -229,7 +230,7 @@ export class PreviewPublisher {
     const { previews } = this.#ports.forge;
     const { number, headCommit: head } = pull;
     const mergeBase = await previews.findMergeBase(pull, tip);
-    // The pull request is already merged, and the forge is about to close it.
+    // The pull request is already merged and about to be closed, so it needs no preview.
     if (mergeBase === head) return "";
     const merge = { head, sourceAt: await mergeSource(this.#source, { tip, mergeBase, head }) };
     const inputs = await planner.computeInputKey(merge);

@@ -32,6 +32,7 @@ interface TrackedCommit {
   postCount: number;
   /** States that the forge will not accept for this commit. */
   readonly rejectedStates: Set<PostedStatus["state"]>;
+  /** The earliest time for the next progress update. */
   updateAtMs: number;
   retryAtMs: number;
 }
@@ -58,6 +59,7 @@ export class CommitStatusPublisher {
   /** Posts the next status that differs from the one on the forge. */
   publish(): void {
     const { elector, errors, setup } = this.#context;
+    // `proposals` has the forge client, which pull requests use too.
     const { clock, proposals } = setup.ports;
     // Post nothing during a cluster error, because the status is then out of date.
     if (

@@ -6,7 +6,10 @@ import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
 
-/** The parts of a stack from which each publisher picks what it uses. Passes never wait for a publisher. */
+/**
+ * The parts of a stack that its publishers use. Publishers run in the background, so passes never
+ * wait for them.
+ */
 export interface PublisherContext {
   readonly setup: StackSetup;
   readonly currentStatus: () => StackStatus;

@@ -48,6 +48,7 @@ export async function recordEvents(
     ...fights.keys(),
     ...restarts.flatMap(({ consumers }) => consumers),
   ]);
+  // Indexes into `status.objects`. An unchanged object keeps its identity between passes.
   const changedPositions = [
     ...new Set([
       ...findReplaced(previous.objects, status.objects),

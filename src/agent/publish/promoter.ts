@@ -156,13 +156,19 @@ export class Promoter {
     const otherStatuses = await Promise.all(
       this.#requiredStacks.map(async (stack) => {
         const { status } = await otherStacks.readStatus(stack);
-        return { status, wanted: haveSameCommits(stack, setup.config) ? commit : status.revision };
+        return {
+          status,
+          expectedCommit: haveSameCommits(stack, setup.config) ? commit : status.revision,
+        };
       }),
     );
-    const statuses = [{ status: this.#parts.currentStatus(), wanted: commit }, ...otherStatuses];
+    const statuses = [
+      { status: this.#parts.currentStatus(), expectedCommit: commit },
+      ...otherStatuses,
+    ];
     return {
       reason: statuses.flatMap(
-        ({ status, wanted: expectedCommit }) => findObstacle(status, expectedCommit) ?? [],
+        ({ status, expectedCommit }) => findObstacle(status, expectedCommit) ?? [],
       )[0],
       isKnown: statuses.every(({ status }) => rolloutOf(status) !== undefined),
     };
@@ -184,8 +190,8 @@ export class Promoter {
     }
     if (isMerged) return { state: "promoted" };
     const forge = setup.ports.proposals?.forge;
-    // Propose from a separate branch: a pull request from the source branch would also get later,
-    // untested commits.
+    // Open the pull request from a separate `head` branch: one from the source branch would also
+    // get later, untested commits.
     if (forge === undefined || !(await git.fastForward(head, commit, mayPush))) return undefined;
     return { state: "proposed", url: await this.#propose(forge, { ...target, head }, commit) };
   }

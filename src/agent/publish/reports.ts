@@ -90,6 +90,7 @@ export class ReportPublisher {
     if (this.#isRestored) {
       this.#queue = {
         ...this.#queue,
+        // Drift that was found and went away since the last report.
         ended: this.#queue.ended.map((each) => this.#maskDrift(each)),
       };
       this.#isRestored = false;
@@ -212,8 +213,8 @@ export class ReportPublisher {
     this.#queue = decision.queue;
     const hasNewEntries =
       decision.kind === "commit" || (decision.kind === "wait" && decision.hasChanges);
-    // Until the branch is read, keep a stored queue, and past drift that no later pass could detect
-    // again.
+    // Until the branch is read, keep storing a restored queue, and any past drift, which no later
+    // pass could detect again.
     const wasBranchRead = this.#branch !== undefined || this.#context.errors.has("reports");
     this.#hasUnsentEntries = wasBranchRead
       ? hasNewEntries
@@ -250,7 +251,7 @@ export class ReportPublisher {
 
   #schedule(delayMs: number): void {
     this.#timer.set(delayMs, () => {
-      // A timer can fire slightly before the clock reaches its time.
+      // Clear the backoff, because a timer can fire slightly before the clock reaches its time.
       this.#retryAtMs = 0;
       // Only the leader commits. Another leader reads the queue from the state ConfigMap.
       if (this.#context.elector.isLeader) this.#start();

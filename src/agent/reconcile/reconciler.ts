@@ -60,7 +60,7 @@ export interface PassOptions {
   readonly isSinglePass?: boolean;
 }
 
-/** Parts that the simulation replaces, to skip parsing and to check each plan. */
+/** Parts that the simulator replaces, to skip parsing and to check each plan. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
@@ -241,6 +241,7 @@ export class Reconciler {
       .catch((error: unknown) => {
         if (!(error instanceof ClusterError)) throw error;
         this.errors.set("cluster", error);
+        // `refusals` is the public name for API errors, as is the metric label `refusal`.
         const details = { refusals: this.errors.list() };
         // A busy server or a lost race only delays the pass.
         if (["throttled", "conflict"].includes(error.code)) this.#status.markUnknown(details);
@@ -300,6 +301,7 @@ export class Reconciler {
       this.recorder.restore(status);
     }
     this.planning.restore(status, content);
+    // `queue` stores the unsent drift reports, and `offers` the pull request's proposals.
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
     this.commitStatuses.restore(content.revision);

@@ -143,6 +143,10 @@ export class Recorder {
     if (isWritten) this.#writtenAtMs = clock.now();
   }
 
+  /**
+   * The state ConfigMap keys that may be written late. `receipts` has digests of earlier checks,
+   * `offers` the pull request's proposals, and `queue` the unsent drift reports.
+   */
   #storedFields(): Pick<StoredState, "status" | "receipts" | "offers" | "queue"> {
     const { pullRequests, reports } = this.#parts;
     const status = this.#parts.currentStatus();

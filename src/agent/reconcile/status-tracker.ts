@@ -62,6 +62,7 @@ export class StatusTracker {
     const { setup, state } = this.#parts;
     this.#lastSeenAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
+    // `refusals` is the public name for API errors, and `problems` for validation errors.
     this.#current = { ...storedFields, inSync: false, writes: 0, refusals: [], problems: [] };
   }
 

@@ -26,8 +26,12 @@ export class StackErrors {
   }
 
   /** Logs the error unless it is the current one. @returns whether it is new. */
-  set(service: Service, { code, message: cause }: Pick<ErrorStatus, "code" | "message">): boolean {
-    const message = withMissingRule(cause);
+  set(
+    service: Service,
+    { code, message: rawMessage }: Pick<ErrorStatus, "code" | "message">,
+  ): boolean {
+    // For an RBAC denial, name the rule that is missing.
+    const message = withMissingRule(rawMessage);
     const isNew = this.#errors.get(service)?.message !== message;
     if (isNew) this.#setup.ports.log.warn(message, { stack: this.#setup.config.name, code });
     this.#errors.set(service, { id: "", code, message, service: SERVICES[service] });

@@ -46,7 +46,7 @@ export interface StackPorts {
   readonly metrics: MetricsPort;
   readonly digest: Digest;
   readonly contentKeys: ContentKeysPort;
-  /** Absent if the stack opens no pull requests. */
+  /** The forge and the branch for pull requests. Absent if the stack opens none. */
   readonly proposals?: ProposalPorts | undefined;
   readonly promotion?: PromotionPort | undefined;
   readonly receivers?: readonly NotificationPort[];
@@ -86,8 +86,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly proposalRules: ProposalRules;
   readonly renderers: readonly Renderer[];
   /**
-   * Whether the sources show an unmerged pull request. Variables from Secrets are then replaced by
-   * placeholders.
+   * Whether this setup previews an unmerged pull request. Variables from Secrets are then replaced
+   * by placeholders.
    */
   readonly isUnmerged?: boolean;
 }
@@ -161,6 +161,7 @@ export function createSetup(
       unknownVersion: stack.gates.unknownVersion,
       allow: stack.ownership.allow.map(compileAllowRule),
       isStrict: stack.ownership.isStrict === true,
+      // Further field manager names that count as people.
       people: stack.reports.people.map(compilePattern),
       revertPaths: stack.ownership.revert,
       ignore: stack.ignore.map(compileIgnoreRule),

@@ -40,8 +40,8 @@ export class SlowRequests {
   }
 
   /**
-   * Whether slow requests move to the background. Only a loop can use a late result, so a single
-   * pass waits for every request.
+   * Whether slow requests move to the background. Only the reconcile loop can use a late result, so
+   * a single pass waits for every request.
    */
   get isEnabled(): boolean {
     return this.#isEnabled;

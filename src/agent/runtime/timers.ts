@@ -40,17 +40,17 @@ export class Timer {
 
 /** Runs the callback at once, then at most once per interval. Calls within an interval are merged into one at its end. */
 export function throttle(timer: Timer, intervalMs: number, callback: () => void): () => void {
-  let state: "idle" | "waiting" | "due" = "idle";
+  let state: "idle" | "cooling-down" | "call-pending" = "idle";
   function run(): void {
-    state = "waiting";
+    state = "cooling-down";
     timer.set(intervalMs, () => {
-      if (state === "due") run();
+      if (state === "call-pending") run();
       else state = "idle";
     });
     callback();
   }
   return () => {
     if (state === "idle") run();
-    else state = "due";
+    else state = "call-pending";
   };
 }

@@ -89,6 +89,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     const problems = [
       ...content.problems,
       ...(assembly.ok ? policyViolations : assembly.problems),
+      // Dependency errors, such as cycles.
       ...[...graph.refused.values()].flat(),
     ].slice(0, ERRORS_MAX);
     return secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs });

@@ -58,7 +58,10 @@ export type InputsSetup = Pick<StackSetup, "config" | "stateId" | "earlierStateI
 export class InputHistory {
   readonly #setup: InputsSetup;
   #entries: readonly Inputs[] = [];
-  /** The digest key in base64. A new key is stored before the first object is written. */
+  /**
+   * The digest key in base64, stored as `k1` in the Secret. A new key is stored before the first
+   * object is written.
+   */
   #key: string | undefined;
   #secret: JsonObject | undefined;
   #accessError: ClusterError | undefined;

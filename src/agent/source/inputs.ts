@@ -26,6 +26,7 @@ interface ActiveInputs {
   readonly isUsed: boolean;
   /** The digest of a fixed text, which shows whether the key is still the same. */
   readonly keyFingerprint: string | undefined;
+  /** How much the history has stored: `settings` is everything except a change of capabilities. */
   recordedLevel: "nothing" | "settings" | "all";
 }
 
@@ -173,7 +174,10 @@ export class StackInputs {
     this.#sources.close();
   }
 
-  /** A secret derived from the stack's digest key, if the active revision uses that key. */
+  /**
+   * The secret that authenticates stored receipts. It is derived from the stack's digest key, if
+   * the active revision uses that key.
+   */
   get receiptSecret(): string | undefined {
     return this.#active?.keyFingerprint;
   }

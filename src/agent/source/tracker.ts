@@ -76,7 +76,7 @@ export class SourceTracker {
   #hasCaughtUp = false;
   /** The last failure of `checkHistory`. */
   #historyError:
-    | { readonly before: string; readonly commit: string; readonly error: SourceError }
+    | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
     | undefined;
   #activation = Promise.resolve();
   /** Counts resets, so that a result from before a reset can be dropped. */
@@ -196,7 +196,7 @@ export class SourceTracker {
       const error = await this.#compareWithRecorded(recordedRevision, commit);
       if (epoch !== this.#epoch) return false;
       if (error !== undefined) {
-        this.#historyError = { before: recordedRevision, commit, error };
+        this.#historyError = { recordedRevision, commit, error };
         this.#parts.errors.set("source", error);
         return false;
       }
@@ -235,7 +235,7 @@ export class SourceTracker {
     // Searching for a missing commit is too costly to repeat in each pass.
     if (
       lastError?.error.code === "behind-cluster" &&
-      lastError.before === recordedRevision &&
+      lastError.recordedRevision === recordedRevision &&
       lastError.commit === commit
     ) {
       return lastError.error;

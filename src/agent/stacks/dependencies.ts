@@ -15,8 +15,9 @@ import type { OtherStacks } from "./other-stacks.ts";
 const RESULT_TTL_MS = 2_000;
 
 /**
- * How long a sync waits for a missing kind after the dependencies have rolled out. The server's discovery, our cache of
- * it and the retry of a watch all lag behind a new CRD, and some operators install their CRDs after they start.
+ * How long to wait for a missing kind after the dependencies have rolled out. API discovery, our
+ * cache of it and watch retries all lag behind a new CRD, and some operators install their CRDs
+ * after they start.
  */
 const NEW_KIND_WAIT_MS = 15_000;
 

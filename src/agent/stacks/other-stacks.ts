@@ -41,9 +41,11 @@ export class OtherStacks {
   readonly #registry: StackRegistry;
   readonly #planReadOnly: PlanReadOnly;
   readonly #sources = new Map<string, SourcePort>();
-  /** For prunes, which need the current tip: each `refresh` fetches it again. */
+  /**
+   * The checkouts that pruning uses. It needs the current tip, so each `refresh` fetches it again.
+   */
   readonly #checkouts = new Map<string, StackCheckout>();
-  /** For `dependsOn`, which is checked every few seconds and so reuses a recent tip. */
+  /** The cached tips for `dependsOn`, which is checked every few seconds. */
   readonly #tips = new Map<string, CachedTip>();
   /** Whether the other stacks' secrets have been read since this stack's last commit. */
   #hasReadSecrets = false;
@@ -93,7 +95,9 @@ export class OtherStacks {
 
   /**
    * Returns the status that the stack's leader reports. Without a leader the stored status may be
-   * stale, so the stack is planned instead. @throws {AgentError}
+   * stale, so the stack is planned instead. `hasAgent` is false if nothing will apply its pending
+   * changes.
+   * @throws {AgentError}
    */
   async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
     const localStack = this.#registry.get(stack.name);
@@ -127,8 +131,8 @@ export class OtherStacks {
     if (cached?.key === key && nowMs < cached.untilMs) return cached.tip;
     const tip = await this.#sourceOf(stack).findTip();
     this.#tips.set(stack.name, { tip, key, untilMs: nowMs + TIP_TTL_MS });
-    const localStack = this.#registry.get(stack.name)?.source;
-    if (localStack?.tip !== tip) localStack?.fetchTrigger.fire();
+    const localSource = this.#registry.get(stack.name)?.source;
+    if (localSource?.tip !== tip) localSource?.fetchTrigger.fire();
     return tip;
   }
 
@@ -185,8 +189,8 @@ export class OtherStacks {
       // `undefined` makes the planner wait, so it is used only if this process leads the stack.
       rollouts: cache.rollouts ?? (elector.isLeader ? undefined : EMPTY_MAP),
       referring: cache.referringKeys,
-      // A suspended stack prunes nothing. Otherwise our plan of it matches its leader's, even in
-      // another process.
+      // What blocks each of its orphans. A suspended stack prunes nothing. Otherwise the local plan
+      // matches its leader's, even if that is another process.
       waiting: state.allowsWrites
         ? (this.#registry.waitsOf(name)?.orphans ?? EMPTY_MAP)
         : EMPTY_MAP,

@@ -12,8 +12,8 @@ import { pause } from "../runtime/timers.ts";
 const RENEW_MS = 4_000;
 
 /**
- * How often a standby polls while the leader's renewal is due. It measures the expiry from when it
- * sees the renewal.
+ * How often a standby polls while the leader's renewal is due. A standby measures the Lease's
+ * expiry from when it sees a renewal.
  */
 const POLL_MS = 1_000;
 /** The delay after a failed renewal, while the Lease is still valid. */
@@ -92,6 +92,7 @@ export class LeaderElector {
   observe(state: LeaseState): void {
     if (state.wasReset === true) this.#options.onReset?.();
     this.#nextAttemptDelayMs = RENEW_MS;
+    // Another process holds the Lease.
     if (state.kind === "taken") {
       const remainingMs = state.expiresAtMs - this.#options.clock.now();
       const isRenewed = remainingMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;

@@ -34,6 +34,7 @@ import { CONFLICTS_MAX, liveOrThrow } from "../runtime/errors.ts";
 import { hasCaughtUp, isNewer, memberLabelSelector } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
+/** What `writeAhead` stores: the revision, the inventory (`scope`) and the hook outcomes. */
 interface WriteAhead {
   readonly revision: string;
   readonly scope: ApplySetScope | undefined;
@@ -269,10 +270,10 @@ export class StateStore {
 
   async #readEarlierStates(): Promise<readonly JsonObject[]> {
     const { earlierStateIds, ports, rules } = this.#setup;
-    const current = await ports.agentCluster.readMany(
+    const observations = await ports.agentCluster.readMany(
       earlierStateIds.map((id) => ({ id, apiVersion: "v1" })),
     );
-    return [...current.values()].flatMap((each) =>
+    return [...observations.values()].flatMap((each) =>
       each.kind === "present" && isStateConfigMapOf(each.object, rules.earlierApplySetIds)
         ? [each.object]
         : [],

@@ -42,6 +42,7 @@ export async function readStoredStatus(
   const checkedStatus =
     content?.revision === status.revision ? status : { ...withoutRollout, inSync: false };
   return {
+    // `watch` is whether a running agent holds the stack's Lease.
     status: { ...checkedStatus, watch: assessWatch(liveness) },
     isInherited: isStatusInherited(liveness),
   };

@@ -78,6 +78,7 @@ type SpecificOptions =
        */
       readonly folder: string | undefined;
       readonly isDryRun: boolean;
+      /** `--include-rights`: also adopt changes to RBAC and admission webhooks. */
       readonly includesRights: boolean;
     }
   | { readonly name: "cluster" }
@@ -96,6 +97,7 @@ type SpecificOptions =
   | {
       readonly name: "check";
       readonly user: string | undefined;
+      /** `--self`: test the caller's own permissions. */
       readonly isSelf: boolean;
     }
   | {

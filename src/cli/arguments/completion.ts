@@ -26,6 +26,7 @@ function flagsOf(options: readonly Option[]): string[] {
 
 function bashScript(program: Program): string {
   const { commands } = program;
+  // In Commander, `required` means that the option takes a value.
   const optionsWithValue = [program, ...commands]
     .flatMap(({ options }) => options)
     .filter(({ required }) => required);

@@ -34,7 +34,9 @@ import type { ReportPublisher } from "../reports.ts";
  * it at a time.
  */
 export interface PullRequestState {
+  /** The drifts that are tracked for adoption through the pull request. */
   proposals: StoredProposals["proposals"];
+  /** What Lockstep last pushed, opened and closed. It is stored across restarts. */
   notes: StoredProposals["notes"];
   /** The inputs of the last update. `undefined` if the forge has to be read again. */
   publishedInputs: PullRequestInputs | undefined;
@@ -74,7 +76,10 @@ export interface PlannedEdits extends NewestAdoption {
  */
 const READ_CHARACTERS_MAX = 32 * 1024 * 1024;
 
-/** Reasons for not adopting a drift which mean that a later commit has resolved it. */
+/**
+ * The reasons for not adopting a drift that mean a later commit resolved it: Git already has the
+ * live value, has changed the field, or has dropped the manifest.
+ */
 const RESOLVED_REASONS: ReadonlySet<string> = new Set(["already", "git-moved", "no-manifest"]);
 
 /**
@@ -126,6 +131,7 @@ async function planFiles(
   const manifestsByFile = groupBy(driftedManifests, ({ location }) => location.file);
   const privateValues = context.source.privateValues;
   const includesRights = context.setup.rules.proposesPermissions;
+  // `plain` drifts are in YAML files, and `built` ones in the output of a chart or kustomization.
   const { plain, built, refused } = classifyDrifts(drifts, driftedManifests, {
     includesRights,
     findPrivateReason: (drift) => drift.withheld ?? privateValues.find(drift),

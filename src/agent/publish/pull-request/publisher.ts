@@ -81,9 +81,10 @@ export class PullRequestPublisher {
     this.#pullRequestState.proposals = proposals;
     this.#pullRequestState.notes = notes;
     this.#isRestored = proposals.length > 0;
+    // `ownCloses` counts the pull requests that Lockstep closed in a row; `closed` is the last one.
     if (notes.ownCloses === 0) return;
     this.#pullRequestState.lastSeenKey = `${notes.closed} closed`;
-    // A wrong clock may have stored a future time.
+    // Cap the stored time at the present, because a wrong clock may have put it in the future.
     scheduleNextUpdate(this.#updateContext, Math.min(notes.closedAtMs, this.#now()));
     this.#needsRead = true;
   }
@@ -165,14 +166,14 @@ export class PullRequestPublisher {
     const { errors, queue, setup } = this.#context;
     const previous = { ...this.#pullRequestState };
     const outcome = await updatePullRequest(this.#updateContext);
-    this.#lostRaces = outcome === "lost" ? this.#lostRaces + 1 : 0;
+    this.#lostRaces = outcome === "lost-race" ? this.#lostRaces + 1 : 0;
     if (this.#lostRaces > LOST_RACES_MAX) {
       throw new SourceError(
         "lost-race",
         "its head or base branch keeps changing during the update",
       );
     }
-    if (outcome === "lost") return this.#retry(RACE_RETRY_MS);
+    if (outcome === "lost-race") return this.#retry(RACE_RETRY_MS);
     if (outcome === "changed") scheduleNextUpdate(this.#updateContext, this.#now());
     await labelPullRequest(this.#updateContext);
     const { proposals, notes, pullRequest, dueAtMs } = this.#pullRequestState;
@@ -186,7 +187,7 @@ export class PullRequestPublisher {
       queue.requestPass();
     }
     const { everyMs } = setup.config.reports;
-    if (outcome === "early") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
+    if (outcome === "not-due") this.#schedule(Math.min(dueAtMs - this.#now(), everyMs));
     // Keep polling, because a user may close, merge or reopen the pull request without a webhook.
     else if (pullRequest !== undefined || proposals.some((each) => each.isDeclined)) {
       this.#schedule(everyMs);
@@ -226,7 +227,8 @@ export class PullRequestPublisher {
     this.#timerAtMs = atMs;
     this.#timer.set(delayMs, () => {
       this.#timerAtMs = Infinity;
-      // A timer can fire slightly before the clock reaches its time.
+      // Clear the elapsed deadlines, because a timer can fire slightly before the clock reaches
+      // them.
       if (this.#pullRequestState.dueAtMs <= atMs) this.#pullRequestState.dueAtMs = 0;
       if (this.#retryAtMs <= atMs) this.#retryAtMs = 0;
       this.#needsRead = true;

@@ -36,10 +36,10 @@ const CLOSING_COMMENT =
   "Closing because no changes are left to propose: the cluster matches Git again, or the proposed changes have expired. Lockstep opens a new pull request when it finds new drift.";
 
 /**
- * The result of an update. `lost`: the head or base branch moved meanwhile. `early`: the pull
- * request is unchanged on the forge, and no update is due yet.
+ * The result of an update. `lost-race`: the head or base branch moved meanwhile. `not-due`: the
+ * pull request is unchanged on the forge, and no update is due yet.
  */
-export type UpdateOutcome = "changed" | "same" | "lost" | "early";
+export type UpdateOutcome = "changed" | "unchanged" | "lost-race" | "not-due";
 
 /** Two closes by Lockstep count as consecutive if they are less than this far apart. */
 const CONSECUTIVE_CLOSE_MS = 86_400_000;
@@ -55,18 +55,19 @@ export async function updatePullRequest(context: PullRequestContext): Promise<Up
   const { pullRequestState, setup } = context;
   const ports = setup.ports.proposals;
   const { pullRequest } = setup.config.reports;
-  if (ports === undefined || pullRequest === undefined) return "same";
+  if (ports === undefined || pullRequest === undefined) return "unchanged";
   const branches = { head: pullRequest.branch, base: setup.config.source.branch };
   const knownNumber = Math.max(0, ...pullRequestState.proposals.map((each) => each.pullRequest));
   const latest = await ports.forge.findPullRequest({ ...branches, knownNumber });
   const isSame = !recordLatest(context, latest);
-  if (isSame && setup.ports.clock.now() < pullRequestState.dueAtMs) return "early";
+  if (isSame && setup.ports.clock.now() < pullRequestState.dueAtMs) return "not-due";
   return await rebuildPullRequest({ context, ports, latest, branches });
 }
 
 async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   const { context, latest, branches } = update;
   const { pullRequestState } = context;
+  // `notes.newest` is the highest number from before Lockstep tried to open a pull request.
   const isOpened = latest !== undefined && latest.number > pullRequestState.notes.newest;
   const currentProposals = isOpened
     ? setOpenedNumber(pullRequestState.proposals, latest.number)
@@ -75,11 +76,12 @@ async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   if (latest?.state === "open" && latest.base !== branches.base) {
     return handleRetargeted(context, latest);
   }
-  const base = currentInputs(context);
+  const initialInputs = currentInputs(context);
   const plannedEdits = await planEdits(context);
-  const outcome = plannedEdits === undefined ? "same" : await publishOrClose(update, plannedEdits);
-  if (outcome !== "lost") {
-    pullRequestState.publishedInputs = { ...base, ...plannedEdits?.publishedInputs };
+  const outcome =
+    plannedEdits === undefined ? "unchanged" : await publishOrClose(update, plannedEdits);
+  if (outcome !== "lost-race") {
+    pullRequestState.publishedInputs = { ...initialInputs, ...plannedEdits?.publishedInputs };
   }
   return outcome;
 }
@@ -89,9 +91,9 @@ function recordLatest(
   { pullRequestState }: PullRequestContext,
   latest: PullRequest | undefined,
 ): boolean {
-  const newest = latest === undefined ? "" : `${latest.number} ${latest.state}`;
-  const hasChanged = newest !== pullRequestState.lastSeenKey;
-  pullRequestState.lastSeenKey = newest;
+  const latestKey = latest === undefined ? "" : `${latest.number} ${latest.state}`;
+  const hasChanged = latestKey !== pullRequestState.lastSeenKey;
+  pullRequestState.lastSeenKey = latestKey;
   // Cleared at once, so that the status names no closed pull request even if a later step fails.
   if (latest?.state !== "open") pullRequestState.pullRequest = undefined;
   return hasChanged;
@@ -106,10 +108,13 @@ function handleRetargeted(
   { number, url, base }: PullRequest,
 ): UpdateOutcome {
   const { pullRequestState } = context;
-  const proposed = pullRequestState.proposals.filter((each) => each.pullRequest === number).length;
-  setPullRequestStatus(pullRequestState, { number, url, offered: proposed, base });
+  const proposedCount = pullRequestState.proposals.filter(
+    (each) => each.pullRequest === number,
+  ).length;
+  // `offered` is the number of changes that the pull request proposes.
+  setPullRequestStatus(pullRequestState, { number, url, offered: proposedCount, base });
   pullRequestState.publishedInputs = currentInputs(context);
-  return "same";
+  return "unchanged";
 }
 
 /**
@@ -156,7 +161,7 @@ async function closePullRequest(
 ): Promise<UpdateOutcome> {
   const { pullRequestState } = context;
   pullRequestState.pullRequest = undefined;
-  if (latest?.state !== "open") return "same";
+  if (latest?.state !== "open") return "unchanged";
   pullRequestState.proposals = assignPullRequest(
     pullRequestState.proposals,
     latest.number,
@@ -172,6 +177,7 @@ async function closePullRequest(
   return "changed";
 }
 
+/** Counts a close by Lockstep in `ownCloses`, and stores the number in `closed`. */
 function recordClose({ pullRequestState, setup }: PullRequestContext, number: number): void {
   const { notes } = pullRequestState;
   const nowMs = setup.ports.clock.now();
@@ -200,7 +206,7 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
     files: new Map([...context.reports.files, ...adoption.files]),
     message: content.message,
   });
-  if (pushResult === "lost") return "lost";
+  if (pushResult === "lost") return "lost-race";
   if (pushResult === "empty") return await closePullRequest(context, ports.forge, latest);
   const proposed = new Set(adoption.edited.map(({ drift }) => driftIdentity(drift)));
   if (latest?.state !== "open") {
@@ -226,12 +232,12 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   const { number, url } = pullRequest;
   pullRequestState.lastSeenKey = `${number} open`;
   setPullRequestStatus(pullRequestState, { number, url, offered: proposed.size });
-  return pushResult === "pushed" || isChanged ? "changed" : "same";
+  return pushResult === "pushed" || isChanged ? "changed" : "unchanged";
 }
 
 /**
- * Stores the proposals before a pull request is opened or closed. After a crash or a lost response,
- * this distinguishes our own close from a user's.
+ * Stores the proposals (under the key `offers`) before a pull request is opened or closed. After a
+ * crash or a lost response, this distinguishes our own close from a user's.
  */
 async function storeProposals(context: PullRequestContext): Promise<void> {
   assertLeader(context.elector);

@@ -32,6 +32,11 @@ import { podSelection } from "../../runtime/selections.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
+/**
+ * The result of a `Query` about the object with the key `object`. `source`: a Secret or ConfigMap
+ * that a workload uses. `at-version`: a read at another API version. `manifest-at`: the manifest at
+ * an earlier commit. `probe`: a dry-run create.
+ */
 export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }
   | { readonly type: "source"; readonly value: ConfigSourceRead }
@@ -58,7 +63,7 @@ interface RolloutScope {
   readonly paths: VersionPaths;
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
   readonly lists: OwnedLists;
-  /** The agent's own names, under which it records Events. */
+  /** The agent's field manager names, under which it also records Events. */
   readonly managers: readonly string[];
 }
 
@@ -203,6 +208,7 @@ export async function dryRun(
   }
 }
 
+/** Dry-runs a create under a generated name. `clean`: the server accepted it. */
 async function probe({ ref, body }: QueryOf<"probe">, cluster: ClusterPort): Promise<ProbeResult> {
   try {
     return { kind: "clean", object: await cluster.probeCreate({ ref, body }) };

@@ -23,7 +23,7 @@ import { memberLabelSelector } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { StateStore } from "../../state/store.ts";
 
-/** The maximum number of objects of one kind. More count as a failed list. */
+/** The maximum number of objects of one kind. A longer list counts as failed. */
 const OBJECTS_MAX = 20_000;
 
 /** One kind to list. */
@@ -31,7 +31,10 @@ interface Search {
   readonly cluster: ScopedCluster;
   readonly kind: string;
   readonly labelSelector: string;
-  /** If set, these namespaces are searched too, and a forbidden list is skipped instead of holding the downgrade. */
+  /**
+   * If set, a forbidden cluster-wide list does not hold the downgrade. The stack's namespaces and
+   * these are searched instead, where permitted.
+   */
   readonly wherePermitted?: readonly string[];
 }
 
@@ -80,8 +83,9 @@ interface MemberSearches {
 
 /**
  * Plans the searches for members of other stacks, whose kinds are recorded in their state
- * ConfigMaps. Generated roles cannot list those, so the stacks of this configuration are read by
- * name. For other installations, it then searches the kinds that this stack may list anyway.
+ * ConfigMaps. Generated roles cannot list ConfigMaps cluster-wide, so those of this configuration
+ * are read by name. For other installations, the fallback is the kinds that this stack may list
+ * anyway.
  */
 async function findMemberSearches(
   setup: StackSetup,

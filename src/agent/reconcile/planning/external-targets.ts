@@ -45,9 +45,9 @@ export class ExternalTargets {
     const { config, ports } = this.#setup;
     const freshAfterMs = ports.clock.now() - Math.min(FRESH_MS, config.external.pollMs);
     return new Map(
-      [...this.#targets].map(([key, { lastPoll: result, polledAtMs }]) => [
+      [...this.#targets].map(([key, { lastPoll, polledAtMs }]) => [
         key,
-        { ...result, freshness: polledAtMs > freshAfterMs ? "fresh" : "cache" },
+        { ...lastPoll, freshness: polledAtMs > freshAfterMs ? "fresh" : "cache" },
       ]),
     );
   }
@@ -94,8 +94,7 @@ export class ExternalTargets {
       );
       if (
         dueTargets.some(
-          ([key, { lastPoll: result }]) =>
-            !isDeepStrictEqual(result.result, results.get(key)?.result),
+          ([key, { lastPoll }]) => !isDeepStrictEqual(lastPoll.result, results.get(key)?.result),
         )
       ) {
         onChange();

@@ -49,7 +49,7 @@ export class GeneratedValues {
 
   /**
    * Returns the snapshot with live values in its generated fields. Objects whose values differ from
-   * the previous call are added to `changed`.
+   * the previous call are added to `changedKeys`.
    */
   withLiveValues(snapshot: Snapshot, changedKeys: Set<ObjectKey>): Snapshot {
     const { desired } = snapshot;

@@ -15,7 +15,10 @@ export type StoredFights = Pick<StoredState, "fights" | "restarts">;
 export class HistoryStore {
   readonly #onChange: (key: ObjectKey) => void;
   readonly #entries = new Map<ObjectKey, ObjectHistory>();
-  /** The few entries with a fight, restarts, a finished Job or a backoff. */
+  /**
+   * The few entries with a fight or restarts (`whole` counts them per object), a finished Job
+   * (`ended`) or a rejected write (`refused`).
+   */
   readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
   #lastStored: StoredFights = EMPTY_STORED_STATE;
   #plannedAtMs = 0;
@@ -48,7 +51,10 @@ export class HistoryStore {
     return { fights: renderFights(this.fights), restarts: renderFights(repeatedRestarts) };
   }
 
-  /** Whether a rejected write is about to be retried, because a prune may have freed its port, name or quota, or a webhook may be repaired. */
+  /**
+   * Whether a rejected write gets an early retry, because a prune may have freed its port, name or
+   * quota, or a webhook may have been repaired.
+   */
   get isRetrying(): boolean {
     return [...this.#nonTrivialEntries.values()].some(
       ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > this.#plannedAtMs,

@@ -30,20 +30,20 @@ import { ofType, type QueryParts, QueryRunner } from "./query-runner.ts";
 import { SnapshotBuilder } from "./snapshot-builder.ts";
 
 /**
- * The maximum number of query rounds per pass: reads, earlier commits, dry runs, probes and fresh
- * reads, with spare rounds for each.
+ * The maximum number of query rounds per pass. Reads, earlier commits, dry-run applies, dry-run
+ * creates and fresh reads each take one, and the rest are spare.
  */
 const ROUNDS_MAX = 12;
 
 /**
  * The number of objects to plan before yielding to the event loop. A full plan of a large stack
- * takes seconds, and must not block Leases, probes and other stacks.
+ * takes seconds, and must not block Lease renewals, health probes and other stacks.
  */
 const OBJECTS_PER_YIELD = 200;
 
 /**
- * An empty object, whose keyed digest is the secret that authenticates receipts. It has no kind, so
- * the same digest never appears on a workload.
+ * An empty object. Its keyed digest is the secret that authenticates receipts. It has no kind, so
+ * no restart annotation on a workload ever has the same digest.
  */
 const NO_CONTENT = {};
 
@@ -77,6 +77,7 @@ interface PlanOptions {
  */
 export class PlannerState {
   readonly external: ExternalTargets;
+  /** Stored digests of earlier checks, so that a restart needs no dry run of unchanged objects. */
   readonly receipts: Receipts;
   readonly #setup: StackSetup;
   readonly #parts: Parts;
@@ -84,7 +85,10 @@ export class PlannerState {
   readonly #builder = new SnapshotBuilder();
   readonly #generatedValues = new GeneratedValues();
   readonly #podUsers = new PodUsers();
-  /** Objects in Git that exist without being members. No member watch shows them. */
+  /**
+   * Objects in Git that exist in the cluster without the stack's ApplySet label, so the
+   * label-selected watches miss them.
+   */
   readonly #unmanagedRefs = new Map<ObjectKey, ObjectRef>();
   /** Objects outside the stack that hold one of its writes. */
   #blockerRefs: readonly ObjectRef[] = [];
@@ -131,7 +135,7 @@ export class PlannerState {
     try {
       this.#isQuerying = true;
       for (let round = 0; plan.queries.length > 0 && round < ROUNDS_MAX; round += 1) {
-        const [{ results: queryResults, slow: slowKeys }, external] = await Promise.all([
+        const [{ queryResults, slowKeys }, external] = await Promise.all([
           this.#queries.run(plan.queries),
           this.external.query(
             ofType(plan.queries, "external").map(({ ref, kind }) => ({ ref, kind })),
@@ -240,6 +244,7 @@ export class PlannerState {
       digest: ports.digest,
       memos: cache.memos,
       desired,
+      // Files that do not parse (`fault` is the reason), and so may define objects.
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,

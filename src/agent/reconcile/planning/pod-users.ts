@@ -37,8 +37,8 @@ function emptyIfForbidden(error: unknown): readonly JsonObject[] {
 }
 
 /**
- * Caches the pod or controller that blocks each orphan's prune, so that the namespace is not listed
- * in every pass.
+ * Caches the pod or controller that still uses each orphan and so blocks its prune. This avoids
+ * listing the namespace in every pass.
  */
 export class PodUsers {
   #blockers = new Map<ObjectKey, { readonly user: PodUser; readonly listedAtMs: number }>();

@@ -20,7 +20,7 @@ import { searchDependents } from "./dependents.ts";
 /** More reads than this are sent as one batch, which the adapter may turn into a LIST. */
 const SINGLE_READS_MAX = 16;
 
-/** How long the longer time-out lasts that an object gets after a slow read. */
+/** After a slow read, an object gets a longer time-out. This is how long that extension lasts. */
 const EXTENDED_WAIT_TTL_MS = 120_000;
 
 /**
@@ -64,7 +64,10 @@ export class QueryRunner {
   /** Runs one round of queries. @returns the results, and the objects whose request is slow. */
   async run(
     queries: readonly Query[],
-  ): Promise<{ readonly results: readonly QueryResult[]; readonly slow: readonly ObjectKey[] }> {
+  ): Promise<{
+    readonly queryResults: readonly QueryResult[];
+    readonly slowKeys: readonly ObjectKey[];
+  }> {
     const reads = ofType(queries, "object");
     const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singleQueries = [
@@ -95,8 +98,8 @@ export class QueryRunner {
       this.#queryDependents(ofType(queries, "dependents"), slowKeys),
     ]);
     return {
-      results: [...unreachableResults, ...results.flat()].filter((each) => each !== undefined),
-      slow: slowKeys,
+      queryResults: [...unreachableResults, ...results.flat()].filter((each) => each !== undefined),
+      slowKeys,
     };
   }
 
@@ -155,6 +158,7 @@ export class QueryRunner {
       const wantedDigests = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
       const lookupResult = await source.readEarlierManifests(commit, wantedDigests);
       for (const [object, digest] of wantedDigests) {
+        // `lost`: the manifest can no longer be found or rendered.
         const value =
           typeof lookupResult === "string" ? lookupResult : (lookupResult.get(object) ?? "lost");
         results.push({

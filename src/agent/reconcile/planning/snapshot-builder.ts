@@ -27,7 +27,7 @@ const REJECTION_TTL_MS = 60_000;
 /** How long the warning Events of a stalled object are cached. */
 const WARNING_TTL_MS = 300_000;
 
-/** How long to wait before trying an unreadable commit again. */
+/** How long to wait before reading a commit again, if Git no longer has it (`lost`) or is down. */
 const COMMIT_RETRY_MS = { lost: 60_000, unreachable: 5_000 } as const;
 
 type KeyedParts = Pick<

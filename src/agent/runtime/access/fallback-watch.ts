@@ -9,7 +9,7 @@ import type {
   WatchState,
 } from "../../../ports/cluster-port.ts";
 
-/** One namespace, or one cluster-scoped object, of a selection. */
+/** The part of a cluster-wide selection that covers one namespace or one cluster-scoped object. */
 export interface WatchPart {
   readonly selection: Selection;
   /**
@@ -26,6 +26,7 @@ interface FallbackOptions {
   readonly mayWatchAll: boolean;
 }
 
+/** The individual writes that a watch saw for one object. */
 type Edits = NonNullable<ReturnType<NonNullable<WatchState["edits"]>["get"]>>;
 
 /**

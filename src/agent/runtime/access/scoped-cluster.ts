@@ -169,8 +169,8 @@ export class ScopedCluster implements ClusterPort {
   }
 
   /**
-   * A view whose `list` covers the same namespaces as the member watches. Generated roles grant a
-   * kind only in the namespaces that contain it.
+   * A view whose `list` skips forbidden namespaces, as the watches of the stack's objects do.
+   * Generated roles grant a kind only in the namespaces that contain it.
    */
   readonly permittedView: Pick<ClusterPort, "findKind" | "list"> = {
     findKind: async (kind) => this.findKind(kind),

@@ -91,11 +91,12 @@ async function parseSelection(
   readonly warnings: readonly Warning[];
 }> {
   const { cache, conventions } = options;
+  // One slot for each plain file, in order. `cached` is filled in once the file is parsed.
   const slots = selection.plain.map((file) => ({
     file,
-    read: cache.blobs.find(file.path, file.entry.oid),
+    cached: cache.blobs.find(file.path, file.entry.oid),
   }));
-  const uncachedSlots = slots.filter(({ read: cached }) => cached === undefined);
+  const uncachedSlots = slots.filter(({ cached }) => cached === undefined);
   const rendered = await renderFiles(
     commit,
     [...uncachedSlots.map(({ file }) => file), ...selection.builds],
@@ -116,25 +117,25 @@ async function parseSelection(
     const cached = { parsed, textLength: text.length, hasSkipMarker };
     objectCount += objectsOf(parsed).length;
     if (slot === undefined) builtFiles.push(parsed);
-    else slot.read = cached;
+    else slot.cached = cached;
     if (slot !== undefined && !isBuilt && !mayUseVariables(text)) {
       cache.blobs.set(path, slot.file.entry.oid, cached);
       cache.renders.delete(path);
     }
   }
   const includedSlots = slots.filter(
-    ({ read: cached }) => conventions !== "argocd" || cached?.hasSkipMarker !== true,
+    ({ cached }) => conventions !== "argocd" || cached?.hasSkipMarker !== true,
   );
   const slotsWithObjects = includedSlots.filter(
-    ({ read: cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
+    ({ cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
   );
   const warnings = [
-    ...slotsWithObjects.flatMap(({ file, read: cached }) =>
+    ...slotsWithObjects.flatMap(({ file, cached }) =>
       warnIfExcluded(file.path, cached?.hasSkipMarker === true, selection, conventions),
     ),
     ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
   ];
-  const parsed = includedSlots.flatMap(({ read: cached }) => cached?.parsed ?? []);
+  const parsed = includedSlots.flatMap(({ cached }) => cached?.parsed ?? []);
   return { parsed: [...parsed, ...builtFiles], rendered, warnings };
 }
 

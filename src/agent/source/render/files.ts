@@ -208,6 +208,7 @@ async function inspectUnrenderedFile(
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
     reason = error.message;
   }
+  // `fault` is why the file cannot be read. Such a file holds pruning.
   const skippedInputs = reason === undefined ? [] : [{ where: file.path, fault: reason }];
   cache.inspectedFiles.set(key, skippedInputs);
   return skippedInputs;

@@ -49,7 +49,10 @@ export function mayUseVariables(text: string): boolean {
   return /\$[${]/.test(text);
 }
 
-/** Drops the reports of empty output, because a disabled template renders to nothing. */
+/**
+ * Drops empty documents (`fault: null`) from the skipped inputs (`leftOut`), because a disabled
+ * template renders to nothing.
+ */
 function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
   if (!parsed.ok) return parsed;
   const leftOut = parsed.value.leftOut.filter(({ fault }) => fault !== null);

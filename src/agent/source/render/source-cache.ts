@@ -35,7 +35,8 @@ export function openSourceCache(): SourceCache {
     failures: new FailureCache(),
     blobs: new VersionCache(({ textLength }) => textLength),
     builder: new DesiredStateBuilder(),
-    // `max` would allocate room for all entries in advance, for every stack.
+    // Count with `maxSize`, because `max` would allocate room for all entries in advance, for every
+    // stack.
     inspectedFiles: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
   };
 }
