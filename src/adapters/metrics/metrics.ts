@@ -69,6 +69,7 @@ export function createMetrics(): ScrapedMetrics {
       for (const [phase, count] of counts) instruments.objects.set({ stack, phase }, count);
       phasesByStack.set(stack, new Set([...(phasesByStack.get(stack) ?? []), ...counts.keys()]));
     },
+    // A contested field is one in a fight.
     contested(stack, fights) {
       for (const labels of contestedLabelsByStack.get(stack) ?? []) {
         instruments.contested.remove(labels);

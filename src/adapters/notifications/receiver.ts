@@ -23,6 +23,7 @@ interface ReceiverOptions extends NetworkSettings {
   readonly name: string;
   readonly cluster: string;
   readonly configFolder: string;
+  /** The environment variables. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly clock: ClockPort;
   readonly log: LogPort;

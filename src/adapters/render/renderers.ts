@@ -39,6 +39,7 @@ export function openRenderers(
     privateParents: existsSync(SHARED_MEMORY) ? [SHARED_MEMORY, tmpdir()] : [tmpdir()],
   };
   const keyFile = stack.decryption?.ageKeyFile;
+  // `isUnmerged` marks a pull request, whose files must not be decrypted.
   const sops =
     options.isUnmerged === true && stack.decryption !== undefined
       ? SOPS_PLACEHOLDERS

@@ -153,6 +153,7 @@ class EditSearch<D extends AdoptableDrift> {
     );
     if (typeof candidates === "string") return candidates;
     return (
+      // The fallback reasons mean that no overlay edit, or no Helm value, affects the field.
       (await this.#tryEdits(drift, candidates, unit)) ?? (isOverlay ? "kustomize" : "no-value")
     );
   }

@@ -43,10 +43,7 @@ export class SharedFiles {
     this.#otherStacks = otherStacks;
   }
 
-  /**
-   * Whether another build or stack uses a kustomization or chart. `build` is the path of its main
-   * file.
-   */
+  /** Whether another build or stack uses the kustomization or chart with this main file. */
   isBuildShared(build: string): boolean {
     return (
       this.#isUsedOutside(folderOf(build), build) ||
@@ -58,7 +55,7 @@ export class SharedFiles {
     );
   }
 
-  /** Whether anything besides `build` reads this patch, resource or values file. */
+  /** Whether anything besides the given build reads this patch, resource or values file. */
   isFileShared(path: string, build: string): boolean {
     return (
       this.#isUsedOutside(path, build) ||

@@ -23,7 +23,8 @@ import {
 } from "./steps.ts";
 
 /**
- * A step that a pass attempted. `why` is `answer` for the removal of a revert request's annotation.
+ * A step that a pass attempted. Both tags are logged. `why: "answer"` removes the annotation of a
+ * completed revert request, and `kind: "refused"` means that the request failed.
  */
 export interface PassStep {
   readonly id: string;
@@ -181,6 +182,7 @@ export class Executor {
         lateOutcome = result;
       },
     });
+    // Only writes and deletes have `after`; acknowledgements do not.
     if (outcome === undefined && "after" in step) {
       this.#slowWrites.set(key, {
         object: plan.active.find((each) => each.step === step),
@@ -208,6 +210,7 @@ export class Executor {
         });
       }
     } else if (outcome.kind === "written") {
+      // The metric's verb `answer` counts removals of a revert request's annotation.
       ports.metrics.written({ stack: config.name, verb: "answer", count: 1 });
     } else if (outcome.kind === "refused") {
       const { code, message } = outcome.error;

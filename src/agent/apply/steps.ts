@@ -16,7 +16,6 @@ import type {
 import type { StepResult } from "../../core/report/status/summary.ts";
 import type { ClusterPort, DeleteRequest, JsonPatchOperation } from "../../ports/cluster-port.ts";
 
-/** The outcome of a step. */
 export type Outcome = StepResult & {
   /** The object as it was written. */
   readonly object?: JsonObject;
@@ -54,6 +53,7 @@ export async function executeSteps(
   const outcomes = new Map<ObjectKey, Promise<Outcome>>();
   async function start(step: Step): Promise<Outcome> {
     const prerequisites = await Promise.all(step.after.map(async (key) => outcomes.get(key)));
+    // Only a write step has `why`; the others are deletes.
     const mayStart = prerequisites.every((each) =>
       "why" in step ? each === undefined || each.kind === "written" : each?.kind === "deleted",
     );
@@ -112,6 +112,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
     const propagation = step.keepsPods === true ? { keepsDependents: true } : {};
     return remove({ ref, ...preconditions, ...propagation }, cluster);
   }
+  // True once the ownership transfer is written and only the apply remains.
   let isHalfDone = false;
   try {
     if (why === "release" || transfer.length > 0) {
@@ -139,7 +140,8 @@ async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Out
 }
 
 /**
- * Removes the annotation, guarded by the resourceVersion that was reverted or found to be correct.
+ * Removes the annotation, unless the object has changed since it was reverted or found to be
+ * correct.
  */
 async function removeRevertAnnotation(
   { ref, live }: AcknowledgeStep,

@@ -26,7 +26,7 @@ import type { Watches } from "./watches.ts";
 export class Autoscalers {
   readonly #cluster: ClusterPort;
   readonly #watches: Watches;
-  /** The `apiVersion` of each autoscaler kind. Empty if the kind is not served. */
+  /** The `apiVersion` of each autoscaler kind, or `""` if the kind is not served. */
   readonly #apiVersions = new Map<string, string>();
   #selections: readonly Selection[] = [];
 

@@ -92,8 +92,8 @@ interface ObserveOptions {
 }
 
 /**
- * The observed state of one stack. The cost of `observe` is proportional to the number of queued
- * keys.
+ * The observed state of one stack. Its members are the live objects with its ApplySet label. The
+ * cost of `observe` is proportional to the number of queued keys.
  */
 export class ClusterCache {
   readonly watches: Watches;

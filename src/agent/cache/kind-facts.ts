@@ -12,7 +12,10 @@ export const NO_FACTS: KindFacts = {
   declaresObservedGeneration: false,
 };
 
-/** What discovery reports about each watched kind. Unchanged facts keep their identity. */
+/**
+ * What discovery reports about each watched kind. Unchanged facts stay the same object, so they can
+ * be compared with `===`.
+ */
 export class KindFactsCache {
   readonly #cluster: Pick<ClusterPort, "findKind">;
   readonly #facts = new Map<string, KindFacts>();

@@ -39,7 +39,10 @@ const NOT_SERVED = "the cluster does not currently serve it";
 
 type State = Pick<StateStore, "read" | "addKinds" | "applySetIds">;
 
-/** The kinds that may have members: those in Git, and those that the state ConfigMap records, where orphans are found. */
+/**
+ * The kinds that may have members (objects with the stack's ApplySet label): those in Git, and
+ * those that the state ConfigMap records, where orphans are found.
+ */
 export class MemberKinds {
   readonly #ports: StackPorts;
   readonly #state: State;

@@ -20,7 +20,10 @@ interface ListResult {
   readonly failures: readonly ListFailure[];
 }
 
-/** Fresh lists of what custom resources own. The resources of one round of queries share the lists of their namespace. */
+/**
+ * Lists what custom resources own from the API server, bypassing the watches. Resources that are
+ * checked together share the lists of their namespace.
+ */
 export class OwnedLists {
   readonly #cluster: Pick<ClusterPort, "list">;
   readonly #lists = new Map<string, Promise<ListResult>>();
@@ -32,7 +35,7 @@ export class OwnedLists {
   /**
    * Lists what a custom resource owns.
    * @param object The custom resource, freshly read.
-   * @param cachedStatus Its rollout status from before this round.
+   * @param cachedStatus Its rollout status from before that read.
    */
   async read(
     object: JsonObject,

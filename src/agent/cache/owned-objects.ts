@@ -20,7 +20,7 @@ import { Watches } from "./watches.ts";
 /** A warning names at most this many namespaces. */
 const WARNING_NAMESPACES_MAX = 3;
 
-/** A custom resource whose workloads are tracked. */
+/** A custom resource whose workloads are tracked: the root of an ownerReference tree. */
 interface TrackedResource {
   readonly uid: string;
   readonly name: string;
@@ -43,7 +43,7 @@ export class OwnedObjects {
   readonly #rootsByUid = new Map<string, ObjectKey>();
   readonly #rootsByNamespace = new Map<string, Set<ObjectKey>>();
   readonly #rootsByTemplate = new Index<ObjectKey>();
-  /** Keyed by namespace. */
+  /** The watched selections, by namespace. */
   #selections: ReadonlyMap<string, readonly Selection[]> = new Map();
   #failures: ReadonlyMap<string, readonly ListFailure[]> = new Map();
   /** Keyed by `apiVersion/kind`. */
@@ -60,7 +60,7 @@ export class OwnedObjects {
     });
   }
 
-  /** Whether `watch` must be called to start or stop watches. */
+  /** Whether `updateWatches` must be called. */
   get needsWatchUpdate(): boolean {
     return this.#needsWatchUpdate;
   }

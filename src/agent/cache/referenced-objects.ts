@@ -79,7 +79,8 @@ export class ReferencedObjects {
   }
 
   /**
-   * Updates one object from the watches. `written` is our own write, which they may not show yet.
+   * Updates one object from the watches. `writtenObject` is our own write, which they may not show
+   * yet.
    * @returns whether it changed.
    */
   update(key: ObjectKey, writtenObject: JsonObject | undefined): boolean {
@@ -129,6 +130,7 @@ export class ReferencedObjects {
   }
 
   view(keys: Pick<ConfigSourceView, "keys" | "reason">): ConfigSourceView {
+    // The error of each list, or "" if it is synced.
     const lists = new Map(
       [...this.#listSelections].map(([list, selection]) => {
         const state = this.#watches.stateOf(selection);

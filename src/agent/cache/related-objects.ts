@@ -14,7 +14,9 @@ import type { Watches } from "./watches.ts";
 export class RelatedObjects {
   readonly #watches: Watches;
   readonly #selections = new Map<ObjectKey, readonly Selection[]>();
-  /** The objects that depend on related objects, keyed by the kind and namespace of those. */
+  /**
+   * The objects that depend on related objects, keyed by the related objects' kind and namespace.
+   */
   readonly #dependents = new Index<ObjectKey>();
 
   constructor(watches: Watches) {

@@ -11,7 +11,7 @@ export class ResponseCache {
   readonly #writtenObjects = new Map<ObjectKey, JsonObject>();
   /**
    * Objects that a GET did not find. A stale entry is safe: it can only delay other objects,
-   * because a create reads again first.
+   * because an object is read again before it is created.
    */
   readonly #absentKeys = new Set<ObjectKey>();
 

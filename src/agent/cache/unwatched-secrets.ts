@@ -39,7 +39,8 @@ export class UnwatchedSecrets {
       .map(({ id }) => id)
       .filter((id) => id.kind === "Secret" && !snapshot.members.has(objectKey(id)))
       .filter((id) => snapshot.sources?.watched.has(objectKey(id)) !== true)
-      // If listing Secrets is forbidden in a namespace, reading them would be too.
+      // Keep the namespaces whose list has no error (`""`). If listing Secrets is forbidden,
+      // reading them would be too.
       .filter((id) => snapshot.sources?.lists.get(listKey(id)) === "");
     if (ids.length === 0) return [];
     const editDigests = plan.active

@@ -13,8 +13,8 @@ export class StackBalancer {
   readonly #stackCount: number;
   readonly #clock: ClockPort;
   /**
-   * The Leases that this replica holds or is acquiring. The latter count because all stacks try at
-   * the same time.
+   * The Leases that this replica holds or is acquiring. Those being acquired count too, because all
+   * stacks try to acquire theirs at once.
    */
   readonly #heldLeases = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();

@@ -104,6 +104,7 @@ export function recordHistory(
 function recordOf({ status, startedAtMs, durationMs, steps }: PassOutcome): PassRecord {
   const writtenSteps = steps.filter(({ kind }) => kind === "written");
   const revertedCount = writtenSteps.filter(({ why }) => why === "revert").length;
+  // An `answer` step only removes the annotation of a completed revert request.
   const acknowledgedCount = writtenSteps.filter(({ why }) => why === "answer").length;
   return {
     at: new Date(startedAtMs).toISOString(),
@@ -127,6 +128,7 @@ function recordStep({ id, why, kind }: PassStep): PassStepRecord {
   return { id, done: STEP_LABELS[why] };
 }
 
+/** The status page's word for each kind of step. */
 const STEP_LABELS = {
   create: "created",
   change: "changed",

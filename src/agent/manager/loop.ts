@@ -66,8 +66,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
       awaitFirstFetch(stack, firstFetch, options)
         .then(async () => passLoop(stack, options, signal))
         .finally(stopRun),
-      // A sync ends with the rollout, so it cannot observe the healthy period that a promotion
-      // needs.
+      // A one-shot `lockstep sync` ends with the rollout, so it cannot observe the healthy period
+      // that a promotion needs.
       options.isDone === undefined ? stack.promoter.run(signal) : undefined,
       stack.planning.external.poll(signal, () => queue.requestPass()),
       lease &&
@@ -270,6 +270,7 @@ class PassRateLimit {
       this.#revertedAtMs.delete(id);
     }
     const reverts = writtenSteps.filter(({ why }) => why === "revert");
+    // An `answer` step only removes the annotation of a completed revert request.
     const isRepeat =
       writtenSteps.length > 0 &&
       steps.every(({ why }) => why === "revert" || why === "answer") &&

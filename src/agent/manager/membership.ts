@@ -6,8 +6,8 @@ import { pause } from "../runtime/timers.ts";
 
 const HEARTBEAT_MS = 2_000;
 /**
- * How long a heartbeat is valid. It is shorter than a Lease, so that the shares have grown by the
- * time a dead replica's Leases expire.
+ * How long a heartbeat is valid. It is shorter than a Lease, so that the surviving replicas have
+ * larger shares of the stacks by the time a dead replica's Leases expire.
  */
 const EXPIRY_MS = 8_000;
 
@@ -15,6 +15,7 @@ interface MembershipOptions {
   readonly lease: Pick<LeasePort, "replicaId" | "writeHeartbeats">;
   readonly clock: ClockPort;
   readonly log: LogPort;
+  /** Identifies the set of stacks. Only replicas of the same group share them. */
   readonly group: string;
   readonly countReadableSources: () => number;
   readonly onPeerWebhook: () => void;

@@ -36,6 +36,7 @@ export async function findConsumers(
     consumers: {
       name: config.name,
       id: objectKey(id),
+      // Whether the Secret or ConfigMap exists.
       source: observation.kind === "not-served" ? "unreadable" : observation.kind,
       consumers: describeConsumers(id, desired.manifests, {
         agent: rules.manager,

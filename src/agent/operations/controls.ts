@@ -19,8 +19,8 @@ export async function suspendStack(
 }
 
 /**
- * Records in the state ConfigMap that the user confirmed the deletes that the prune limit holds at
- * the tip.
+ * Records in the state ConfigMap that the user confirmed the deletes that the prune limit blocks at
+ * the branch tip.
  * @param revision The tip's SHA, or a prefix of it.
  * @returns false if `revision` is not the tip.
  * @throws {ClusterError}
@@ -49,7 +49,7 @@ export async function confirmReset(
   const { tip } = source;
   if (tip === "" || !tip.startsWith(revision)) return false;
   await source.activate();
-  // An invalid tip must not replace the last good revision. The sync reports its errors.
+  // An invalid tip must not replace the last good revision. `lockstep sync` reports its errors.
   if (source.desired?.revision === tip) await state.write((newest) => withRevision(newest, tip));
   return true;
 }

@@ -71,7 +71,10 @@ export interface AdoptableDrifts {
   readonly drifts: readonly Drift[];
 }
 
-/** Drift classes in which the live value equals the one in Git. */
+/**
+ * Drift classes in which the live value equals the one in Git. `coowned`: another manager also owns
+ * the field. `legacy`: the tool that applied the object before Lockstep does.
+ */
 const CLASSES_WITHOUT_DIFFERENCE: ReadonlySet<Drift["class"]> = new Set(["coowned", "legacy"]);
 
 /**

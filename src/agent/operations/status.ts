@@ -5,8 +5,8 @@ import { withSuspension } from "../../core/report/status/suspension.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /**
- * Reads the stored status, and adds whether an agent is keeping it current. Returns `undefined` if
- * no agent has written one.
+ * Reads the stored status, and adds `watch`: whether an agent is keeping the status current.
+ * Returns `undefined` if no agent has written one.
  * @throws {ClusterError} if the state ConfigMap cannot be read.
  */
 export async function readStatusWithLiveness(stack: Reconciler): Promise<StackStatus | undefined> {

@@ -24,7 +24,7 @@ interface SyncOptions {
   readonly lease: LeasePort;
   readonly isOnePass: boolean;
   readonly timeoutMs: number;
-  /** Whether the user confirmed the deletes that the prune limit holds at this tip. */
+  /** Whether the user confirmed the deletes that the prune limit blocks at this tip. */
   readonly hasConfirmedPrune: boolean;
   readonly onStatus: (status: StackStatus, outcome?: PassOutcome) => void;
 }
@@ -167,6 +167,8 @@ async function readHolderStatus(
   const isConfirmationPending =
     hasConfirmedPrune && status.orphans.some(({ confirm }) => confirm === stack.source.tip);
   // After `--confirm-reset`, the status is outdated until the holder has seen the confirmation.
+  // `refusals` are the status's errors, and `behind-cluster` means that the tip may be older than
+  // the applied commit.
   const isOutdated =
     stack.state.current?.content.revision === stack.source.tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");

@@ -13,9 +13,9 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { liveOrThrow, retryConflicts } from "../runtime/errors.ts";
 
 /**
- * Removes the ownerReferences that Wave added to a Secret or ConfigMap for this stack's workloads.
- * Other owners and fields stay as they are.
- *
+ * Removes the ownerReferences that Wave (a controller that restarts workloads on configuration
+ * changes) added to a Secret or ConfigMap for this stack's workloads. Other owners and fields stay
+ * as they are.
  * @param requestedId Without a namespace, the stack's namespace is used.
  * @throws {ClusterError}
  */
@@ -56,6 +56,7 @@ async function removeWaveOwnersOnce(
   return {
     ...baseResult,
     source: "present",
+    // The owners that were removed, those of them with Wave's finalizer, and those that stay.
     disowned: stackOwners.map(({ key }) => key),
     finalizers: stackOwners.filter(({ live }) => hasFinalizer(live)).map(({ key }) => key),
     kept: owners.filter(({ uid }) => !uids.has(uid)).map((each) => keyOf(each, id.namespace)),

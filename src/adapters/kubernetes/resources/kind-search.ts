@@ -91,12 +91,12 @@ async function findKindsOf(
       .toSorted();
   }
   const unavailableKinds = [
-    ...kindsWithResult("unanswered"),
+    ...kindsWithResult("unavailable"),
     ...discovered.unavailableGroups.filter(isInScope).map(allKindsOf),
   ].toSorted();
   return {
-    kinds: kindsWithResult("some"),
-    forbiddenKinds: kindsWithResult("unknown"),
+    kinds: kindsWithResult("has-objects"),
+    forbiddenKinds: kindsWithResult("forbidden"),
     unavailableKinds,
   };
 }
@@ -105,8 +105,8 @@ function allKindsOf(group: string): string {
   return kindKey({ group, kind: ANY_KIND });
 }
 
-/** Whether a kind has matching objects. `unknown`: the list is forbidden. `unanswered`: 429 or 5xx. */
-type ProbeResult = "some" | "none" | "unknown" | "unanswered";
+/** Whether a kind has matching objects. `unavailable`: the server returned 429 or 5xx. */
+type ProbeResult = "has-objects" | "empty" | "forbidden" | "unavailable";
 
 async function searchKind(
   client: ApiClient,
@@ -115,12 +115,12 @@ async function searchKind(
   namespaces: readonly string[],
 ): Promise<ProbeResult> {
   const clusterWide = await probeKind(client, kind, query, "");
-  if (clusterWide !== "unknown" || !kind.isNamespaced) return clusterWide;
+  if (clusterWide !== "forbidden" || !kind.isNamespaced) return clusterWide;
   const namespaceResults = await Promise.all(
     namespaces.map(async (each) => probeKind(client, kind, query, each)),
   );
   return (
-    (["some", "unanswered", "none"] as const).find((response) =>
+    (["has-objects", "unavailable", "empty"] as const).find((response) =>
       namespaceResults.includes(response),
     ) ?? clusterWide
   );
@@ -141,17 +141,17 @@ async function probeKind(
   });
   switch (response.status) {
     case 200:
-      return listAt(response.body, "items").length > 0 ? "some" : "none";
+      return listAt(response.body, "items").length > 0 ? "has-objects" : "empty";
     case 403:
-      return "unknown";
+      return "forbidden";
     // The kind was removed since discovery, or cannot be listed.
     case 404:
     case 405:
-      return "none";
+      return "empty";
     case 429:
-      return "unanswered";
+      return "unavailable";
     default:
-      if (response.status >= 500) return "unanswered";
+      if (response.status >= 500) return "unavailable";
       throw translateApiError(response, { what: `list of ${kindKey(kind)}`, isSecret: false });
   }
 }

@@ -104,8 +104,8 @@ export function trimPod(pod: JsonObject): JsonObject {
 }
 
 /**
- * Keeps a container's name, image and version variables. A version rule's `podField` may read a
- * variable such as `PGVERSION`.
+ * Keeps a container's name, image and the environment variables with "version" in their name, which
+ * version rules may read (`PGVERSION`).
  */
 function trimContainer(container: Json): JsonObject {
   const env = listAt(container, "env").filter((each) =>

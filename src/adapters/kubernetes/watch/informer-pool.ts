@@ -32,13 +32,16 @@ interface SharedSelection {
   readonly wideSelection: Selection;
   /**
    * Up to this many selections use separate watches. A wide watch also carries unneeded events, so
-   * it pays off only for more.
+   * it is used only above this number.
    */
   readonly separateWatchesMax: number;
   readonly matches: (object: JsonObject) => boolean;
 }
 
-/** The informers of one identity. Equal selections share an informer, and similar ones share a watch. */
+/**
+ * The informers of one API client. Equal selections share an informer, and similar ones share a
+ * watch.
+ */
 export class InformerPool {
   readonly #options: PoolOptions;
   readonly #entries = new Map<string, Entry>();

@@ -126,6 +126,7 @@ export class Informer implements ResourceWatch {
     if (kind === undefined) return this.#onNotServed();
     if (this.#stream?.canResume === false) this.#stream = undefined;
     const shared = this.#stream === undefined ? await findSharedWatch?.(kind) : undefined;
+    // A watch that stays open until this time resets the backoff.
     let healthyAtMs = Infinity;
     const onOpen = (): void => {
       healthyAtMs = Date.now() + this.#times.shortWatchMs;

@@ -64,7 +64,10 @@ export class SharedWatch {
     for (const { onEnd } of this.#subscriptions) onEnd();
   }
 
-  /** Feeds the subscriber until the watch ends or the signal aborts. @throws {ClusterError} */
+  /**
+   * Delivers events to the subscriber until the watch ends or the signal aborts.
+   * @throws {ClusterError}
+   */
   async feed(subscriber: Subscriber, signal: AbortSignal): Promise<void> {
     const watchVersion = BigInt(this.#stream?.resourceVersion ?? 0);
     const backlog: [WatchEvent, bigint][] = [];
@@ -117,6 +120,7 @@ export class SharedWatch {
       },
     };
     while (stream.canResume && !signal.aborted) {
+      // A watch that ends before this time has failed, and is not resumed.
       const healthyAtMs = Date.now() + target.times.shortWatchMs;
       await stream.watch(listener, signal).catch((error: unknown) => {
         const isDisconnected = error instanceof ClusterError && error.code === "unreachable";

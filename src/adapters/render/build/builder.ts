@@ -140,7 +140,8 @@ export class Builder {
     }
     await writeFile(join(folder, "zone"), farTimeZone());
     const shiftedExit = await this.#run(build, folder, join(folder, "zone"));
-    // Go cannot parse or marshal such an offset, which a template may try.
+    // Fall back to UTC: a template may parse or marshal the time, which Go cannot do with such a
+    // large offset.
     return shiftedExit.ok ? shiftedExit : this.#run(build, folder, "UTC");
   }
 
@@ -206,8 +207,8 @@ function findClockUse(files: Files): "none" | "local" | "absolute" {
 function farTimeZone(): Buffer {
   const file = Buffer.alloc(54);
   file.write("TZif");
-  file.writeUInt32BE(1, 36); // typecnt
-  file.writeUInt32BE(4, 40); // charcnt
+  file.writeUInt32BE(1, 36); // The number of local time types (`typecnt`).
+  file.writeUInt32BE(4, 40); // The length of the zone names (`charcnt`).
   file.writeInt32BE(FAR_OFFSET_SECONDS, 44);
   file.write("FAR", 50);
   return file;

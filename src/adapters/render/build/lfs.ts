@@ -1,7 +1,7 @@
 import { findLfsPointer } from "../../../core/manifests/files/unread-input.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 
-/** Enough of a file to see the first line of a pointer. */
+/** Enough of a file to see the first line of a Git LFS pointer. */
 const HEAD_BYTES = 64;
 
 export function isLfsPointer(bytes: Buffer): boolean {

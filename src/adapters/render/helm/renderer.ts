@@ -76,7 +76,8 @@ async function prepare(
   const chartFile = inputs.originOf(`${target}/Chart.yaml`);
   return {
     key: inputs.digest(args),
-    // Two releases may share one Chart.yaml through a symlink; neither is part of the other.
+    // Omit Chart.yaml: two Helm releases may share it through a symlink, and neither is part of the
+    // other.
     reads: new Set([...inputs.origins()].filter((path) => path !== chartFile)),
     async run() {
       const program = await builder.find(HELM, where);
@@ -88,7 +89,7 @@ async function prepare(
         hasTemplates: true,
         locate,
       });
-      // Published charts repeat keys, labels above all, and Helm accepts that.
+      // Published charts often have duplicate keys, mostly in labels, and Helm accepts them.
       return splitByTemplate({ ...output, allowsRepeatedKeys: true }, pathOf).map((file) => ({
         ...file,
         isEncrypted: inputs.wasDecrypted(file.path),

@@ -30,7 +30,7 @@ const PLUGIN_FIELDS = ["generators", "transformers", "validators"];
 /** A folder of the stack's repository or of a remote base. */
 interface Folder {
   readonly tree: Tree;
-  /** Where the tree's root is in the build. */
+  /** The folder of the build that holds the tree's root. */
   readonly mount: string;
   readonly path: string;
 }
@@ -76,7 +76,10 @@ export class Collector {
     return { hasCharts: this.#hasCharts, hasRemotes: this.#hasRemotes };
   }
 
-  /** @param pluginOwner Set if the folder's resources configure plugins for that other folder. */
+  /**
+   * @param pluginOwner The folder whose generators, transformers or validators this folder
+   * configures, if any.
+   */
   async #addFolder(folder: Folder, where: string, pluginOwner: Folder | undefined): Promise<void> {
     const key = `${buildPathOf(folder)}\0${pluginOwner === undefined ? "" : buildPathOf(pluginOwner)}`;
     if (this.#visited.has(key)) return;

@@ -110,7 +110,9 @@ export interface Host {
   readonly variables: Variables;
   /** Where scratch folders may go, in order of preference. */
   readonly scratchParents: readonly string[];
-  /** Where folders with decrypted files may go: memory first, and never the work folder. */
+  /**
+   * Where scratch folders with decrypted files may go: a RAM disk first, and never the work folder.
+   */
   readonly privateParents: readonly string[];
   /** The time limit for one run of a program. */
   readonly timeoutMs: number;

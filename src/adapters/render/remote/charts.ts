@@ -99,7 +99,8 @@ async function readVerified(http: Downloader, download: Download, digest = ""): 
   if (digest !== "" && digest.replace(/^sha256:/, "") !== sha256Hex(bytes)) {
     throw downloadError(download, "the content does not match its published digest");
   }
-  // Without a digest, a proxy's login page would be cached as the chart.
+  // Check the gzip magic number: without a digest, a proxy's login page would be cached as the
+  // chart.
   if (bytes.toString("hex", 0, 2) !== "1f8b") {
     throw downloadError(download, "it is not a chart archive");
   }

@@ -36,7 +36,7 @@ export class Downloads {
     }
     const url = this.#allowedUrl(repository.replace(/^oci:/, "https:").replace(/\/?$/, "/"), where);
     const isRegistry = repository.startsWith("oci:");
-    // As for Docker, a registry on this machine speaks plain HTTP unless it has a CA.
+    // Like Docker, use plain HTTP for a registry on this machine, unless a CA is configured for it.
     if (isRegistry && isLoopback(url.hostname) && this.#access.caFileFor(url) === undefined) {
       url.protocol = "http:";
     }

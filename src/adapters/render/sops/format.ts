@@ -10,7 +10,10 @@ import {
 
 export type SopsFormat = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
-/** The format of a SOPS file that we should decrypt. The content decides, because names such as `x.env.enc` are common. */
+/**
+ * Detects the format of a SOPS file, or returns `undefined` if the file should not be decrypted. It
+ * uses the content, because names such as `x.env.enc` are common.
+ */
 export function detectFormat(path: string, bytes: Buffer): SopsFormat | undefined {
   if (!bytes.includes("ENC[AES256_GCM,")) return undefined;
   const text = bytes.toString();

@@ -7,8 +7,8 @@ import type { Sops } from "./sops.ts";
 const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
 
 /**
- * Replaces SOPS where nothing may be decrypted. Each value becomes a placeholder that changes with
- * its ciphertext, so two commits can still be compared.
+ * Stands in for SOPS where decryption is not allowed, as in pull request previews. Each value
+ * becomes a placeholder that changes with its ciphertext, so two commits can still be compared.
  */
 export const SOPS_PLACEHOLDERS: Pick<Sops, "decrypt"> = {
   async decrypt(path, encrypted) {
@@ -20,7 +20,7 @@ export const SOPS_PLACEHOLDERS: Pick<Sops, "decrypt"> = {
       secrets.push(placeholderOf(digest));
       if (ciphertext.endsWith("type:bool]")) return false;
       if (!/type:(?:int|float)\]$/.test(ciphertext)) return placeholderOf(digest);
-      // Valid as a port, and long enough to be masked.
+      // A five-digit placeholder is valid as a port, and long enough to be masked.
       const number = 10_000 + (Number.parseInt(digest.slice(0, 6), 16) % 20_000);
       secrets.push(String(number));
       return number;

@@ -37,7 +37,7 @@ export interface StackOrphans {
 interface Options {
   readonly agent: AgentConfig["agent"];
   readonly cluster: ClusterPort;
-  readonly sha256: (kindName: string) => string;
+  readonly sha256: (text: string) => string;
 }
 
 /**

@@ -90,6 +90,7 @@ export function permissionsOf(
 ): StackPermissions {
   const { stack, desired } = content;
   const references = desired.manifests.flatMap((each) => restartSourceAccess(each, stack));
+  // The rules for the agent's own account, even if the stack has a service account.
   const own = [
     ...stateAccess(content, agent.namespace, references.length > 0),
     ...crdAccess(content, resources),
@@ -215,6 +216,7 @@ function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRu
   ];
 }
 
+/** An object's effective mode. `own` is the mode in its annotation. */
 function modeInStack(id: ObjectId, own: Mode | undefined, stack: StackConfig): Mode {
   const modes = new Map(stack.modes.map((each) => [each.kind, each.mode]));
   return chooseMode(id, own, { mode: stack.mode, modes }).mode;
@@ -246,7 +248,7 @@ function podAccess(id: ObjectId, body: JsonObject): readonly AccessRule[] {
 }
 
 /**
- * Access to the objects that a rollout is assessed by. A claim's StorageClass shows whether it
+ * Access to the objects that are needed to assess a rollout. A PVC's StorageClass shows whether it
  * binds late, and a custom resource's pods may show its running version.
  */
 function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessRule[] {
@@ -264,7 +266,8 @@ function relatedObjectAccess({ stack, desired }: StackContent): readonly AccessR
       kind,
       namespace,
       verbs: WATCH,
-      // A gate stays closed while a custom resource's running version is unknown.
+      // Required for a custom resource, whose gate stays closed while its running version is
+      // unknown.
       isOptional: !isCustomKind(id),
     }));
     return hasPods ? [...watchAccess(id, [parseKind("Pod")]), ...related] : related;
@@ -395,8 +398,8 @@ function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule
 }
 
 /**
- * Access to pods, if the stack has custom resources. An unready one holds a prune until the pods
- * show that they do not use the orphan.
+ * Access to pods, if the stack has custom resources. While a custom resource is not ready, a prune
+ * waits until the pods show that they do not use the orphan.
  */
 function unreadyResourceAccess({ desired, orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
@@ -412,6 +415,7 @@ function unreadyResourceAccess({ desired, orphans }: StackContent): readonly Acc
  */
 function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   if (!stack.prune.isEnabled) return [];
+  // The objects that a pod can refer to.
   const used = [...desired.manifests.map(({ id }) => id), ...orphans].filter((id) =>
     USED_BY_PODS.has(kindKey(id)),
   );
@@ -422,11 +426,12 @@ function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly A
 }
 
 /**
- * Access to the kinds that can refer to an object in Git. A downgrade waits until they have been
- * read in each namespace of the stack.
+ * Access to the kinds that can refer to an object in Git. Lowering an object's version waits until
+ * these possible dependents have been read in each namespace of the stack.
  */
 function downgradeAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
+  // The namespaces in which the stack has objects.
   const used = new Set([...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace));
   const allowedNamespaces = stack.allow?.namespaces ?? [];
   return [...new Set(ids.map(kindKey))]

@@ -17,8 +17,8 @@ interface ExclusiveAccessOptions {
 }
 
 /**
- * Runs `work` when no agent can manage the objects again: while this process holds the Lease, or
- * once the Lease holder ignores them.
+ * Runs `work` when no agent can take the released objects back: while this process holds the Lease,
+ * or once the Lease holder ignores them.
  * @param work Must call `assertLeader` before each write.
  * @throws {ClusterError} `conflict` after the time-out, or when the Lease is lost.
  */

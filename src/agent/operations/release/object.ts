@@ -57,6 +57,7 @@ async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Out
 
 const RELEASED: Outcome = { outcome: "released", message: "" };
 
+/** `refused` is the published outcome of any failed release. */
 const LABELS_RESTORED: Outcome = {
   outcome: "refused",
   message:

@@ -39,6 +39,7 @@ export async function releaseStack(
       await releaseObject(ref, { ...stack.ports, ...ownershipOptions(stack), isDryRun }),
     );
   }
+  // `refused` is the published outcome of any failed release.
   const isComplete = results.every(({ outcome }) => outcome !== "refused");
   const mayHaveMoreMembers = members.listFailures.length > 0;
   if (!isComplete || isDryRun) return { objects: results, mayHaveMoreMembers };

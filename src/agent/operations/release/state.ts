@@ -122,8 +122,8 @@ interface Removal {
 }
 
 /**
- * The deletes in order. The current state ConfigMap follows the other state, so that an interrupted
- * release can be repeated.
+ * The deletes in order. The current state ConfigMap is deleted after the other state, so that an
+ * interrupted release can be repeated.
  */
 function listRemovals(stack: StackToRelease): readonly Removal[] {
   const { stateId, ports } = stack;
