@@ -163,6 +163,7 @@ function errorForStatus(status: number): ExternalErrorCode {
 const TIMED_OUT = /^(?:ETIMEDOUT|UND_ERR_(?:CONNECT|HEADERS|BODY)_TIMEOUT)$/;
 const NOT_RESOLVED = /^(?:ENOTFOUND|EAI_.*|ENODATA|ESERVFAIL|EREFUSED)$/;
 const TLS_FAILED = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL|^ERR_OSSL|^HOSTNAME_MISMATCH$/;
+/** The error codes of undici, the HTTP parser and streams. */
 const NOT_CONNECTED = /^(?:UND_ERR_|HPE_|ERR_STREAM_)/;
 
 /**

@@ -31,7 +31,7 @@ export class FolderSource implements SourcePort {
   readonly #limit = pLimit(CONCURRENT_READS_MAX);
   readonly #entries = new Map<string, TreeEntry>();
 
-  /** `root` is the repository's root folder, and `stackPath` is the stack's path in it. */
+  /** `root` is the repository's root folder, and `stackPath` is the stack's path relative to it. */
   constructor(root: string, stackPath = ".") {
     this.#root = root;
     this.#stackPath = normalizeFolder(stackPath);
@@ -192,6 +192,7 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const root = findWorkTree(folder) ?? folder;
   const path = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
+    // The argument is the stack itself, or else the root that the configured `stackPath` is in.
     return isFile || stackPath === undefined || normalizeFolder(stackPath) === path
       ? { source: new FolderSource(root, path), path }
       : { source: new FolderSource(resolved, stackPath), path: stackPath };
@@ -208,10 +209,15 @@ export function findWorkTree(folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : findWorkTree(dirname(folder));
 }
 
-/** The length of a Git object id. The ids of a folder's files are longer. */
+/**
+ * The length of a Git object id (SHA-1). The ids of a working tree's files (SHA-256) are longer.
+ */
 const GIT_ID_LENGTH = 40;
 
-/** Uses a working-tree folder as the branch's tip. Earlier commits are still read from `source`. */
+/**
+ * Overlays a working tree on a repository: the tip is read from `folder`, and commits from
+ * `source`.
+ */
 export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePort {
   function sourceFor(id: string): SourcePort {
     return /^[0-9a-f]+$/.test(id) && id.length === GIT_ID_LENGTH ? source : folder;
@@ -235,7 +241,7 @@ export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePor
   };
 }
 
-/** Files through which a stack can read beyond its own folder. */
+/** Matches kustomizations and Helm charts, which may refer to files outside the stack's folder. */
 const BUILD_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/;
 
 /**

@@ -54,7 +54,10 @@ const REDIRECTS_MAX = 3;
 /** Printable ASCII, which is safe in a header. */
 const TOKEN = /^[\x21-\x7e]{1,4096}$/;
 
-/** The JSON API of one forge. Its methods throw `ForgeError`. */
+/**
+ * A client for the JSON API of one forge. Its methods throw `ForgeError`, with the code
+ * `bad-answer` for an invalid response.
+ */
 export class ForgeClient {
   readonly #access: ForgeAccess;
   readonly #client: HttpClient;

@@ -21,7 +21,10 @@ interface FailedRequest {
   readonly nowMs: number;
 }
 
-/** Turns a non-2xx response into an error with advice. */
+/**
+ * Turns a non-2xx response into an error with advice. The code `bad-answer` means an invalid
+ * response, and `refused` means any other rejected request.
+ */
 export function translateForgeError(response: ResponseSummary, request: FailedRequest): ForgeError {
   const { status, detail } = response;
   const where = `${request.api}: ${request.repository}`;

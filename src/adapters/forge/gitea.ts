@@ -7,7 +7,7 @@ import { createReposForge } from "./repos-api.ts";
 
 const LABEL_COLOR = "#0e8a16";
 
-/** Gitea's default maximum page size. */
+/** The number of labels per page. It is Gitea's default maximum. */
 const LABELS_PER_PAGE = 50;
 
 export function giteaHeaders(token: string): Readonly<Record<string, string>> {
@@ -17,14 +17,14 @@ export function giteaHeaders(token: string): Readonly<Record<string, string>> {
 /** Pull requests and commit statuses of a repository at Gitea or Forgejo. */
 export function createGiteaForge(
   http: ForgeClient,
-  search: { readonly api: string; readonly repository: string },
+  target: { readonly api: string; readonly repository: string },
 ): ForgePort {
-  const root = `/repos/${search.repository}`;
+  const root = `/repos/${target.repository}`;
   return createReposForge({
     http,
-    api: search.api,
+    api: target.api,
     root,
-    // Gitea accepts longer bodies; the body limit is our own.
+    // // In characters. The body limit is Lockstep's own, because Gitea accepts longer bodies.
     limits: { title: 255, body: 262_144, description: 255 },
     filePathPrefix: "src/branch",
     find: async (criteria, read) => await findPullRequest({ http, root, read }, criteria),
@@ -64,6 +64,7 @@ async function findPullRequest(
   const newest =
     anyMatch &&
     ((await searchList({ state: "closed", base_branch: base }, search, criteria)) ?? anyMatch);
+  // A pull request that was recorded earlier (`knownNumber`) wins if it is newer.
   const isNewestFound = knownNumber <= (newest?.number ?? 0);
   return isNewestFound
     ? newest

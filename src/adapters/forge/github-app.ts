@@ -67,6 +67,7 @@ export class GitHubApp {
       const path = `/app/installations/${numberAt(installation, "id") ?? 0}/access_tokens`;
       const token = textAt(await this.#request(http, "POST", path), "token");
       if (token !== undefined) return token;
+      // `bad-answer` is the error code for an invalid response.
       throw new ForgeError("bad-answer", `${api}: the response has no installation token`);
     } catch (error) {
       const retryAtMs = error instanceof ForgeError ? error.retryAtMs : undefined;

@@ -24,9 +24,10 @@ interface Project {
   readonly root: string;
 }
 
+/** The longest texts that GitLab accepts, in characters. */
 const LIMITS = { title: 255, body: 1_048_576, description: 255 };
 
-/** GitLab's status for a second open merge request between the same branches. */
+/** GitLab's HTTP status for a second open merge request between the same branches. */
 const DUPLICATE_STATUS = 409;
 
 /** Our state for each GitLab merge request state. `locked` means that a merge is in progress. */

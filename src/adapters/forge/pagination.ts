@@ -14,7 +14,8 @@ interface PagedRequest {
 const PAGES_MAX = 20;
 
 /**
- * The page size. It keeps a page of pull requests with our longest texts below `responseBytesMax`.
+ * The page size. It keeps a page of pull requests with the longest bodies that Lockstep writes
+ * below the client's response size limit.
  */
 export const PULL_REQUESTS_PER_PAGE = 30;
 
@@ -54,19 +55,22 @@ interface FileUrlOptions {
   readonly filePathPrefix: string;
 }
 
-/** Implements `ForgePort.findFilePage`. The repository's web URL is requested once. */
+/**
+ * Returns a function that builds the web URL of a file on a branch. The repository's web URL is
+ * requested once.
+ */
 export function createFileUrlFinder({
   http,
   root,
   webUrlField,
   filePathPrefix,
 }: FileUrlOptions): (file: BranchFile) => Promise<string | undefined> {
-  let page: string | undefined;
+  let webUrl: string | undefined;
   return async ({ branch, path }) => {
     const request = { method: "GET", path: root, action: "read the repository" } as const;
-    page ??= textAt(await http.request(request), webUrlField) ?? "";
-    if (!/^https?:/i.test(page) || !URL.canParse(page)) return undefined;
-    const { origin, pathname } = new URL(page);
+    webUrl ??= textAt(await http.request(request), webUrlField) ?? "";
+    if (!/^https?:/i.test(webUrl) || !URL.canParse(webUrl)) return undefined;
+    const { origin, pathname } = new URL(webUrl);
     const segments = [filePathPrefix, branch, path].flatMap((each) => each.split("/"));
     const filePath = segments.map(encodeURIComponent).join("/");
     return escapeParentheses(`${origin}${pathname.replace(/\/+$/, "")}/${filePath}`);

@@ -47,7 +47,8 @@ export class PreviewApi implements PreviewForge {
     for await (const page of readPages(this.#http, { path, action: "list pull requests" })) {
       pulls.push(...page.flatMap((each) => parse(each, base) ?? []));
     }
-    // In Gitea's AGit flow, anyone who can read the repository opens a pull request that has no branch.
+    // // Skips pull requests without a branch. With Gitea's AGit flow, anyone who can read the
+    // repository can open one.
     return pulls.filter(
       ({ headCommit, branch }) =>
         COMMIT.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
@@ -67,12 +68,14 @@ export class PreviewApi implements PreviewForge {
       const path = `${this.#root}/repository/merge_base?refs[]=${tip}&refs[]=${headCommit}`;
       found = textAt(await this.#http.request({ ...request, path }), "id");
     } else if (this.#forge === "github") {
-      // Only the first page carries the patches, which can exceed the limit of a response.
+      // // Requests page 2, because page 1 includes the diffs, which can exceed the response size
+      // limit.
       const path = `${this.#root}/compare/${tip}...${headCommit}?per_page=1&page=2`;
       found = textAt(await this.#http.request({ ...request, path }), "merge_base_commit", "sha");
     }
     if (found !== undefined && COMMIT.test(found)) return found;
     throw new ForgeError(
+      // The error code for an invalid response.
       "bad-answer",
       `the forge returned no merge base for pull request ${number}`,
     );

@@ -10,8 +10,8 @@ export type PullRequestFields = {
 };
 
 /**
- * Validates a pull request in a forge's response. Throws `bad-answer` if required fields are
- * missing.
+ * Validates a pull request in a forge's response. Throws `bad-answer` (invalid response) if
+ * required fields are missing.
  */
 export function readPullRequest(
   json: Json,
@@ -37,8 +37,8 @@ export function readPullRequest(
 }
 
 /**
- * Picks the match that `ForgePort.findPullRequest` describes from a branch's pull requests, given
- * newest first.
+ * Chooses among a branch's pull requests, given newest first: an open one into `base`, else any
+ * open one, else the newest that has `base` or the number recorded earlier (`knownNumber`).
  */
 export function choosePullRequest(
   found: readonly PullRequest[],

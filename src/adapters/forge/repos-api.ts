@@ -34,20 +34,19 @@ export interface ReposDialect {
 }
 
 /**
- * The statuses for a second open pull request between the same branches: 422 from GitHub, 409 from
- * Gitea.
+ * The HTTP statuses for a second open pull request between the same branches: 422 from GitHub, 409
+ * from Gitea.
  */
 const DUPLICATE_STATUS = new Set([409, 422]);
 
 /**
- * The statuses for closing a pull request that is not open. For a merged one, GitHub returns 422
- * and Gitea 412.
+ * The HTTP statuses for closing a pull request that is not open. For a merged one, GitHub returns
+ * 422 and Gitea 412.
  */
 const NOT_OPEN_STATUS = new Set([409, 412, 422]);
 
 /**
- * `ForgePort` for GitHub's API, which Gitea and Forgejo also implement.
- *
+ * Implements `ForgePort` on GitHub's `/repos/…` API, which Gitea and Forgejo also provide.
  * @see https://docs.github.com/en/rest/pulls/pulls
  * @see https://docs.gitea.com/api/next/
  */
@@ -114,6 +113,7 @@ async function findStatus(
   commit: string,
   context: string,
 ): Promise<PostedStatus | undefined> {
+  // The page size is `per_page` at GitHub, and `limit` at Gitea.
   const path = `${root}/commits/${encodeURIComponent(commit)}/status?per_page=100&limit=50`;
   const action = `read the status of commit ${commit}`;
   for await (const page of readPages(http, { path, action, field: "statuses" })) {

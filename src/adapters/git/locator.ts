@@ -18,7 +18,10 @@ import { atomicFs } from "./store/atomic-fs.ts";
 import { findRef, type GitRef, HEADS, missingRefError, TAGS } from "./store/refs.ts";
 import { libraryUrl } from "./transport/transport.ts";
 
-/** Implements `SourceLocator`. Paths are relative to `configFolder`. */
+/**
+ * Resolves a repository named on the command line to its URL, path and ref. Paths are relative to
+ * `configFolder`.
+ */
 export async function locateSource(
   argument: SourceArgument,
   folderMode: "working-tree" | "committed",

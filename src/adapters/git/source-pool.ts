@@ -16,7 +16,8 @@ export class SourcePool {
   readonly #shared = new Map<string, SharedRepository>();
 
   open(config: SourceConfig, options: SourceOptions): SourcePort {
-    // Every other setting is in the key, so that a stack never reads with the access of another.
+    // // The key has every setting except those cleared here, so that a stack never reads with
+    // another stack's credentials.
     const key = JSON.stringify([
       {
         ...config,
@@ -59,7 +60,7 @@ export class SourcePool {
 class SharedRepository {
   readonly #repository: Repository;
   readonly #onClose: () => void;
-  /** The open views, each with its watchers. */
+  /** The change callbacks of each stack that has this repository open. */
   readonly #views = new Set<Set<() => void>>();
   readonly #tipQueue = pLimit(1);
   #queuedTip: Promise<string> | undefined;
@@ -100,8 +101,8 @@ class SharedRepository {
   }
 
   /**
-   * Finds the tip with a request that waiting callers share. They never join the running request,
-   * which may have started before the push that triggered them.
+   * Finds the tip. Concurrent callers share the next queued request, never the running one, which
+   * may have started before the push that triggered them.
    */
   async #findTip(): Promise<string> {
     this.#queuedTip ??= this.#tipQueue(async () => {

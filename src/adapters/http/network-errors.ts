@@ -59,6 +59,7 @@ export function translateNetworkError(
       error,
     );
   }
+  // `HPE_` codes come from the HTTP parser.
   if (UNREACHABLE.has(code) || code.startsWith("HPE_")) {
     return new SourceError("unreachable", `${where}: cannot be reached (${code})`, error);
   }

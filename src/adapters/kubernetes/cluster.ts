@@ -44,8 +44,8 @@ import { shareEqualParts } from "./watch/cached-object.ts";
 import { InformerPool } from "./watch/informer-pool.ts";
 
 /**
- * The time limit for a list of names. The list only saves requests, so a slow one is replaced by
- * single reads.
+ * The time limit for listing the names of a kind's objects. The list only saves requests, so after
+ * a timeout each object is read separately.
  */
 const NAMES_TIMEOUT_MS = 3_000;
 
@@ -75,11 +75,12 @@ export class KubernetesCluster implements ClusterPort {
   readonly #pools: Set<InformerPool>;
   readonly #impersonated = new Map<string, KubernetesCluster>();
   /**
-   * The last apply result of each kind. The next result shares its equal parts to save memory,
-   * because callers keep the results.
+   * The last apply result of each kind. Equal parts of the next result reuse its objects, which
+   * saves memory because callers keep the results.
    */
   readonly #lastApplied = new Map<string, JsonObject>();
 
+  /** @param agentCluster When impersonating, the agent's own instance, whose caches are shared. */
   constructor(options: KubernetesClusterOptions, agentCluster?: KubernetesCluster) {
     const { client, manager, log } = options;
     this.#options = options;
@@ -232,7 +233,7 @@ export class KubernetesCluster implements ClusterPort {
       },
     });
     if (changesDiscovery(ref.id)) this.#invalidateDiscovery();
-    // The plan was based on a stale observation. A conflict makes the caller plan again.
+    // // The object is already gone, so the plan is stale. A conflict makes the caller plan again.
     if (response.status === 404) {
       throw new ClusterError("conflict", `${objectKey(ref.id)}: already deleted`);
     }
@@ -245,6 +246,7 @@ export class KubernetesCluster implements ClusterPort {
     const affectsDiscovery = changesDiscovery(watchedKind);
     return this.#informers.watch(selection, (key) => {
       if (affectsDiscovery) this.#invalidateDiscovery();
+      // A call without a key is about the whole watch, not one object.
       if (key === undefined) this.#kindFacts.retryForbidden(watchedKind);
       onChange(key);
     });

@@ -20,7 +20,7 @@ import { KubernetesLease } from "./lease.ts";
 export interface ConnectOptions {
   readonly credentials: CredentialSource;
   /**
-   * The servers that this process first connected to. They outlive the connection, so that a
+   * The API server that each kubeconfig first selected. The pins outlive the connection, so that a
    * configuration reload stays on the same cluster.
    */
   readonly pins?: ClusterPins | undefined;

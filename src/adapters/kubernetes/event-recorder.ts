@@ -11,8 +11,8 @@ import type { ApiClient, ApiResponse } from "./http/client.ts";
 /** Identical events within this time increment the count of one Event. */
 const SERIES_MS = 10 * 60_000;
 /**
- * Replaces `SERIES_MS` for an event with `isSeries`. It is the API server's default lifetime of an
- * Event.
+ * Replaces `SERIES_MS` for an event with `isSeries`, which is counted by reason whatever its
+ * message. It is the API server's default lifetime of an Event.
  */
 const LONG_SERIES_MS = 60 * 60_000;
 const SERIES_MAX = 2_000;

@@ -19,9 +19,9 @@ const RENEW_WITHIN_MS = 8_000;
 const SAFETY_MARGIN_MS = 5_000;
 
 /**
- * The annotation `<milliseconds> <holder>`: how long after a renewal the holder may still write. It
- * lets a successor, which sees each renewal a little late, take over within the Lease's duration.
- * It names the holder because older Lockstep versions neither remove nor obey it.
+ * An annotation with the value `<milliseconds> <holder>`: how long after a renewal the holder may
+ * still write. It lets a successor, which sees each renewal a little late, take over within the
+ * Lease's duration. It names the holder because older Lockstep versions neither remove nor obey it.
  */
 const RENEW_DEADLINE = "lockstep.dev/renew-deadline";
 
@@ -35,6 +35,10 @@ const TIMEOUT_MS = 7_000;
  */
 const REPLICAS_LEASE = "lockstep.replicas";
 const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
+/**
+ * A heartbeat: an id for the replica's set of stacks, a counter, the number of stacks whose source
+ * it can read, and the number of webhooks that it has accepted.
+ */
 const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
 
 export interface KubernetesLeaseOptions {
@@ -53,6 +57,7 @@ export interface KubernetesLeaseOptions {
  * are never compared.
  */
 interface ObservedLease {
+  /** The Lease's uid and spec as JSON. */
   readonly record: string;
   readonly atMs: number;
 }
@@ -70,10 +75,11 @@ export class KubernetesLease implements LeasePort {
   /** Each Lease as it was last read or written. */
   readonly #lastLeases = new Map<string, JsonObject>();
   /**
-   * The Leases whose acquisition `hold` has not yet returned. A write may succeed although its
-   * response is lost, and the next call then looks like a renewal.
+   * The Leases that were acquired, but that `hold` has not yet returned as acquired. A write may
+   * succeed although its response is lost, and the next call then looks like a renewal.
    */
   readonly #unreportedAcquisitions = new Set<string>();
+  /** The Leases that vanished or went back in time, as after a restore, since `hold` returned. */
   readonly #unreportedResets = new Set<string>();
 
   constructor(options: KubernetesLeaseOptions) {

@@ -9,7 +9,7 @@ import { locateRepository } from "../remote/location.ts";
 import { RemoteRepository } from "../remote/repository.ts";
 
 /**
- * Opens the promotion branch of a remote repository. It has a clone of its own, so that fetching
+ * Opens the promotion branch of a remote repository. It uses a separate clone, so that fetching
  * history never delays the sync.
  */
 export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
@@ -24,6 +24,7 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
   );
   const history: SourcePort = new RemoteRepository({ clone, verifier: undefined, path: "." });
 
+  /** The branch's tip, and how it relates to `commit`. Both are unset if the branch is missing. */
   async function compare(
     branch: string,
     commit: string,

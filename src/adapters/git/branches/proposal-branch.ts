@@ -34,6 +34,7 @@ export function openProposalBranch(
   const clone = openRemoteClone(
     config,
     { url: location.url, ref: { branch: config.branch } },
+    // `offer` is the folder's name on disk for the pull request's clone.
     { ...options, workDir: join(workDir, "offer") },
   );
   return new RemoteProposalBranch({ ...proposal, clone, clock });
@@ -62,6 +63,10 @@ class RemoteProposalBranch implements ProposalBranchPort {
     return { commit, isOurs: (await this.#readCommit(commit))?.isOurs ?? false };
   }
 
+  /**
+   * Rewrites the branch as one commit on `base`, if its tip is still `expected`. Returns `lost` if
+   * either branch has moved, `empty` if `base` has the files, and `same` if the branch does.
+   */
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
     const { clone, branch, clock, committer, sign } = this.#options;
     const { base, files, expected } = change;

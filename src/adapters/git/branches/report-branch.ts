@@ -105,7 +105,9 @@ class RemoteReportBranch implements ReportBranchPort {
     });
     if (newCommit === undefined) return { kind: "done", commit: undefined };
     const outcome = await clone.push({ commit: newCommit, expected: tip });
-    return outcome === "pushed" ? { kind: "done", commit: newCommit.commit } : { kind: "lost" };
+    return outcome === "pushed"
+      ? { kind: "done", commit: newCommit.commit }
+      : { kind: "lost-race" };
   }
 }
 
@@ -167,7 +169,7 @@ class LocalReportBranch implements ReportBranchPort {
       expected: tip,
       value: commit,
     });
-    return outcome === "updated" ? { kind: "done", commit } : { kind: "lost" };
+    return outcome === "updated" ? { kind: "done", commit } : { kind: "lost-race" };
   }
 
   /**
@@ -213,10 +215,13 @@ const TRIES_MAX = 8;
 const FIRST_WAIT_MS = 50;
 const WAIT_MAX_MS = 2_000;
 
-/** The result of one attempt to commit. `lost` means that another writer moved the branch first. */
+/**
+ * The result of one attempt to commit. `lost-race` means that another writer moved the branch
+ * first.
+ */
 type CommitAttempt =
   | { readonly kind: "done"; readonly commit: string | undefined }
-  | { readonly kind: "lost" };
+  | { readonly kind: "lost-race" };
 
 /**
  * Retries a commit that lost a race, with exponential backoff and jitter.

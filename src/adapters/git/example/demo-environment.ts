@@ -8,6 +8,7 @@ export const EXAMPLE_MANIFESTS = fileURLToPath(
   new URL("../../../../manifests-example", import.meta.url),
 );
 
+/** The demo's actions: create a repository, commit an edit, and patch as another field manager. */
 export function openDemoEnvironment(folder: string): DemoEnvironment {
   return {
     folder,

@@ -12,7 +12,9 @@ import { translateFileError } from "../../files/errors.ts";
 const AUTHOR = { name: "Example author", email: "author@example.invalid" };
 
 interface SeedOptions {
+  /** The folder to create. */
   readonly repository: string;
+  /** The folder to copy the manifests from. */
   readonly manifests: string;
   readonly branch: string;
 }
@@ -55,7 +57,8 @@ async function createAtomically(
     await rename(dir, repository);
     return true;
   } catch (error) {
-    // Another process won and removed the staging folder, which can cause any error here.
+    // // Another process created the repository and removed the staging folder, which can cause any
+    // error here.
     if (existsSync(repository)) return false;
     // A failed cleanup must not hide the original error.
     if (attemptFolder !== undefined) await removeFolder(attemptFolder).catch(() => undefined);

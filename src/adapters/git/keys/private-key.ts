@@ -16,7 +16,7 @@ export function parseSigningKey(text: string): ParsedKeyFile {
   if (openssh !== undefined) return parseOpensshKey(Buffer.from(openssh, "base64"));
   if (PUBLIC.test(text)) return { kind: "public" };
   if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return { kind: "not-a-key" };
-  if (ENCRYPTED.test(text)) return { kind: "passphrase" };
+  if (ENCRYPTED.test(text)) return { kind: "encrypted" };
   try {
     return { kind: "key", key: createPrivateKey(text) };
   } catch (error) {
@@ -30,7 +30,7 @@ const MAGIC = "openssh-key-v1\0";
 /** A private key, or the reason why it cannot be used for signing. */
 type ParsedSshKey =
   | { readonly kind: "key"; readonly key: KeyObject }
-  | { readonly kind: "passphrase" | "damaged" }
+  | { readonly kind: "encrypted" | "damaged" }
   | { readonly kind: "unknown-type"; readonly type: string };
 
 /**
@@ -43,11 +43,11 @@ function parseOpensshKey(bytes: Buffer): ParsedSshKey {
     const reader = new SshReader(bytes);
     if (reader.readRaw(MAGIC.length).toString("latin1") !== MAGIC) return { kind: "damaged" };
     const cipher = reader.readString();
-    reader.readString();
-    reader.readBytes();
-    if (cipher !== "none") return { kind: "passphrase" };
-    if (reader.readUint32() !== 1) return { kind: "damaged" };
-    reader.readBytes();
+    reader.readString(); // The key derivation function.
+    reader.readBytes(); // Its options.
+    if (cipher !== "none") return { kind: "encrypted" };
+    if (reader.readUint32() !== 1) return { kind: "damaged" }; // The number of keys.
+    reader.readBytes(); // The public key.
     return parsePrivatePart(new SshReader(reader.readBytes()));
   } catch (error) {
     if (error instanceof SshFormatError) return { kind: "damaged" };
@@ -88,7 +88,7 @@ function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
 }
 
 function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
-  reader.readString();
+  reader.readString(); // The curve's name.
   const point = reader.readBytes();
   const secret = reader.readBytes();
   return {

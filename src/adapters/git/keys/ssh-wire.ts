@@ -48,7 +48,7 @@ export function sshString(content: string | Uint8Array): Buffer {
   return Buffer.concat([length, bytes]);
 }
 
-/** Encodes an unsigned big-endian integer as an `mpint`. */
+/** Encodes an unsigned big-endian integer as an SSH `mpint` (multiple-precision integer). */
 export function sshMpint(bytes: Uint8Array): Buffer {
   const first = bytes.findIndex((byte) => byte !== 0);
   const digits = first === -1 ? new Uint8Array() : bytes.subarray(first);

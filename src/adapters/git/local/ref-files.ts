@@ -107,20 +107,19 @@ interface RefUpdate {
 
 /**
  * Moves a local ref as Git does: create `<ref>.lock` exclusively, check the ref's value, then
- * rename the lock into place. Returns `moved` if the ref is locked or has another value.
- *
+ * rename the lock into place. Returns `lost-race` if the ref is locked or has another value.
  * @throws {SourceError} `push-refused` if the name conflicts with another branch, as `a` does with
  * `a/b`.
  * @see https://git-scm.com/docs/api-lockfile
  */
-export async function updateRef(update: RefUpdate): Promise<"updated" | "moved"> {
+export async function updateRef(update: RefUpdate): Promise<"updated" | "lost-race"> {
   await checkPackedConflict(update);
   const path = join(update.gitdir, update.ref);
   const lock = `${path}.lock`;
   const file = await openLock(lock, update.ref);
-  if (file === undefined) return "moved";
+  if (file === undefined) return "lost-race";
   try {
-    if ((await readRef(update.gitdir, update.ref)) !== update.expected) return "moved";
+    if ((await readRef(update.gitdir, update.ref)) !== update.expected) return "lost-race";
     await file.writeFile(`${update.value}\n`);
     await file.sync();
     await rename(lock, path);
@@ -144,7 +143,7 @@ async function openLock(lock: string, ref: string): Promise<FileHandle | undefin
     return await open(lock, "wx");
   } catch (error) {
     const code = errorCode(error);
-    // git removed the empty folder between our two calls.
+    // // git removed the empty folder between `mkdir` and `open`.
     if (code === "ENOENT") return undefined;
     const isOpening = error instanceof Error && "syscall" in error && error.syscall === "open";
     if (code === "EEXIST" && isOpening) return undefined;

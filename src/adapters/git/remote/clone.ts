@@ -34,7 +34,7 @@ const PACKS_MAX = 256;
 const PUSHES_MAX = 500;
 /** The depths to try when the server does not serve a commit by its id. */
 const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
-/** A fetch of history may always download this much, however small the clone is. */
+/** The lowest download limit for a fetch of history, however small the clone is. */
 const HISTORY_BYTES_MIN = 4 * 1024 * 1024;
 
 /** One branch, tag or commit of a remote repository, and where its clone lives. */
@@ -61,8 +61,8 @@ export class RemoteClone {
   #deepestFetch = 0;
   #pushCount = 0;
   /**
-   * The last fetched commit. A fetch of a tag, which has no tracking ref, reports it to the server
-   * as already present.
+   * The last fetched commit. A tag has no tracking ref, so a fetch of a tag sends this commit as
+   * already present.
    */
   #lastTip: string | undefined;
 
@@ -241,7 +241,8 @@ export class RemoteClone {
       return await this.#reclone(remoteRef);
     }
     try {
-      // With a depth the server sends the whole snapshot, so it is used only when there is no commit to build on.
+      // // Sets a depth only if the clone has no earlier commit, because the server then sends the
+      // whole snapshot.
       const extent =
         remoteRef.startsWith(HEADS) || this.#lastTip !== undefined
           ? { bytesMax: await this.#historyBytesMax() }
@@ -282,7 +283,7 @@ export class RemoteClone {
     if (await this.#hasCommit(commit)) return;
     const found = await this.#findRef();
     if (found !== undefined) {
-      // The commit may have been pushed since the last search.
+      // // If the ref has moved since the last deep fetch, its history must be searched again.
       if ((await this.#localCommitOf(found)) === undefined) this.#deepestFetch = 0;
       for (const depth of FETCH_DEPTHS) {
         await this.#deepenTo(found.ref, depth, bytesMax);
@@ -397,8 +398,7 @@ export class RemoteClone {
       http: advertiseHead(transport.client(requestLimits), branch),
       url: libraryUrl(url),
       remote: REMOTE,
-      // The library reports this ref to the server as already present. It would not resolve a short
-      // name.
+      // // isomorphic-git sends this ref to the server as already present. It needs the full name.
       ref: (followsBranch(ref) ? undefined : this.#lastTip) ?? `refs/remotes/${REMOTE}/${branch}`,
       remoteRef,
       singleBranch: true,

@@ -13,10 +13,10 @@ import { bodyFrom, bytesOf } from "../transport/transport.ts";
 import { findRemoteTip, type Remote } from "./advertised-refs.ts";
 
 /**
- * The result of a push. `behind` means that the branch has moved, so the caller must fetch and
+ * The result of a push. `lost-race` means that the branch has moved, so the caller must fetch and
  * commit again.
  */
-export type PushOutcome = "pushed" | "behind";
+export type PushOutcome = "pushed" | "lost-race";
 
 const MESSAGE_LENGTH_MAX = 500;
 
@@ -42,14 +42,14 @@ export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   const { commit, newObjectIds } = request.commit;
   const ref = `refs/heads/${branch}`;
   const tipBeforePush = await readRefForPush(request, ref);
-  if (tipBeforePush !== expected) return tipBeforePush === commit ? "pushed" : "behind";
+  if (tipBeforePush !== expected) return tipBeforePush === commit ? "pushed" : "lost-race";
   const { packfile } = await packObjects({ fs: atomicFs, gitdir, cache, oids: [...newObjectIds] });
   if (packfile === undefined) throw new Error("the library made no pack");
   const rejection = await updateRemoteRef(request, ref, packfile);
   if (rejection === undefined) return "pushed";
   const tip = await findRemoteTip(request, branch);
   if (tip === commit) return "pushed";
-  if (tip !== expected) return "behind";
+  if (tip !== expected) return "lost-race";
   const reason = request.mask(rejection.replace(/\s+/g, " ").trim()).slice(0, MESSAGE_LENGTH_MAX);
   throw new SourceError(
     "push-refused",
@@ -108,28 +108,31 @@ async function updateRemoteRef(
   });
   const lines = parsePktLines(await bytesOf(response.body));
   if (lines === undefined) throw invalidResponseError(url);
-  const { report, serverText } = splitBands(lines);
-  const status = parsePktLines(report)?.map(textOfPkt) ?? [];
+  const { pushStatus, serverText } = splitBands(lines);
+  const status = parsePktLines(pushStatus)?.map(textOfPkt) ?? [];
   if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return undefined;
   const rejections = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
   return [...rejections, serverText].join(" ");
 }
 
 /**
- * Splits a side-band response. Band 1 carries the status report. The others carry messages of the
+ * Splits a side-band response. Band 1 carries the push status. The others carry messages of the
  * server and its hooks, split at any byte.
  * @see https://git-scm.com/docs/pack-protocol#_packfile_data
  */
-function splitBands(lines: readonly PktLine[]): { report: Buffer; serverText: string } {
-  const report: Buffer[] = [];
+function splitBands(lines: readonly PktLine[]): { pushStatus: Buffer; serverText: string } {
+  const pushStatus: Buffer[] = [];
   const serverText: Buffer[] = [];
   for (const line of lines) {
     if (line.kind === "flush") continue;
     const data = line.data.subarray(1);
-    if (line.data[0] === 1) report.push(data);
+    if (line.data[0] === 1) pushStatus.push(data);
     else serverText.push(data);
   }
-  return { report: Buffer.concat(report), serverText: Buffer.concat(serverText).toString("utf8") };
+  return {
+    pushStatus: Buffer.concat(pushStatus),
+    serverText: Buffer.concat(serverText).toString("utf8"),
+  };
 }
 
 function invalidResponseError(url: string): SourceError {

@@ -42,7 +42,7 @@ async function readKey(path: string): Promise<KeyObject> {
   switch (parsed.kind) {
     case "key":
       return parsed.key;
-    case "passphrase":
+    case "encrypted":
       throw keyError(
         path,
         `has a passphrase: remove it with ssh-keygen -p -N "", or use another key`,
@@ -187,6 +187,7 @@ function toEcdsaKey(key: KeyObject): SshKey | undefined {
   const curve = CURVES.get(crv);
   if (curve === undefined) return undefined;
   const type = sshString(`ecdsa-sha2-${curve.name}`);
+  // The prefix 4 marks an uncompressed point.
   const point = Buffer.concat([Buffer.of(4), decodeJwkNumber(x), decodeJwkNumber(y)]);
   return {
     publicKey: Buffer.concat([type, sshString(curve.name), sshString(point)]),

@@ -26,6 +26,7 @@ interface SignedCommit {
 /** Checks commit signatures with ssh-keygen and gpgv. Only the keys file is trusted, never the user's keyrings. */
 export class CommitVerifier {
   readonly #options: VerifierOptions;
+  /** The text of the keys file with which each commit was verified, by commit id. */
   readonly #verifiedCommits = new LRUCache<string, string>({ max: 100, ttl: VERDICT_TTL_MS });
 
   constructor(options: VerifierOptions) {
@@ -92,6 +93,7 @@ function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
 type Run = (...args: string[]) => Promise<{ readonly isOk: boolean; readonly stdout: string }>;
 
 async function findSshRejection(run: Run): Promise<string | undefined> {
+  // `keys` and `signature` are files in the working folder.
   const found = await run("-Y", "find-principals", "-f", "keys", "-s", "signature");
   const signature = ["-n", "git", "-s", "signature"];
   for (const principal of found.isOk ? found.stdout.trim().split("\n") : []) {
@@ -186,6 +188,7 @@ function parseTrustedKeys(text: string, path: string): TrustedKeys {
     if (line === "" || line.startsWith("#")) return [];
     const keyAt = line.search(SSH_KEY);
     if (keyAt === -1) throw invalidKeysError(`${path}:${index + 1} is not a public key`);
+    // A bare public key gets a placeholder principal, which the format requires.
     return [keyAt === 0 ? `trusted ${line}\n` : `${line}\n`];
   });
   if (packets.length + signers.length === 0) throw invalidKeysError(`${path} has no keys`);

@@ -2,7 +2,7 @@ import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { errorCode } from "../../files/errors.ts";
 
-/** An unfinished clone older than this was left by a crashed process. */
+/** A temporary folder older than this was left by a crashed process. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
 /** The number of packs in a clone, or 0 if it does not exist. */
@@ -20,12 +20,12 @@ export async function largestPackBytes(gitdir: string): Promise<number> {
   return Math.max(0, ...(await Promise.all(sizes)));
 }
 
-/** Removes the unfinished clones (`<gitdir>.new-…`) that crashed processes left. */
-export async function removeAbandoned(gitdir: string): Promise<void> {
-  const parent = dirname(gitdir);
+/** Removes the temporary folders (`<basePath>.new-…`) that crashed processes left. */
+export async function removeAbandoned(basePath: string): Promise<void> {
+  const parent = dirname(basePath);
   await mkdir(parent, { recursive: true });
   const unfinished = (await readdir(parent)).filter((name) =>
-    name.startsWith(`${basename(gitdir)}.new-`),
+    name.startsWith(`${basename(basePath)}.new-`),
   );
   for (const name of unfinished) {
     const path = join(parent, name);
@@ -34,7 +34,7 @@ export async function removeAbandoned(gitdir: string): Promise<void> {
 }
 
 async function isAbandoned(path: string): Promise<boolean> {
-  // Its owner may have removed it since it was listed.
+  // // The process that created the folder may have removed it since it was listed.
   const found = await stat(path).catch(() => undefined);
   return found !== undefined && found.mtimeMs < Date.now() - ABANDONED_AFTER_MS;
 }

@@ -155,6 +155,7 @@ async function readFileIn(
   if (remainingSegments.length > 0) {
     return isTree(entry) ? await readFileIn(store, entry.oid, remainingSegments) : undefined;
   }
+  // Regular files have the mode 100644 or 100755.
   if (!entry.mode.startsWith("100")) return undefined;
   const bytes = await store.read(entry.oid, "blob");
   return bytes.length > TEXT_BYTES_MAX ? undefined : Buffer.from(bytes).toString("utf8");
@@ -241,6 +242,7 @@ function segmentsOf(path: string): readonly string[] {
   return segments;
 }
 
+/** A name as `StoredEntry` holds it: its UTF-8 bytes as latin1. */
 function toStoredName(name: string): string {
   return Buffer.from(name, "utf8").toString("latin1");
 }

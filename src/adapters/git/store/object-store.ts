@@ -73,7 +73,7 @@ export class ObjectStore {
    */
   async find(oid: string): Promise<GitObject | undefined> {
     const pendingRead = this.#pendingReads.get(oid);
-    // A fetch may have added the object since that read began.
+    // // If the shared read finds nothing, read again: a fetch may have added the object meanwhile.
     if (pendingRead !== undefined) return (await pendingRead) ?? this.#load(oid);
     const newRead = this.#load(oid).finally(() => this.#pendingReads.delete(oid));
     this.#pendingReads.set(oid, newRead);
@@ -81,7 +81,8 @@ export class ObjectStore {
   }
 
   async #load(oid: string): Promise<GitObject | undefined> {
-    // A packed object needs no asynchronous I/O, so timers would starve during a large checkout.
+    // // Yields to the event loop. Packed objects are read synchronously, so a large checkout would
+    // starve timers.
     await setImmediate();
     if (this.#servedBytes > SERVED_BYTES_MAX) this.dropCache();
     await this.#packs.reuseBases();

@@ -22,7 +22,10 @@ export class PackCache {
   });
   readonly #patchedPacks = new WeakSet<Promise<unknown>>();
 
-  /** Makes the packs that have been opened so far reuse delta bases. This sets private fields, so a test checks its effect. */
+  /**
+   * Makes the open packs reuse delta bases. This sets private fields of isomorphic-git, so a test
+   * checks its effect.
+   */
   async reuseBases(): Promise<void> {
     const packs = Object.getOwnPropertySymbols(this.option)
       .map((key) => this.option[key])
@@ -31,12 +34,13 @@ export class PackCache {
     for (const [file, packPromise] of packs) {
       if (this.#patchedPacks.has(packPromise)) continue;
       this.#patchedPacks.add(packPromise);
-      // The read that opened the pack reports its error.
+      // // An error is ignored here, because the read that opened the pack throws it.
       const pack = await packPromise.catch(() => undefined);
       Object.assign(pack ?? {}, { readDepth: Infinity, offsetCache: this.#byOffset(file) });
     }
   }
 
+  /** The shared cache as isomorphic-git expects it: one pack's objects, indexed by offset. */
   #byOffset(file: string): object {
     return new Proxy(this.#unpacked, {
       get: (cache, offset: string) => cache.get(offset + file),

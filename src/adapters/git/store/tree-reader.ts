@@ -17,6 +17,7 @@ const CACHED_LISTS_MAX = 4;
 
 interface FolderEntry {
   readonly name: string;
+  /** The name's raw bytes as latin1. */
   readonly storedName?: string;
   readonly kind: TreeEntry["kind"] | "folder";
   readonly oid: string;

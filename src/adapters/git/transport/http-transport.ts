@@ -179,6 +179,7 @@ function statusError(status: number, serverText: string, access: HttpAccess): So
       ? `the environment variable ${access.tokenEnv} (source.tokenEnv) is unset or empty`
       : undefined;
   switch (status) {
+    // Status 203 is treated as a sign-in page.
     case 401:
     case 203:
       return access.readToken === undefined

@@ -41,6 +41,7 @@ const OPTIONS = [
   "ClearAllForwardings=yes",
   "LogLevel=ERROR",
 ];
+// `identity` and `known_hosts` are the files that `#connect` writes to ssh's working folder.
 const KEY_OPTIONS = ["IdentityFile=identity", "IdentitiesOnly=yes", "IdentityAgent=none"];
 const KNOWN_HOSTS_OPTIONS = ["UserKnownHostsFile=known_hosts", "GlobalKnownHostsFile=/dev/null"];
 /**
@@ -156,7 +157,7 @@ function sshArguments(
 async function readIdentity(path: string): Promise<string> {
   const text = await readKeyFile(path, "source.sshKeyFile", "unauthorized");
   const { kind } = parseSigningKey(text);
-  if (kind !== "passphrase" && kind !== "public") return text;
+  if (kind !== "encrypted" && kind !== "public") return text;
   throw new SourceError(
     "unauthorized",
     `${path} ${kind === "public" ? "is a public key" : "has a passphrase"}; source.sshKeyFile must be a private key without a passphrase`,

@@ -103,7 +103,7 @@ export async function loadCredentials(
       ...bearerHeader(pluginCredential.token),
       ...baseCredentials.headers,
     },
-    // Node's TLS treats an explicit `undefined` as a value.
+    // // Unset options are left out, because Node's TLS treats an explicit `undefined` as a value.
     tls: {
       ...(ca === undefined ? {} : { ca }),
       ...(cert === undefined || key === undefined ? {} : { cert, key }),
@@ -244,7 +244,7 @@ export function chooseCredentials(
   cluster: ClusterConfig,
   locations: KubeconfigLocations,
 ): CredentialSource {
-  const { context, kubeconfig: named } = cluster;
+  const { context, kubeconfig } = cluster;
   switch (cluster.connect) {
     case "in-cluster":
       return { kind: "in-cluster" };
@@ -254,7 +254,9 @@ export function chooseCredentials(
       return {
         kind: "kubeconfig",
         files:
-          named === undefined ? standardFiles(locations) : [resolve(locations.configFolder, named)],
+          kubeconfig === undefined
+            ? standardFiles(locations)
+            : [resolve(locations.configFolder, kubeconfig)],
         context,
       };
   }
@@ -262,8 +264,8 @@ export function chooseCredentials(
 
 /** kubectl's default: `$KUBECONFIG`, else `~/.kube/config`. */
 function standardFiles({ environment, home }: KubeconfigLocations): readonly string[] {
-  const named = (environment ?? "").split(":").filter((each) => each !== "");
-  return named.length > 0 ? named : [join(home, ".kube/config")];
+  const paths = (environment ?? "").split(":").filter((each) => each !== "");
+  return paths.length > 0 ? paths : [join(home, ".kube/config")];
 }
 
 /**

@@ -25,7 +25,10 @@ const KINDS_WITH_OBSERVED_GENERATION: ReadonlySet<string> = new Set([
 const BUILT_IN_GROUP =
   /^$|^(?:apps|batch|autoscaling|policy|extensions)$|^(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io$/;
 
-/** Reads facts about a kind's status from its CRD, once per CRD. */
+/**
+ * Reads from a kind's CRD what its status declares and where its replicas field is. Results are
+ * cached.
+ */
 export class KindFactsReader {
   readonly #client: ApiClient;
   readonly #facts = new Map<string, Promise<KindFacts>>();
@@ -56,7 +59,10 @@ export class KindFactsReader {
     this.#forbidden.clear();
   }
 
-  /** Reads a forbidden CRD again on its next use. Its permission is usually granted together with those for the kind. */
+  /**
+   * Forgets that a kind's CRD was forbidden, so that it is read again. Access to a CRD is usually
+   * granted together with access to its kind.
+   */
   retryForbidden(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): void {
     if (this.#forbidden.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
   }
@@ -108,6 +114,7 @@ function keyOf(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): string
 
 function readStatusSchema(root: Json | undefined): NonNullable<KindFacts["statusSchema"]> {
   const status = objectAt(root, "properties", "status");
+  // Whether the status may have fields that the schema does not declare.
   const isOpen =
     valueAt(status ?? root, "x-kubernetes-preserve-unknown-fields") === true ||
     valueAt(status, "additionalProperties") !== undefined ||

@@ -55,8 +55,8 @@ const TYPED_PATCH_ERROR =
 
 /**
  * Classifies an error response of the API server. It uses the status, reason and causes, and the
- * message text only where those are not enough. `test/fixtures/refusals` has recorded examples.
- *
+ * message text only where those are not enough. `test/fixtures/refusals` has recorded error
+ * responses.
  * @param response Has a status of 400 or more.
  */
 export function translateApiError(response: ApiResponse, subject: ErrorSubject): ClusterError {
@@ -97,6 +97,7 @@ function codeOfForbidden(body: JsonObject, message: string): ClusterErrorCode {
   );
   if (isTerminating) return "terminating";
   if (/exceeded quota|failed quota/.test(message)) return "quota";
+  // Pod Security and LimitRange violations also have status 403.
   return /violates PodSecurity|: (?:maximum|minimum) .* is /.test(message)
     ? "invalid"
     : "forbidden";
@@ -121,8 +122,8 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
     return "conflict";
   }
   if (/may not be more than \d+ bytes/.test(message)) return "too-large";
-  // Other causes may be side effects of the immutable field, so one such cause decides. The dry run
-  // of a recreate finds any that are real.
+  // // One immutable field is enough, because the other causes may be its side effects. The dry run
+  // before the object is recreated finds any that are real.
   return causes.some(({ message: why }) => isImmutableMessage(why)) ? "immutable" : "invalid";
 }
 

@@ -68,7 +68,10 @@ export class ApiClient {
   readonly #slots: RequestSlots;
   readonly #user: string | undefined;
   readonly #retriesWritesLikeReads: boolean;
-  /** Responses whose Retry-After has not passed. Repeating such a request does not reach the server. */
+  /**
+   * The 429 and 503 responses whose Retry-After has not passed, by request. A repeat of the request
+   * gets the cached response.
+   */
   readonly #throttledResponses = new LRUCache<string, ApiResponse>({
     maxSize: 10_000,
     sizeCalculation: () => 1,

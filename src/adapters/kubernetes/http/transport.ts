@@ -5,7 +5,10 @@ import { isJsonObject, type JsonObject, parseJson } from "../../../core/model/ob
 import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 
-/** Any response, errors included. A body that is not a JSON object becomes its `message`. */
+/**
+ * An API server response with any status. A body that is not a JSON object is wrapped as `{ message
+ * }`.
+ */
 export interface ApiResponse {
   readonly status: number;
   readonly body: JsonObject;
