@@ -215,8 +215,8 @@ function timeText(drift: DriftStatus): string {
 }
 
 /**
- * Formats a fight. Manager names, paths and the reason in `left` are untrusted, so each goes into a
- * code span.
+ * Formats a fight. Manager names, paths and `left` (why it is no longer reverted) are untrusted, so
+ * each goes into a code span.
  */
 function fightLine(fight: FightStatus): string {
   const { id, path, managers, count, first, last, left } = fight;

@@ -46,6 +46,10 @@ export interface PassRecord {
 
 export interface PassStepRecord {
   readonly id: string;
+  /**
+   * The outcome. `answered`: a revert request was acknowledged. `released`: paths were left to other
+   * field managers. `noted`: only bookkeeping was written. `refused`: the API server rejected it.
+   */
   readonly done:
     | "created"
     | "changed"

@@ -190,7 +190,7 @@ function heldOf({ objects }: ReportInput["status"]): readonly HeldObject[] {
     .map(({ id, tier, blockers, conditions }) => ({
       id,
       tier,
-      // The report branch stores only the texts of a blocker.
+      // The drift report stores only a blocker's text fields, without its flags.
       blockers: blockers.map(
         ({ denied: _denied, anyVersion: _any, unreportedVersion: _unreported, ...blocker }) =>
           maskBlocker(blocker),

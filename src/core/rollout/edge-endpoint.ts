@@ -57,7 +57,9 @@ export interface EdgeEndpoint {
    * version.
    */
   readonly isDowngradeHeld?: boolean | undefined;
-  /** The error message, if its write or its component was rejected. */
+  /**
+   * The error message, if its write was rejected, or it or a connected object failed validation.
+   */
   readonly error: string | undefined;
   /** The rejection comes from validating Git's manifests, not from the API server. */
   readonly isRejectedInGit?: boolean | undefined;

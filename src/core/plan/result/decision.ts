@@ -19,7 +19,7 @@ export interface Decision {
   readonly error: WriteError | undefined;
   readonly drift: DriftDecision;
   readonly preflight: ObjectHistory["preflight"];
-  /** A query is outstanding, so the decision is provisional. */
+  /** A cluster read is outstanding, so the decision is provisional. */
   readonly hasQueries: boolean;
   /** The write waits only for another step of this plan. The next pass follows at once. */
   readonly waitsForNextPass: boolean;

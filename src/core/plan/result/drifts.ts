@@ -58,17 +58,18 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
 }
 
 /**
- * Whether the drift is only co-ownership by a client that set the value before Git adopted it. That
- * is not reported, unlike a tool that applies the same fields. Either way, the field is taken over
- * when Git drops it.
+ * Whether the drift is only shared ownership (`coowned`), left by a manual edit that was later
+ * adopted into Git. That is not reported, whereas a tool that applies the same fields is. In both
+ * cases the field is taken over when Git drops it.
  */
 function isFormerEditor({ class: kind, operation, manager }: Drift): boolean {
   return kind === "coowned" && (operation === "Update" || isPersonLike(manager, []));
 }
 
 /**
- * Whether the drift is a leftover of a client-side `kubectl apply`: its annotation, or its field
- * ownership. The write cleans up both, and neither is a difference from Git.
+ * Whether the drift is a leftover of a client-side `kubectl apply`: its annotation, or field
+ * ownership that predates Lockstep (`legacy`). The write cleans up both, and neither is a
+ * difference from Git.
  */
 function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean {
   return isLastApplied(path) || (kind === "legacy" && manager === "kubectl-client-side-apply");
@@ -143,7 +144,10 @@ function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): Pla
   return isUnenforced ? { drift, action, mode } : { drift, action };
 }
 
-/** What happens to a deleted object. Mode `create-only` recreates it too. */
+/**
+ * What happens to a deleted object. Mode `create-only` recreates it too. The empty path is the
+ * whole object, and `open` means not reverted yet.
+ */
 function actionOfMissing(decision: Decision, item: ObjectState): DriftAction {
   if (decision.isSkipped) return "skipped";
   if (item.mode.mode === "observe") return "observed";
@@ -171,7 +175,7 @@ function isReverted(found: FoundDrift, { step, scope }: Decision): boolean {
 /** What the fights over one object add to its plan. */
 interface FightDescription {
   readonly conditions: readonly Condition[];
-  /** When time alone may change this. */
+  /** When to plan again, because a timer expires. */
   readonly requeueAtMs: number | undefined;
   readonly nextHistory: ObjectHistory["fights"];
   /** The paths that are no longer reverted. */

@@ -149,9 +149,11 @@ function updateHistory(
     preflight: decision.preflight ?? item.history.preflight,
     ended: recordJobEnd(item),
     ownMode: modeIn(item.manifest.body) ?? "none",
+    // A protection against deletion that is in Git, but not on the live object yet.
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),
     acceptedRevertManager:
       typeof item.revertRequest?.scope === "object" ? item.revertRequest.scope.manager : "",
+    // The last rejected write is remembered only while its error holds the object.
     refused: decision.error === undefined ? undefined : item.history.refused,
     sourcesChangedAtMs: findChangeTime(item, nowMs),
     recordedSources: item.restart.recordedSources,
@@ -191,6 +193,7 @@ const ACTIONS: Readonly<Record<WriteStep["why"], ObjectAction>> = {
   revert: "revert",
   recreate: "recreate",
   restart: "restart",
+  // These two write only bookkeeping, and leave the desired state unchanged.
   release: "keep",
   record: "keep",
 };
@@ -199,8 +202,8 @@ function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);
   const annotatedRevision =
     live === undefined ? undefined : readWrittenRevision(live, item.history.appliedRevision, rules);
-  // The revision of another stack's object is kept only while Git has a take-over annotation, which
-  // must not be used twice.
+  // For an object that another stack owns, the revision is kept only while Git has a take-over
+  // annotation. It shows that the annotation, which works once, was already used.
   const isForgotten = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
   return annotatedRevision ?? (isForgotten ? "" : item.history.appliedRevision);
 }

@@ -28,7 +28,7 @@ export interface PhaseDecision {
   readonly cause: StallCause | undefined;
   readonly conditions: readonly Condition[];
   readonly progress: ObjectHistory["progress"];
-  /** When time alone may change the phase. */
+  /** When to plan again, because a timer that affects the phase expires. */
   readonly requeueAtMs: number | undefined;
   /** Reads whose results add detail to `cause`. They never change the phase. */
   readonly queries?: readonly Query[];

@@ -57,7 +57,7 @@ function explainTime({ mode, restart }: ObjectState, decision: Decision): string
 /** What the restart rate limit adds to a workload's plan. */
 interface RateLimitDescription {
   readonly conditions: readonly Condition[];
-  /** When time alone may change this. */
+  /** When to plan again, because a rate limit expires. */
   readonly requeueAtMs: number | undefined;
   readonly nextHistory: RestartRateLimit;
 }

@@ -7,7 +7,10 @@ import { earliest, type Query } from "../model/plan.ts";
  */
 export type Until = number | "event" | "backoff";
 
-/** The result of a rule. `needs` passes provisionally: a plan with queries is never executed, but planned again with the results. */
+/**
+ * The result of a rule. `needs`: it passes provisionally, and requests cluster reads. A plan with
+ * such queries is never executed, but computed again with their results.
+ */
 export type Check<Hold> =
   | { readonly kind: "pass" }
   | { readonly kind: "needs"; readonly queries: readonly Query[] }

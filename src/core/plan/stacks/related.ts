@@ -15,8 +15,8 @@ export function withDependencies(
 }
 
 /**
- * The stacks that promote together with this one. A branch holds the whole repository, so all that
- * promote to it do so at once.
+ * The stacks that are promoted together with this one. A branch holds the whole repository, so
+ * stacks with the same source and promotion branch move at once.
  */
 export function findPromotedTogether(
   stack: StackConfig,

@@ -11,8 +11,9 @@ import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { StackWait } from "../model/snapshot.ts";
 
 /**
- * Whether a stack has rolled out its active revision. Unlike for `inSync`, drift, a newer tip and
- * errors of Git or the forge do not count.
+ * Whether a stack has rolled out its active revision. Unlike for `inSync`, drift, a newer commit
+ * and errors of Git or the forge do not count. `refusals` are API errors (an empty id means the
+ * whole stack), and `problems` are validation errors.
  */
 export function assessRollout(status: StackStatus): NonNullable<StackStatus["rollout"]> {
   if (status.inSync) return "complete";
@@ -23,7 +24,7 @@ export function assessRollout(status: StackStatus): NonNullable<StackStatus["rol
   return status.orphans.every(({ action }) => action === "keep") ? "complete" : "pruning";
 }
 
-/** The rollout state of a stored status. An agent of an earlier release stores only `inSync`. */
+/** The rollout state of a stored status. Older Lockstep versions store only `inSync`. */
 export function rolloutOf({ rollout, inSync }: StackStatus): StackStatus["rollout"] {
   return rollout ?? (inSync ? "complete" : undefined);
 }
@@ -112,8 +113,8 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
 }
 
 /**
- * The objects that must be downgraded before the other stack's: those in `ahead`, their targets and
- * their lockstep dependents.
+ * The objects that must be downgraded before the other stack's: those whose version is too high,
+ * their targets and their `lockstep` dependents.
  */
 function findDowngraded(ahead: readonly string[], { edges }: Graph): ReadonlySet<string> {
   const links = edges

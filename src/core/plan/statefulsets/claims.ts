@@ -52,6 +52,7 @@ export function findClaimsHold(item: ObjectState, context: PlanContext): WriteEr
     return difference === undefined ? [] : [{ ...difference, template }];
   });
   if (changed.length === 0) return undefined;
+  // The live claims and StorageClasses; `undefined` if they cannot be listed.
   const related = context.snapshot.rollouts.get(item.key)?.related;
   const mismatches =
     related === undefined

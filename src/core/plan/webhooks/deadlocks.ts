@@ -28,7 +28,7 @@ type Deadlock = readonly [key: ObjectKey, message: string];
 
 /**
  * Finds objects whose change would repair a webhook or aggregated API, but cannot be applied while
- * that is down.
+ * that webhook or API is down.
  */
 export function findOutageDeadlocks(
   context: PlanContext,

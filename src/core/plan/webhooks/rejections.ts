@@ -15,6 +15,7 @@ export interface Rejection {
   /** The Service that the API server tried to call, if its error names one. */
   readonly service: ObjectKey | undefined;
   readonly request: AdmissionRequest;
+  /** True if its pods are rejected, false if the object's own write is. */
   readonly isOfPods: boolean;
 }
 

@@ -14,7 +14,7 @@ export interface AdmissionRequest {
   readonly namespaceLabels: JsonObject;
 }
 
-/** One of the fields that must all match for a webhook to be called. */
+/** Rules, a selector or match conditions. A webhook is called only if all its filters match. */
 interface Filter {
   /** Whether `next` certainly matches nothing that `before` does not. */
   isWithin(next: Json, before: Json): boolean;
@@ -57,7 +57,8 @@ export function failsClosed(webhook: Json): boolean {
 /**
  * Whether the outage of a webhook rejects no more requests after a change than before it.
  *
- * @param blocked A field that may exempt one of these requests can change in any way.
+ * @param blocked Requests that the outage rejects now. A filter that may exempt one of them can
+ * change in any way.
  */
 export function rejectsNoMore(
   next: Json,

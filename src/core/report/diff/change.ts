@@ -81,7 +81,7 @@ function diffOptions(
 ): DiffOptions {
   const { generated, isSensitive, live, wanted } = change;
   if (generated.length === 0) return { id, serverObjects, isSensitive };
-  // What a chart generates is usually a password or a key.
+  // Values that a Helm chart generates are usually passwords or keys, so they are masked.
   const secrets = new SecretValues(
     generated.flatMap(({ path }) => [live, wanted].flatMap((each) => textAt(each, ...path) ?? [])),
   );

@@ -59,6 +59,7 @@ function findFailures(status: StackStatus): readonly Failure[] {
       code: "validation",
       message: expected === "" ? what : `${what}; expected ${expected}`,
     })),
+    // `refusals` are API errors.
     ...status.refusals
       .filter(({ id }) => !duplicateCycleIds.has(id))
       .map(({ id, code, message }) => ({ where: id, code, message })),
@@ -77,8 +78,9 @@ function findFailures(status: StackStatus): readonly Failure[] {
 }
 
 /**
- * Whether a blocker is listed under "Would fail". `NotServed` is listed only for the object itself:
- * a blocker that names a CRD of the same commit clears when that CRD is applied.
+ * Whether a blocker is listed under "Would fail". `NotServed` is listed only if it names the object
+ * itself (`own-object`): a blocker that names a CRD of the same commit clears when that CRD is
+ * applied.
  */
 function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
   const { failsPreview } = reasonInfo(reason);

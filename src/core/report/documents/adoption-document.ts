@@ -27,9 +27,12 @@ const stackAdoption = z.object({
   /** The commit that the cluster was compared with; empty if there is no active revision. */
   revision: z.string(),
   edited: z.array(adopted),
+  /** The drift that could not be adopted. */
   refused: z.array(unadopted),
   files: z.array(z.object({ path: z.string(), diff: z.string() })),
+  /** Validation errors. */
   problems: stackSchema.shape.problems,
+  /** Errors from the API server, Git or the forge. */
   refusals: stackSchema.shape.refusals,
 });
 export type StackAdoption = Published<typeof stackAdoption>;

@@ -29,6 +29,7 @@ const stack = stackSchema.shape;
 const differences = z.object({
   name: stack.name,
   revision: stack.revision,
+  /** The newest commit of the source, even if it was rejected. */
   tip: stack.tip,
   /** The number of open differences. */
   open: z.int(),
@@ -36,7 +37,9 @@ const differences = z.object({
   unapplied: z.int().exactOptional(),
   /** Present differences by object and path, then reverted ones, newest first. */
   differences: z.array(difference),
+  /** Validation errors. */
   problems: stack.problems,
+  /** Errors from the API server, Git or the forge. */
   refusals: stack.refusals,
   suspended: stack.suspended,
 });

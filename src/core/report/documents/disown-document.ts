@@ -2,13 +2,14 @@ import { z } from "zod";
 import type { Published } from "./published-schemas.ts";
 
 /**
- * The result of removing Wave's ownerReferences from a Secret or ConfigMap, for the workloads of
- * one stack.
+ * The result of removing, for one stack's workloads, the ownerReferences that Wave (a controller
+ * that restarts pods on configuration changes) put on a Secret or ConfigMap.
  */
 const stackDisown = z.object({
   name: z.string(),
   /** The id of the Secret or ConfigMap. */
   id: z.string(),
+  /** Whether the Secret or ConfigMap exists. */
   source: z.enum(["present", "absent"]),
   /** True if nothing was written. */
   dryRun: z.boolean(),

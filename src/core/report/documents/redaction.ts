@@ -107,8 +107,8 @@ function truncateToLimit(text: string, sizeBytes: number): string {
 }
 
 /**
- * Redacts a pointer, which can contain the value of a set item. Segments are unescaped first, so
- * that URLs are recognized.
+ * Redacts a pointer, which can contain the value of a set item as `[="value"]`. Segments are
+ * unescaped first, so that URLs are recognized.
  */
 export function redactPath(pointer: string): string {
   const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
@@ -139,7 +139,7 @@ interface BlockerTexts {
   readonly note?: string;
 }
 
-/** Redacts a stored drift entry by the current rules. Earlier releases withheld less. */
+/** Redacts a stored drift entry by the current rules. Older Lockstep versions masked less. */
 export function redactEntry<Entry extends DriftValues>(entry: Entry): Entry {
   const { path, desired, live } = entry;
   return {

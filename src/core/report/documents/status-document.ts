@@ -67,10 +67,12 @@ export type ObjectDiff = Published<typeof objectDiff>;
 const condition = z.object({
   type: z.enum([
     "Drifted",
+    /** A fight over one of its fields has used up the revert budget. */
     "Contested",
     "HealthUnknown",
     /** What the rollout of a custom resource waits for. */
     "Waiting",
+    /** It is scaled to zero. */
     "NothingRuns",
     "VersionOverridden",
     /** Held objects wait for each other in a cycle. */
@@ -78,9 +80,13 @@ const condition = z.object({
     "Skipped",
     "SkipIgnored",
     "RevertRequested",
+    /** A Lockstep label or annotation on the live object is invalid or has no effect. */
     "NotUnderstood",
+    /** Flux or Argo CD still manages it. */
     "OtherAgent",
+    /** A webhook removes Lockstep's labels, so it cannot be pruned. */
     "Unmarked",
+    /** It is held and its last applied state is unknown, so edits are not reverted. */
     "Unprotected",
     "Hook",
     "RestartDue",
@@ -107,10 +113,13 @@ export const skipSchema = z.object({
 export type SkipStatus = Published<typeof skipSchema>;
 
 export const blockerSchema = z.object({
+  /** The id of the target. */
   to: z.string(),
   gate: z.string(),
+  /** The rule or annotation that created the dependency. */
   origin: z.string(),
   reason: z.string(),
+  /** What the gate requires. `have` is what was observed. */
   want: z.string(),
   have: z.string(),
   /** Why Lockstep does not change the target, for example because it is skipped. */
@@ -171,6 +180,7 @@ export type ObjectStatus = Published<typeof object>;
 /** A drift entry, shared by all documents. */
 export const driftSchema = z.object({
   id: z.string(),
+  /** The kind of difference; see `DriftClass`. */
   class: z.string(),
   /** A pointer; empty for the whole object. `readablePath` formats it for display. */
   path: z.string(),
@@ -184,8 +194,10 @@ export const driftSchema = z.object({
   at: z.string(),
   /** RFC 3339, when the agent first saw it. */
   seenAt: z.string().exactOptional(),
+  /** How certain `manager` is: `recorded`, `shared` or `unknown`. */
   attribution: z.string(),
   sharedWith: z.array(z.string()).exactOptional(),
+  /** What was done about it; see `DriftAction`. */
   action: z.string(),
   /** With `ignored`: the configuration rule, such as `ignore /spec/replicas`. */
   rule: z.string().exactOptional(),
@@ -218,7 +230,8 @@ export const fightSchema = z.object({
    */
   contested: z.boolean(),
   /**
-   * Absent in a status from an earlier release.
+   * Absent in a status from an older Lockstep version.
+   *
    * - `in-budget`: every change is reverted at once.
    * - `contested`, `stopped`: see the fields of those names.
    * - `quiet`: contested earlier, and unchanged since.
@@ -297,6 +310,7 @@ const apiError = z.object({
 });
 export type ErrorStatus = Published<typeof apiError>;
 
+/** Files that were skipped. */
 const leftOut = z.object({
   count: z.int(),
   /**
@@ -401,10 +415,13 @@ export const stackSchema = z.object({
   fights: z.array(fightSchema),
   orphans: z.array(orphanSchema),
   cycles: z.array(z.array(z.string())),
+  /** Validation errors. */
   problems: z.array(validationError),
+  /** Warnings, which block nothing. */
   lints: z.array(z.object({ where: z.string(), what: z.string() })),
   /** Files of the active revision that yield no Kubernetes objects. Absent if there are none. */
   leftOut: leftOut.exactOptional(),
+  /** Errors from the API server, Git or the forge. */
   refusals: z.array(apiError),
   /**
    * Restarts for a changed Secret or ConfigMap, newest first. Bounded, and absent if there were

@@ -7,8 +7,8 @@ export function isStackOff({ objects }: StackStatus): boolean {
 }
 
 /**
- * Whether a drift is unresolved. Ownership without a changed value, and changes that `create-only`
- * allows, do not count.
+ * Whether a drift is unresolved. Ownership without a changed value (`coowned`, or `legacy` from
+ * before Lockstep), and changes that `create-only` allows, do not count.
  */
 export function isOpenDrift(drift: DriftStatus): boolean {
   const isHarmless = drift.class === "coowned" || drift.class === "legacy";
@@ -46,8 +46,8 @@ export function awaitsRestart({
 }
 
 /**
- * The new and the old status of each object that may have changed. Unchanged objects keep their
- * identity.
+ * The new (`changed`) and the old (`replaced`) status of each object that may have changed.
+ * Statuses are compared by reference.
  */
 export function findChangedObjects(
   previous: StackStatus | undefined,

@@ -11,6 +11,7 @@ import { explainUnadopted } from "../messages/adoption.ts";
 
 /**
  * Describes an adoption for output, with values redacted. `files` has the texts before the edit.
+ * `problems` are validation errors, and `refusals` API errors.
  */
 export function describeAdoption(
   adoption: Adoption<Drift>,

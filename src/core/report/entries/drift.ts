@@ -41,8 +41,8 @@ export function describeDrift(
 const FIGHTS_MAX = 100;
 
 /**
- * Converts the fights of each object to redacted status entries: contested ones first, then newest
- * first.
+ * Converts the fights of each object to redacted status entries: contested ones (over their revert
+ * budget) first, then newest first.
  */
 export function describeFights(
   fights: ReadonlyMap<string, ObjectFights>,
@@ -58,20 +58,20 @@ export function describeFights(
       listFights(each, {
         ...context,
         unenforced: context.unenforced.get(id) ?? NONE_UNENFORCED,
-      }).map((listedFight) => ({
+      }).map((fight) => ({
         id,
-        row: listedFight,
+        fight,
       })),
     )
     .toSorted(
       (a, b) =>
-        Number(b.row.isContested) - Number(a.row.isContested) ||
-        b.row.lastMs - a.row.lastMs ||
+        Number(b.fight.isContested) - Number(a.fight.isContested) ||
+        b.fight.lastMs - a.fight.lastMs ||
         compareText(a.id, b.id) ||
-        compareText(a.row.path, b.row.path),
+        compareText(a.fight.path, b.fight.path),
     )
     .slice(0, FIGHTS_MAX)
-    .map(({ id, row: listedFight }) => describeFight(id, listedFight, context.timeText));
+    .map(({ id, fight }) => describeFight(id, fight, context.timeText));
 }
 
 const NONE_UNENFORCED: UnenforcedPaths = new Map();
@@ -93,6 +93,7 @@ function describeFight(
     last: timeText(lastMs),
     contested: fight.isContested,
     state: fight.state,
+    // `left` is the public field for why the path is no longer reverted.
     ...(unenforcedReason === undefined ? {} : { left: maskedName(unenforcedReason) }),
     ...(nextRevertMs === undefined ? {} : { nextRevertAt: timeText(nextRevertMs) }),
     ...(isStopped ? { stopped: true } : {}),

@@ -4,12 +4,12 @@ import type { LeftOutStatus } from "../documents/status-document.ts";
 /** The most files that a document names. The rest are only counted. */
 const LISTED_FILES_MAX = 100;
 
-/** The `leftOut` field of a document, which is absent if no file was skipped. */
+/** The skipped files, as the public field `leftOut`. It is absent if there are none. */
 export function describeSkippedFiles(files: readonly SkippedInput[]): {
   readonly leftOut?: LeftOutStatus;
 } {
   if (files.length === 0) return {};
-  // Files that hold pruning come first, so that they are among those named.
+  // Unreadable files (those with a `fault`) block pruning, so they are listed first.
   const sorted = files.toSorted((a, b) => Number(a.fault === null) - Number(b.fault === null));
   return { leftOut: { count: files.length, files: sorted.slice(0, LISTED_FILES_MAX) } };
 }

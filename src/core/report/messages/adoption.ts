@@ -10,6 +10,7 @@ export function explainUnadopted(reason: UnadoptedReason): string {
   return SENTENCES[reason];
 }
 
+/** The keys are public reason codes. */
 const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   secret: "values of Secrets are never written into Git",
   rights:
@@ -55,7 +56,10 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   "no-safe-edit": "the file cannot be edited without changing other values: edit it by hand",
 };
 
-/** Describes what the open pull request proposes, with its URL. */
+/**
+ * Describes the open pull request, with its URL. `offered` is the number of changes that it
+ * proposes.
+ */
 export function explainPullRequest({ number, url, offered, base }: PullRequestStatus): string {
   const changes = countText(offered, "change");
   if (base !== undefined) {

@@ -36,7 +36,8 @@ export function describeCommits(stack: StackStatus, lengthMax: number): readonly
 
 /**
  * The commit status of the active revision. Outages of the cluster, the repository and the forge
- * are ignored, because the commit did not cause them.
+ * (the errors in `refusals` without an object id) are ignored, because the commit did not cause
+ * them.
  */
 function describeActiveCommit(stack: StackStatus, lengthMax: number): CommitState {
   const { notEnforcing: _, ...withoutOutage } = stack;

@@ -9,7 +9,8 @@ import { explainOutcome } from "./outcomes.ts";
 const UNAPPLIED_ACTIONS: ReadonlySet<string> = new Set(["apply", "recreate", "hold"]);
 
 /**
- * Explains each difference.
+ * Explains each difference. Validation errors (`problems`) and API errors (`refusals`) are passed
+ * through.
  *
  * @param preview The plan of a sync. Drift that it marks as reverted is still in the cluster.
  * @param storedStatus The stored status, which lists the drift that was reverted before.

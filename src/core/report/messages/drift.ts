@@ -43,6 +43,7 @@ export function explainChange(drift: DriftStatus): string {
       return `${who} deleted it`;
     case "coowned":
       return `${ownerOf(drift)} owns ${fieldNameOf(drift)} too`;
+    // Field ownership that predates Lockstep.
     case "legacy":
       return drift.manager === "" && path === ""
         ? `${who} removed Lockstep's field ownership`
@@ -155,18 +156,18 @@ export function explainFightState(
       return "contested earlier, since then reverted within the budget";
     case "left":
       return `no longer reverted: ${fight.left ?? "it is left unchanged"}`;
-    case "calm":
+    case "uncontested":
       return "not contested now";
   }
 }
 
-/** Derives the state of a fight that an earlier release stored without `state`. */
+/** Derives the state of a fight that an older Lockstep version stored without `state`. */
 function legacyStateOf({
   contested,
   stopped,
-}: Pick<FightStatus, "contested" | "stopped">): "calm" | "contested" | "stopped" {
+}: Pick<FightStatus, "contested" | "stopped">): "uncontested" | "contested" | "stopped" {
   if (stopped === true) return "stopped";
-  return contested ? "contested" : "calm";
+  return contested ? "contested" : "uncontested";
 }
 
 /** The most paths that one sentence names. */

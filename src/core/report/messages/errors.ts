@@ -67,7 +67,10 @@ const SERVICE_NAMES: Readonly<Record<NonNullable<ErrorStatus["service"]>, string
   forge: "the forge",
 };
 
-/** The errors of the whole stack in a few words: `a request to the repository failed (unreachable)`. Empty if there are none. */
+/**
+ * The errors of the whole stack (those without an object id) in a few words: `a request to the
+ * repository failed (unreachable)`. Empty if there are none.
+ */
 export function explainFailedRequests(refusals: readonly ErrorStatus[]): string {
   const failures = refusals
     .filter(({ id }) => id === "")

@@ -14,8 +14,8 @@ export function nameObjects(stack: StackStatus): ObjectNamer {
   // Computed on first use, because most passes format no names.
   const ambiguous = once(() => findAmbiguousKinds(stack));
   return (id) => {
-    const { kind, rest } = partsOf(id);
-    return ambiguous().has(kind) ? id : kind + rest;
+    const { kind, suffix } = partsOf(id);
+    return ambiguous().has(kind) ? id : kind + suffix;
   };
 }
 
@@ -31,15 +31,17 @@ function findAmbiguousKinds(stack: StackStatus): ReadonlySet<string> {
     groups.set(kind, (groups.get(kind) ?? new Set()).add(group));
   }
   for (const kind of findKinds(stack.objects)) addKind(kind);
+  // `refusals` are API errors.
   for (const { id } of [...stack.drift, ...stack.orphans, ...stack.refusals]) addKind(id);
   for (const id of stack.cycles.flat()) addKind(id);
   return new Set([...groups].flatMap(([kind, { size }]) => (size > 1 ? [kind] : [])));
 }
 
-function partsOf(id: string): ReturnType<typeof parseKind> & { readonly rest: string } {
+/** Splits an id into its kind, its group and the `/namespace/name` suffix. */
+function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: string } {
   const slash = id.indexOf("/");
   const key = slash < 0 ? id : id.slice(0, slash);
-  return { ...parseKind(key), rest: id.slice(key.length) };
+  return { ...parseKind(key), suffix: id.slice(key.length) };
 }
 
 /**

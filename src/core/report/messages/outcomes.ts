@@ -41,7 +41,9 @@ function explainObserved({ class: kind, manager, mode }: DriftStatus): string {
   if (kind === "coowned") {
     return "the value matches Git; Lockstep takes over the field when it is removed from Git";
   }
+  // `legacy`: field ownership that predates Lockstep.
   if (kind === "legacy") return "the value matches Git; the next apply takes over the field";
+  // The name under which the API server merges its oldest `managedFields` entries.
   if (manager === "ancient-changes") {
     return "this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway";
   }
@@ -52,6 +54,7 @@ function explainPendingRevert(
   { id }: DriftStatus,
   context: { readonly stack: StackStatus; readonly object: ObjectStatus | undefined },
 ): string {
+  // `refusals` are API errors.
   const error = context.stack.refusals.find((each) => each.id === id);
   if (error !== undefined) return describeApiError(error);
   const [blocker] = context.object?.blockers ?? [];

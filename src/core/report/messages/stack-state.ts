@@ -28,8 +28,8 @@ export function describeState(stack: StackStatus): StateSummary {
 }
 
 /**
- * Describes an outage. A suspension is mentioned too, because it will still apply when the outage
- * ends.
+ * Describes an outage, using the API errors in `refusals`. A suspension is mentioned too, because
+ * it will still apply when the outage ends.
  */
 function findOutage(stack: StackStatus): StateSummary | undefined {
   const { notEnforcing, refusals, revision } = stack;
@@ -66,7 +66,7 @@ function findRejectedTip(stack: StackStatus): StateSummary | undefined {
   const { problems, revision, tip } = stack;
   if (!isTipRejected(stack)) return undefined;
   const count = countText(problems.length, "validation error");
-  // Without a tip, the errors are in the arguments or the configuration.
+  // Without a newest commit (`tip`), the errors are in the arguments or the configuration.
   if (tip === "") return { text: `not synced: ${count}`, tone: "bad" };
   const revisionText =
     revision === ""
@@ -97,8 +97,8 @@ function findErrors({ refusals, problems, revision }: StackStatus): StateSummary
 }
 
 /**
- * Appends the mode if it is set for the whole stack, because the lines of single objects do not
- * show it then.
+ * Appends the mode if it is set for the whole stack, because the output then omits it for each
+ * object.
  */
 function withMode(state: StateSummary, { objects }: StackStatus): StateSummary {
   const mode = objects.find(({ modeFrom }) => modeFrom === "stack")?.mode;

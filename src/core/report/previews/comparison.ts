@@ -74,7 +74,10 @@ export class Comparison {
   }
 }
 
-/** A body with a marker for the values that differ on each render. */
+/**
+ * The manifest's body, with a fixed marker in place of each value that a chart generates anew on
+ * every render.
+ */
 export function stableBody({ body, rendering }: Manifest): JsonObject {
   const generated = rendering?.generated ?? [];
   return generated.reduce(

@@ -24,8 +24,8 @@ const WITHHELD_NOTICE =
   "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";
 
 /**
- * Failure codes whose messages hold only names and text from Git. For blockers, see `isPublic` in
- * `REASONS`.
+ * Failure codes whose messages hold only names and text from Git. `refused-component` is a
+ * validation error in a connected object. For blockers, see `isPublic` in `REASONS`.
  */
 const PUBLIC_CODES: ReadonlySet<string> = new Set(["refused-component", "prune-limit", "Deadlock"]);
 

@@ -14,7 +14,7 @@ export function isAtRest(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
   if (status.reconciling === true) return false;
   if (status.orphans.some((each) => each.action === "prune" || each.endsByItself)) return false;
-  // A busy server has only postponed the write.
+  // An object's API error (in `refusals`) is not final if the server only throttled the write.
   if (status.refusals.some(({ id, code }) => id !== "" && code === "throttled")) return false;
   const rejectedIds = new Set(status.refusals.map((each) => each.id));
   const byId = once(() => indexStatuses(status.objects));
@@ -92,7 +92,7 @@ function isStuck(
   blocker: BlockerStatus,
   targetStates: TargetStates,
 ): boolean {
-  // The server is about to serve the kind of a CRD that is ready.
+  // Once a CRD is ready, the API server will soon serve its kind.
   const isAboutToBeServed =
     blocker.reason === "NotServed" && blocker.to !== object.id && targetStates.isReady(blocker.to);
   if (isAboutToBeServed) return false;

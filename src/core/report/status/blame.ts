@@ -94,6 +94,7 @@ export function describeBlame(input: BlameInput): Blame {
     inGit: manifest !== undefined,
     mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
     appliedRevision: maskName(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
+    // `judgedBy` is the public field for the commit that the object is compared with.
     ...(git === undefined ? {} : { judgedBy: maskName(git.revision) }),
     fields: leavesOf(ownedFields).map((path) =>
       describeField(path, { input, entries: mainEntries, applied }),
@@ -131,7 +132,7 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
   const unmanagedPath = findUnmanaged(unmanaged, text);
   const object = { live, git: applied };
   const change = { path, live: value, desired: valueIn(applied, path) };
-  const where = {
+  const ownedField = {
     ...location,
     isSetByGit,
     isOwnedByLockstep,
@@ -149,15 +150,15 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
     ...(differsFromGit ? { desired: redactValue(location, desiredValue) } : {}),
     owners: owners
       .toSorted((a, b) => compareOwners(a, b, rules))
-      .map((entry) => describeOwner(entry, where, rules)),
+      .map((entry) => describeOwner(entry, ownedField, rules)),
   };
 }
 
-function describeOwner(entry: ManagerEntry, where: OwnedField, rules: StackRules): OwnerBlame {
+function describeOwner(entry: ManagerEntry, field: OwnedField, rules: StackRules): OwnerBlame {
   return {
     ...describeEntry(entry),
     named: isAttributable(entry),
-    ...explainOwner(entry, where, rules),
+    ...explainOwner(entry, field, rules),
   };
 }
 
@@ -197,8 +198,8 @@ interface OwnedField {
 }
 
 /**
- * Explains why a manager owns a field. This must use the rules of drift detection, in the same
- * order.
+ * Explains why a manager owns a field. `standing` is its category; see `ownerCategory` for the
+ * values. This must use the rules of drift detection, in the same order.
  */
 function explainOwner(
   entry: ManagerEntry,
@@ -248,8 +249,9 @@ function explainAllowance(
 }
 
 /**
- * Explains the owner of an unmanaged path, which any manager may own. Lockstep gives up its own
- * ownership before the next apply.
+ * Explains the owner of an unmanaged path (`released`), which any manager may own. Lockstep gives
+ * up its own ownership before the next apply, unless the apply has to repeat the live value
+ * (`copied`).
  */
 function explainUnmanagedOwner(
   unmanagedPath: UnmanagedPath,

@@ -1,6 +1,6 @@
 import type { StackStatus } from "../documents/status-document.ts";
 
-/** The status of a stack before its first pass. */
+/** The status of a stack before its first pass. See `stackSchema` for the fields. */
 export function emptyStatus(name: string): StackStatus {
   return {
     name,

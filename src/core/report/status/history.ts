@@ -50,8 +50,8 @@ export function withDriftHistory(
 }
 
 /**
- * Whether a write reverted the drift or deliberately left it to another owner, so that no later
- * pass finds it again.
+ * Whether a write reverted the drift or deliberately left a shared (`coowned`) field to its other
+ * owner, so that no later pass finds it again.
  */
 export function isResolved({ action, class: kind }: DriftStatus): boolean {
   return action === "reverted" || (action === "ignored" && kind === "coowned");

@@ -72,6 +72,7 @@ export class StateChanges {
   #findStalls({ previous, status }: Pass): readonly Change[] {
     if (status.inSync || status.revision !== previous.revision) this.#reportedStalls.clear();
     if (status.inSync) return [];
+    // The new and the old statuses of the objects that changed.
     const { changed, replaced } = findChangedObjects(previous, status);
     for (const { id, phase } of replaced) {
       if (phase === "Stalled") this.#reportedStalls.add(id);
@@ -95,8 +96,8 @@ function findRejection({ previous, status }: Pass): readonly Change[] {
 }
 
 /**
- * The notification for new drift. It omits values, because a chat channel has more readers than the
- * drift report.
+ * The notification for new drift, except ownership-only drift (`coowned`, `legacy`). It omits
+ * values, because a chat channel has more readers than the drift report.
  */
 function findDrift({ drift, status }: Pass): readonly Change[] {
   const contested = contestedFields(status);

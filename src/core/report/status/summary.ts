@@ -74,12 +74,14 @@ export interface PassResult {
    * Git.
    */
   readonly secrets?: SecretValues;
+  /** The newest commit of the source, even if it was rejected. */
   readonly tip: string;
   readonly problems: readonly Problem[];
   readonly warnings: readonly { readonly where: string; readonly what: string }[];
+  /** Files that were skipped. */
   readonly leftOut: readonly SkippedInput[];
   readonly suspension?: SuspensionStatus | undefined;
-  /** Errors of the whole stack, from the repository or the cluster. */
+  /** API errors of the whole stack, from the repository or the cluster. */
   readonly refusals: readonly ErrorStatus[];
   readonly pullRequest?: PullRequestStatus | undefined;
   /** Changes that users declined in a pull request. */
@@ -134,6 +136,7 @@ function summarizeStack(
 ): PassSummary {
   const { declined = [] } = pass;
   const firstSeenTimes = findFirstSeenTimes(pass.previous);
+  // `active` has only the objects that need attention in this pass.
   const drift = pass.plan.active.flatMap((each) => driftsOf(each, pass, firstSeenTimes));
   const unresolvedDrift = [...drift, ...findUncheckedDrift(pass)];
   const stillContested = findStillContested(pass.previous.drift, unresolvedDrift, pass.fights);
@@ -236,7 +239,8 @@ function unappliedMarkOf({
 
 /**
  * Lists the planned writes that have no result, which in a preview is all of them. A suspended
- * stack lists none, because it sends nothing.
+ * stack lists none, because it sends nothing. `answer` is the public name of the write that removes
+ * a revert request.
  */
 function describeWrites(
   plan: ObjectPlan | OrphanPlan,
@@ -421,7 +425,7 @@ function withPermissionErrors(
       all.push({ id: objectKey(ref.id), code: "forbidden", message });
     }
   }
-  // `StackErrors` has already added the rule to errors that name a service.
+  // Errors that name a service already have the missing RBAC rule, from `StackErrors`.
   return all.map((each) =>
     each.service === undefined ? { ...each, message: withMissingRule(each.message) } : each,
   );

@@ -22,7 +22,7 @@ export function findAwaitedStacks(plan: Plan, { otherStacks }: Snapshot): Readon
     }),
   );
   return new Set([
-    ...plan.orphans.flatMap(({ blockingStacks: behind }) => behind),
+    ...plan.orphans.flatMap((orphan) => orphan.blockingStacks),
     ...blockingStacks.map(({ name }) => name),
   ]);
 }
@@ -47,6 +47,7 @@ export function findUnmanagedBlockers(plan: Plan, snapshot: Snapshot): readonly 
  */
 function findBlockerTargets({ active }: Plan): ReadonlyMap<ObjectKey, ObjectId> {
   const ids = new Set<ObjectId>();
+  // `active` has only the objects that need attention in this pass.
   for (const { blockers } of active) for (const { to } of blockers) ids.add(to);
   return new Map([...ids].map((id) => [objectKey(id), id]));
 }

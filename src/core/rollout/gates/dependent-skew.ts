@@ -37,6 +37,7 @@ export function checkDependent(
   const versionString = declaredVersion(write.body, paths);
   const newVersion = parseVersion(versionString);
   const maxVersion = maxVersionOf(endpoint, dependentOptions(paths));
+  // `lowest`: the dependent does not exist.
   if (maxVersion.kind === "lowest" || !mayLower(write, edge, newVersion, paths)) return OPEN;
   if (endpoint.observation === "unreadable") {
     return gateOfVerdict(edge, endpoint, assessPresence(endpoint), versionString);
@@ -95,7 +96,8 @@ export function mayBeLower(
 }
 
 /**
- * Whether a write may lower the object's lowest version, under any `compare` and `trust` setting.
+ * Whether a write may lower the object's lowest version, under any `compare` setting, and whether
+ * versions are read from its status or its pods (`trust`).
  */
 export function lowersMinVersion(write: LoweringWrite, paths: VersionPaths): boolean {
   const newVersion = parseVersion(declaredVersion(write.body, paths));

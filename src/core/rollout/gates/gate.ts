@@ -126,7 +126,8 @@ function rangeGate(
     const have = describeUnobservedGeneration(target.rollout.object);
     return closedGate(edge, target, { reason: "NotObserved", want, have });
   }
-  // A status reports only the lowest version, so higher ones are unknown until the rollout ends.
+  // A status reports only the lowest version, so higher ones are unknown (`highest`) until the
+  // rollout ends.
   if (
     !hasNoUpperBound(range) &&
     maxVersionOf(target, { paths, trust: edge.trust }).kind === "highest"

@@ -112,7 +112,10 @@ export function unknownVersionGate(
   return { blockers: [], overrides: [{ ...override, detail }] };
 }
 
-/** The gate to a target whose write, or whose whole component, was rejected. */
+/**
+ * The closed gate to a target whose write was rejected, or that is held by a validation error in
+ * its part of the graph.
+ */
 export function rejectedGate(edge: Edge, target: EdgeEndpoint, error: string): GateResult {
   return closedGate(edge, target, { reason: "Refused", want: "applied", have: error });
 }

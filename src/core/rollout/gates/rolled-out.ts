@@ -79,8 +79,8 @@ export function assessReady(endpoint: EdgeEndpoint): Verdict {
 
 /**
  * Whether a target is ready and every running version is the declared one. A target without a
- * declared version only has to be ready. For a version reason, the message is the running version
- * that differs.
+ * declared version only has to be ready. With `VersionBehind` or `VersionAhead`, the message is
+ * just the running version.
  */
 export function assessRolledOut(endpoint: EdgeEndpoint, options: VersionOptions): Verdict {
   const ready = assessReady(endpoint);
@@ -136,6 +136,7 @@ function assessVersionGap(otherVersions: readonly string[], desiredVersion: Vers
  */
 function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOptions): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
+  // The path segment after `status`.
   const field = versionRuleOf(object, paths).running?.steps[1];
   if (isBuiltInKind(object) || field?.kind !== "key") return false;
   return facts.statusSchema?.fields.includes(field.key) ?? true;

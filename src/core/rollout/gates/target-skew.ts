@@ -143,6 +143,7 @@ function checkUpgrade(check: TargetCheck): GateResult {
         : unknownMinVersionGate(check, {
             detail: explainMajorOnly(newVersion, minVersion.version),
           });
+    // The bounds for an object that does not exist, or may run any version.
     case "lowest":
     case "highest":
       return closedGate(edge, endpoint, { reason: "RollingOut", want, have: "applied just now" });

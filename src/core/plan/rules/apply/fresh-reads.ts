@@ -48,6 +48,7 @@ function refsOf(
   context: PlanContext,
   resolvedEdges: readonly ResolvedEdge[],
 ): readonly ObjectRef[] {
+  // `sent`: this pass writes the object.
   const others = resolvedEdges
     .filter(
       ({ edge, endpoint }) => endpoint.change !== "sent" || comparesPodVersions(edge, endpoint),

@@ -6,7 +6,10 @@ import type { ObjectState } from "../../desired/object-state.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject } from "./subject.ts";
 
-/** Holds an object whose manifest failed validation. */
+/**
+ * Holds an object if validation failed for it or for an object connected to it in the graph (the
+ * public error code `refused-component`).
+ */
 export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
   const problems =
     context.snapshot.desired.graph.refused.get(item.key) ?? findUnsubstitutedVariables(item);

@@ -15,7 +15,7 @@ import { phaseOfRollout } from "../../result/phase.ts";
 import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
 
-/** The origin of a blocker that names another restarting workload. */
+/** The `origin` (the rule that causes it) of a blocker that names another restarting workload. */
 const ORIGIN = "limit:secrets.rollAtOnce";
 
 /**
@@ -58,14 +58,14 @@ function findCompetingRollouts(item: ObjectState, context: PlanContext): readonl
     if (found.length >= context.snapshot.rules.restarts.rollAtOnce) break;
     const other = context.states.get(key);
     if (other === undefined || key === item.key) continue;
-    if (state === "moves" || sharesSource(other, item, context)) found.push(key);
+    if (state === "progressing" || sharesSource(other, item, context)) found.push(key);
   }
   return found;
 }
 
 /**
- * Selects the restarted workloads that are not ready. A selector may do so, because time alone can
- * stall or complete a rollout, but cannot start one.
+ * Selects the restarted workloads that are not ready. A selector is not run again when only time
+ * passes. That is safe here, because time alone cannot start a rollout.
  */
 function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {
   const phase = phaseAfterRestart(key, context);
@@ -76,12 +76,12 @@ function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {
  * The workloads that were restarted and have not rolled out. One whose strategy waits for a user,
  * such as a paused Deployment, does not count.
  */
-function findRolling(context: PlanContext): ReadonlyMap<ObjectKey, "moves" | "stalled"> {
+function findRolling(context: PlanContext): ReadonlyMap<ObjectKey, "progressing" | "stalled"> {
   return new Map(
     [...context.select(selectRolling).keys()].flatMap((key) => {
       const phase = phaseAfterRestart(key, context);
       if (phase === undefined || phase === "Ready") return [];
-      return [[key, phase === "Stalled" ? "stalled" : "moves"] as const];
+      return [[key, phase === "Stalled" ? "stalled" : "progressing"] as const];
     }),
   );
 }

@@ -1,7 +1,7 @@
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
-/** How long to wait before checking a stack again whose manifests or live objects are not loaded. */
+/** How often another stack is checked while its manifests or live objects are not loaded. */
 const RECHECK_MS = 30_000;
 
 /**

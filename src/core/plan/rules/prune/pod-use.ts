@@ -14,9 +14,8 @@ import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneSubject } from "./subject.ts";
 
 /**
- * Holds an orphan while a pod that exists, or that a controller is about to create, uses it. It
- * does not matter who owns the pod. A use found in an earlier pass keeps the hold, and only a list
- * from this pass releases it.
+ * Holds the prune of an orphan while any pod uses it, including a pod that a controller is about to
+ * create. A use found in an earlier pass keeps the hold; only a pod list from this pass ends it.
  */
 export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubject): PruneCheck {
   const untilMs = context.snapshot.nowMs + POD_USE_RECHECK_MS;
@@ -40,6 +39,7 @@ export function checkPodUse({ orphan, inputs: { orphans }, context }: PruneSubje
   );
 }
 
+/** The pods that an operator keeps for a rollback, and later removes itself. */
 function selectKeptPods(
   key: ObjectKey,
   { snapshot }: PlanContext,
