@@ -21,6 +21,7 @@ import { type ObjectCommand, withFullIds } from "./context/object-ids.ts";
 import { showValidationErrors } from "./output/errors.ts";
 import { withTextWarnings } from "./output/warnings.ts";
 
+/** Every command except `help`, `version` and `completion`, which only print a text. */
 type RunnableCommand = Exclude<Command, { readonly text: string }>;
 
 /**
@@ -52,6 +53,7 @@ async function runOnSource(
 ): Promise<number> {
   const { source, mayBeStack } = command;
   const file = mayBeStack === true ? await context.readConfig(command.config) : undefined;
+  // An argument that looks like a stack name is one if the configuration file exists.
   const isStack =
     source === undefined || (file !== undefined && (!file.ok || file.value !== undefined));
   const options = isStack ? { ...command, stack: source?.location ?? command.stack } : command;

@@ -26,6 +26,7 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ids: command.args,
         folder: stringOption(values, "folder"),
         isDryRun,
+        // "Rights" are changes to RBAC and admission webhooks.
         includesRights: values["includeRights"] === true,
       };
     case "blame":
@@ -92,6 +93,7 @@ export function sourceOf(command: Program, values: OptionValues): SourceOptions 
   return { source: { location, ref, path, tokenEnv }, mayBeStack };
 }
 
+/** Builds the commands that the switch in `commandOf` does not cover. */
 function otherCommandOf(command: Program, values: OptionValues): Command {
   const options = optionsOf(values);
   const name = command.name();

@@ -75,6 +75,7 @@ async function adopt(
 ): Promise<StackAdoption> {
   const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
   const privateValues = stack.source.privateValues;
+  // Drift in plain YAML files, drift in Helm or kustomize output, and drift that is not adoptable.
   const { plain, built, refused } = classifyDrifts(selectedDrifts, manifests, {
     includesRights,
     findPrivateReason: (drift) => privateValues.find(drift),
@@ -122,8 +123,8 @@ async function adoptInBuilds(
 }
 
 /**
- * Whether the ids select an object. No ids select all objects, and an id without a namespace
- * matches every namespace.
+ * Whether one of `ids` selects the object. An empty list selects all objects, and an id without a
+ * namespace matches every namespace.
  */
 function matchesIds(id: Drift["id"], ids: readonly string[]): boolean {
   if (ids.length === 0) return true;
@@ -150,6 +151,7 @@ async function readFiles(
 function exitCodeOf({ stacks }: AdoptionDocument): number {
   if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
   if (stacks.some(({ revision }) => revision === "")) return EXIT_CODES.invalidInput;
+  // `refused` lists drift that was not adopted; `refusals` lists API and Git errors.
   const hasUnadopted = stacks.some(
     ({ refused, refusals }) => refused.length > 0 || refusals.length > 0,
   );

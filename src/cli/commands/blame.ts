@@ -136,7 +136,9 @@ function headerLine(blame: Blame): Line {
   ];
 }
 
-/** Names the commit that was compared, if the applied one could not be used. */
+/**
+ * Names the commit that the fields were compared with (`judgedBy`), if it is not the applied one.
+ */
 function comparedWithText({ appliedRevision, judgedBy = "" }: Blame): string {
   if (appliedRevision === "" || judgedBy === "" || judgedBy === appliedRevision) return "";
   return `, compared with Git at ${shortCommit(judgedBy)}`;
@@ -166,6 +168,11 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
   }));
 }
 
+/**
+ * The colour for each `standing`, an owner's role in the JSON output. `own` is Lockstep. `left`
+ * owns a field that is ignored unless Git sets it, and `released` one that Lockstep no longer
+ * manages. `legacy` predates Lockstep.
+ */
 const TONES: Readonly<Record<OwnerBlame["standing"], Tone>> = {
   own: "good",
   allowed: "faint",

@@ -46,6 +46,7 @@ function renderConsumers({ stacks }: ConsumersDocument, { palette }: View): stri
   return paintSections(stacks.map(linesOf), palette);
 }
 
+/** The text for each `source`: whether the Secret or ConfigMap exists in the cluster. */
 const PRESENCE_SUFFIXES: Readonly<Record<StackConsumers["source"], string>> = {
   present: "",
   absent: ", which is not in the cluster",

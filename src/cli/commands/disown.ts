@@ -38,7 +38,10 @@ export async function runDisown(
   return EXIT_CODES.success;
 }
 
-/** Lists, for each stack, the removed owners and the remaining owners and finalizers. */
+/**
+ * Lists, for each stack, the removed owners (`disowned`), the remaining ones (`kept`) and the
+ * finalizers.
+ */
 function renderDisown({ stacks }: DisownDocument, { palette }: View): string {
   return paintSections(stacks.map(linesOf), palette);
 }

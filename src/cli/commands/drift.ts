@@ -31,8 +31,8 @@ export async function showDrift(
 }
 
 /**
- * The exit code of `drift`. An object with an API error may have drifted too, so it does not count
- * as clean.
+ * The exit code of `drift`. `open` counts unresolved differences, and `refusals` lists API errors.
+ * An object with an API error may have drifted too, so it does not count as clean.
  */
 function exitCodeOf(stacks: readonly StackDifferences[]): number {
   if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
@@ -45,8 +45,8 @@ function exitCodeOf(stacks: readonly StackDifferences[]): number {
 const PAST_DIFFERENCES_MAX = 10;
 
 /**
- * Lists the current differences, each with the certainty of its attribution and its outcome, and
- * then the past ones.
+ * Lists the current differences, each with how certain its author is and what Lockstep does about
+ * it, and then the reverted ones.
  */
 export function renderDifferences({ stacks }: DifferencesDocument, view: View): string {
   const sections = stacks.map((stack) => listDifferences(stack, view.nowMs));

@@ -51,6 +51,7 @@ export async function showGraph(
     const text = graphs.map(({ desired, modes }) => renderGraph(desired.graph, format, modes));
     context.stdout(text.join("\n"));
   }
+  // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
   const graphProblems = graphs.flatMap(({ desired }) => [...desired.graph.refused.values()].flat());
   if (graphProblems.length === 0) return EXIT_CODES.success;
   context.stderr.write(renderValidationErrors(graphProblems, context.stderr.palette));

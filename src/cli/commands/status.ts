@@ -11,8 +11,9 @@ import { chooseExitCode } from "../output/exit-code.ts";
 import { renderStatus } from "../status/report.ts";
 
 /**
- * The status of a stack that no agent has synced yet. It checks only that a local repository
- * exists. A remote one is not fetched, because `status` must need only the cluster.
+ * The status of a stack that no agent has synced yet, with any Git error in `refusals`. It checks
+ * only that a local repository exists. A remote one is not fetched, because `status` must need only
+ * the cluster.
  */
 export async function statusBeforeFirstSync(stack: Reconciler): Promise<StackStatus> {
   if (!isRemoteUrl(stack.setup.config.source.url)) await stack.source.fetch();

@@ -27,7 +27,7 @@ export async function syncStacks(
   const progress = startProgress(context);
   const stacks = await withAllStacks(loaded, context, async (opened) => {
     const setups = opened.map(({ stack }) => stack.setup);
-    // For a source on the command line the context is printed already.
+    // `loadAdHocConfig` has already printed the context for a source on the command line.
     if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
       await withTimeout(printContext(loaded.config, context), command.timeoutMs, setups[0]);
     }
@@ -58,6 +58,7 @@ async function syncOne(
     return withWrongCommit(stack, confirmedReset, "--confirm-reset");
   }
   if (await isNewAndUnreachable(stack, timeoutMs)) {
+    // `refusals` is the status field for API and Git errors.
     return { ...stack.status, inSync: false, refusals: stack.errors.list() };
   }
   return syncStack(stack, {
@@ -102,8 +103,8 @@ function findConfirmProblems(
 }
 
 /**
- * The error for a confirmation of a commit that is not the tip. The branch may have moved since the
- * user reviewed it.
+ * The stack's status, with an error that the confirmed commit is not the tip. The branch may have
+ * moved since the user reviewed it.
  */
 function withWrongCommit(
   { status, source: { tip }, setup }: Reconciler,

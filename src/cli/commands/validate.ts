@@ -45,6 +45,7 @@ export async function validateManifests(
     ];
   });
   const warnings = manifestWarnings.map(({ where, what }) => `${where}: ${what}`);
+  // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
   const problems = checkouts.flatMap((each) =>
     each.ok ? [...each.value.desired.graph.refused.values()].flat() : each.problems,
   );
@@ -65,6 +66,7 @@ interface ValidationResult {
   readonly problems: readonly Problem[];
   /** The number of objects in the stacks whose commit is valid. */
   readonly objects: number;
+  /** The skipped files, which yield no Kubernetes objects. */
   readonly leftOut?: LeftOutStatus;
   readonly warnings: readonly string[];
 }

@@ -42,8 +42,8 @@ export async function waitForStacks(
     function onProgress(progress: WaitProgress): void {
       lastProgress = progress;
     }
-    // A request that hangs must not outlast the timeout. Each stack gets its own signal, so that
-    // listeners do not pile up on one.
+    // Race against the abort signal, so that a request that hangs cannot outlast the timeout. Each
+    // stack gets its own signal, so that listeners do not pile up on one.
     await Promise.race([
       waitForCommit(setup, { commit, signal: AbortSignal.any([signal]), onProgress }),
       aborted,
@@ -62,6 +62,7 @@ export async function waitForStacks(
   );
   const timeout = hasTimedOut ? `; timed out after ${durationText(command.timeoutMs)}` : "";
   showDocument(command, { stacks }, context, (_, view) => {
+    // `watch` (whether an agent holds the Lease) is set once the stack's status has been read.
     const observedStacks = unfinishedStacks.filter(({ watch }) => watch !== undefined);
     const lines = results.map(({ status, hasCommit, isRolledOut }): Line => {
       const result = isRolledOut

@@ -39,8 +39,8 @@ export interface AdHocStack {
 }
 
 /**
- * Reads the kubeconfig and the source, so that a mistake in either stops the command before
- * anything is written.
+ * Builds the stack for a source on the command line. It reads the kubeconfig and the source, so
+ * that a mistake in either stops the command before anything is written.
  * @throws {AgentError}
  */
 export async function describeAdHocStack(

@@ -72,7 +72,7 @@ export interface CommandContext {
     stack: StackConfig,
     preview?: PreviewSource,
   ) => SourcePort;
-  /** Connects only to the cluster. */
+  /** Opens a connection to the cluster only, without a repository. */
   readonly inspect: (config: AgentConfig) => Promise<ClusterInspector>;
   readonly openForge: (config: PullRequestConfig) => ForgePort;
   readonly locateSource: SourceLocator;
@@ -107,7 +107,7 @@ export interface CommandContext {
   readonly log: LogPort;
   /**
    * Sends log lines through `print` until the returned function is called, so that they do not
-   * break the progress frame.
+   * break the progress display.
    */
   readonly redirectLog: (print: (line: string) => void) => () => void;
   readonly stdout: (text: string) => void;
@@ -131,6 +131,7 @@ interface ServerCallbacks {
   readonly view: LiveView;
   readonly readHealth: () => readonly StackHealth[];
   readonly isReady: () => boolean;
+  /** Names the loops that have stopped making progress, for the liveness probe. */
   readonly findStuck: () => readonly string[];
   /**
    * Makes the stacks of these repositories fetch, or all stacks if none of the names is a URL.

@@ -13,6 +13,7 @@ export async function withStacks<Result>(
   return withAllStacks(loaded, context, async (opened) => Promise.all(opened.map(use)));
 }
 
+/** Like `withStacks`, but calls `use` once with all of them. */
 export async function withAllStacks<Result>(
   { config, stacks, preview = {} }: LoadedConfig,
   context: CommandContext,

@@ -39,6 +39,7 @@ export function showApiError(
   error: ErrorStatus,
   context: Pick<CommandContext, "stdout" | "stderr">,
 ): number {
+  // `refusals` is the JSON field for API, Git and forge errors.
   if (output === "json") context.stdout(renderJson({ stacks: [], refusals: [error] }));
   context.stderr.write(renderApiError(error, context.stderr.palette));
   return EXIT_CODES.requestFailed;

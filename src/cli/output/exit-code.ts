@@ -24,7 +24,9 @@ export function chooseExitCode({ stacks }: StatusDocument): ExitCode {
   return stacks.every(({ inSync }) => inSync) ? EXIT_CODES.success : EXIT_CODES.notInSync;
 }
 
-/** Whether the stack has an API or Git error that is not about a single object. */
+/**
+ * Whether `refusals`, the stack's API and Git errors, has one that is not about a single object.
+ */
 export function hasStackError({ refusals }: Pick<StackStatus, "refusals">): boolean {
   return refusals.some(({ id }) => id === "");
 }

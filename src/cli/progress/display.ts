@@ -11,7 +11,10 @@ import { progressFrame } from "./frame.ts";
 import { describeNewDrift, type ProgressTimes, progressLines } from "./lines.ts";
 import { logPass } from "./log-entries.ts";
 
-/** Live progress of stacks: a frame that is redrawn on a terminal, a line for each change in a pipe. */
+/**
+ * Live progress of stacks. A terminal gets a frame (a block of lines that is redrawn in place), and
+ * a pipe gets a line for each change.
+ */
 export interface Progress {
   /**
    * Displays a stack's new status.

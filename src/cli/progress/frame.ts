@@ -17,7 +17,7 @@ import type { View } from "../terminal/palette.ts";
 /** The width of a tier's progress bar. */
 const BAR_COLUMNS = 20;
 
-/** The size and style of a frame. */
+/** The size and style of a frame: the block of progress lines that is redrawn in place. */
 interface FrameView extends View {
   readonly columns: number;
   readonly rows: number;
@@ -56,7 +56,10 @@ interface TierRows {
   readonly details: readonly Line[];
 }
 
-/** The frame's lines for one stack. If they do not fit, settled tiers are dropped first. */
+/**
+ * The frame's lines for one stack. If they do not fit, settled tiers (all objects ready, done or
+ * skipped) are dropped first.
+ */
 function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const name = nameObjects(stack);
   const holder = view.holders?.get(stack.name);

@@ -136,6 +136,7 @@ function plainText(line: Parameters<typeof paintLine>[0]): string {
 
 function tierLines(transition: StatusTransition): readonly string[] {
   const { previous, next } = transition;
+  // The new statuses (`changed`) and the old ones (`replaced`) of the objects that changed.
   const { changed, replaced } = findChangedObjects(previous, next);
   const before = new Map(replaced.map((each) => [each.id, each] as const));
   return groupByTier(changed).flatMap(([tier, members]) => {
@@ -232,7 +233,7 @@ function wasApplied(
 ): boolean {
   // An object that was deleted to be recreated has no applied revision until it exists again.
   if (appliedRevision === "") return false;
-  // A suspended stack lists what it would apply.
+  // A suspended stack's status lists applies that have not happened.
   if (previous === undefined && next.suspended !== undefined) return false;
   return previous === undefined
     ? action === "apply" && appliedRevision === next.revision

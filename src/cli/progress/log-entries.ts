@@ -16,6 +16,7 @@ interface StatusChange {
   readonly next: StackStatus;
 }
 
+/** The words for each outcome of a write. */
 const OUTCOMES = {
   written: "succeeded",
   conflict: "conflicted with another write",
@@ -39,6 +40,7 @@ export function logPass(
       manager,
     });
   }
+  // `why` is the action, such as `prune`. `answer` removes the annotation that requested a revert.
   for (const { id, why, kind } of steps) {
     log[kind === "refused" ? "warn" : "info"](`${why} ${OUTCOMES[kind]}`, {
       ...logFields,
@@ -72,7 +74,8 @@ export function logRejection(log: LogPort, { previous, next }: StatusChange): vo
 function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const stack = next.name;
   for (const error of findNew(next.refusals, previous?.refusals, describeApiError)) {
-    // The reconciler has already logged errors of the whole stack.
+    // `refusals` lists API and Git errors. The reconciler has already logged those without an
+    // object id.
     if (error.id !== "") {
       log.error(describeApiError(error), { stack, object: error.id, code: error.code });
     }
@@ -92,6 +95,7 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
 }
 
 function logObjects(log: LogPort, { previous, next }: StatusChange): void {
+  // The new statuses (`changed`) and the old ones (`replaced`) of the objects that changed.
   const { changed, replaced } = findChangedObjects(previous, next);
   for (const { id, phase, action, cause, blockers } of findNew(changed, replaced, objectStateKey)) {
     if (previous === undefined && phase === "Ready") continue;

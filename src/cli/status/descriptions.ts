@@ -66,7 +66,10 @@ export function driftAgeSuffix(
   return age === "" ? "" : `, ${qualifier}${age} ago`;
 }
 
-/** Describes an object's released fields, stall cause, own mode and conditions. */
+/**
+ * Describes the fields that Lockstep stops managing (`releases`), the cause of a stall, the
+ * object's own mode and its conditions.
+ */
 export function describeNotes(object: ObjectStatus, nowMs: number): readonly string[] {
   const { cause, conditions, releases = [] } = object;
   const unmanagedNotes = releases.length === 0 ? [] : [explainUnmanagedPaths({ releases })];

@@ -27,7 +27,7 @@ const DRIFTS_MAX = 10;
 /** The most fights in the text output. Contested ones come first, then the latest past ones. */
 const FIGHTS_MAX = 10;
 
-/** The most declined proposals in the text output. */
+/** The most changes in the text output that users declined in a pull request. */
 const DECLINED_MAX = 10;
 
 /** The most restarts in the text output, newest first. */
@@ -35,7 +35,10 @@ const RESTARTS_MAX = 5;
 
 type Tense = "done" | "planned";
 
-/** Drift, fights, restarts, the pull request, promotion, orphans and warnings, one line each. */
+/**
+ * Drift, fights, restarts, the pull request, promotion, orphans and manifest warnings (`lints`),
+ * one line each.
+ */
 export function listFindings(
   stack: StackStatus,
   view: { readonly nowMs: number; readonly tense: Tense },

@@ -14,7 +14,12 @@ import { describeBlocker, listDetails, type TextOptions } from "./descriptions.t
 import { listFindings } from "./findings.ts";
 import { listErrorsAndCycles, withoutRepeatedErrors } from "./summary.ts";
 
-/** The verbs for what a sync would do with an object. An unchanged object has none. */
+/**
+ * The verbs for what a sync would do with an object. An unchanged object has none.
+ * - `release`: stop managing some of its fields.
+ * - `acknowledge`: only remove the annotation that requests a revert.
+ * - `leave`: omit a restart that is due, because the object's mode forbids it.
+ */
 const VERBS = [
   "take over",
   "create",
@@ -80,6 +85,7 @@ function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): rea
   const otherObjects = changed.filter((object) => !isTakenOver(object));
   const isLarge = changed.length > DETAILED_OBJECTS_MAX;
   const view = { name: nameObjects(stack), nowMs, showsContent, isLarge };
+  // `leftOut` lists the skipped files, which yield no Kubernetes objects.
   const { leftOut } = stack;
   const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];
   const details: readonly Line[] = [
@@ -102,8 +108,8 @@ function listPlan(stack: StackStatus, nowMs: number, showsContent: boolean): rea
 }
 
 /**
- * False if an API or Git error prevented planning, so that there are no objects and no commit to
- * show.
+ * False if an API or Git error (in `refusals`) prevented planning, so that there are no objects and
+ * no commit to show.
  */
 function hasPlan({ refusals, revision }: StackStatus): boolean {
   return revision !== "" || !refusals.some(({ id }) => id === "");
@@ -171,8 +177,8 @@ function verbOf(object: ObjectStatus): Verb | undefined {
 }
 
 /**
- * The verb for an object that is not applied: it may release fields, or leave a due restart that
- * its mode does not allow.
+ * The verb for an object that is not applied: `release` if Lockstep stops managing some of its
+ * fields, or `leave` if its mode forbids a restart that is due.
  */
 function verbOfUnappliedObject({ conditions, releases }: ObjectStatus): Verb | undefined {
   if (releases !== undefined) return "release";

@@ -40,7 +40,10 @@ export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: Vie
   return paintSections(sections, palette);
 }
 
-/** The suffix for a status that no agent keeps current, such as `, as of 3h ago`. */
+/**
+ * The suffix for a status that no agent keeps current, such as `, as of 3h ago`. `watch` is not a
+ * Kubernetes watch: it records whether an agent holds the stack's Lease.
+ */
 export function statusAgeText({ watch }: Pick<StackStatus, "watch">, nowMs: number): string {
   if (watch === undefined || watch.state === "watched") return "";
   const age = ageText(watch.asOf, nowMs);
@@ -66,7 +69,10 @@ function listLivenessWarning({ watch }: Pick<StackStatus, "watch">): readonly Li
   }
 }
 
-/** The most settled objects that are listed one by one. Above it, each tier only counts them. */
+/**
+ * The most settled (ready, done or skipped) objects that are listed one by one. With more, each
+ * tier shows only their count.
+ */
 const LISTED_SETTLED_MAX = 20;
 /** Names are padded to at most this many columns. */
 const NAME_COLUMNS_MAX = 60;

@@ -11,8 +11,8 @@ export function summarizeStack(stack: StackStatus): Line {
 }
 
 /**
- * Shortens each object's cause to its error code if the stack's error list already has the full
- * message.
+ * Shortens each object's cause to its error code if the stack's list of API errors (`refusals`)
+ * already has the full message.
  */
 export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
   const listedErrors = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));

@@ -1,4 +1,7 @@
-/** The meaning of a piece of text, which a palette maps to a colour. */
+/**
+ * The meaning of a piece of text, which a palette maps to a colour. `wait` (yellow) marks warnings
+ * and work in progress.
+ */
 export type Tone = "good" | "bad" | "wait" | "faint" | "strong";
 
 /** The escape code that starts each tone. An empty string means no styling. */

@@ -1,5 +1,5 @@
-// The configuration as the rest of Lockstep uses it. The types are derived from `schema/schema.ts`, so a new key needs
-// no line here unless `parsing/parser.ts` renames or computes it.
+// The configuration as the rest of Lockstep uses it. The types are derived from `schema/schema.ts`,
+// so a new key needs no line here unless `parsing/parser.ts` renames or computes it.
 
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
@@ -91,7 +91,7 @@ export interface PromoteConfig {
 interface ReportsConfig
   extends Without<ConfigFileStack["reports"], "every" | "offer" | "pullRequest"> {
   readonly everyMs: number;
-  /** How long a reverted manual edit stays in the pull request. */
+  /** `reports.offer`: how long a reverted manual edit stays in the pull request. */
   readonly proposalMs: number;
   readonly pullRequest: PullRequestConfig | undefined;
 }

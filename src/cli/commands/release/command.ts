@@ -48,6 +48,7 @@ export async function releaseObjects(
     const document = { stack, dryRun: command.isDryRun, objects };
     showDocument(command, document, context, (_, { palette }) => renderRelease(document, palette));
     if (mayHaveMoreMembers) return EXIT_CODES.requestFailed;
+    // The outcome `refused` means that an API request for the object failed.
     const hasFailed = objects.some(({ outcome }) => outcome === "refused");
     return hasFailed ? EXIT_CODES.notInSync : EXIT_CODES.success;
   } finally {

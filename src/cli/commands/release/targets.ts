@@ -37,7 +37,7 @@ import type { LoadedConfig } from "../../context/config.ts";
 
 /**
  * A target that has passed the checks for a release. `revision` is the commit that it was checked
- * against.
+ * against. The kind `nothing` is an object that is absent, unmanaged or unreadable.
  */
 export type ReleaseTarget =
   | { readonly kind: "stack"; readonly stack: StackToRelease; readonly revision: undefined }
@@ -71,7 +71,8 @@ export async function findReleaseTarget(
     return invalid("arguments", `invalid object ID "${target}"`, expected);
   }
   const found = await findObject(id, lookup);
-  // On the wrong cluster every object is absent or unmanaged.
+  // Check that this is the right cluster: on a wrong one, every object looks absent or unmanaged.
+  // (The outcome `refused` means that the read failed.)
   if (found.ok && found.value.kind === "nothing" && found.value.outcome !== "refused") {
     await requireStackInCluster(
       lookup.loaded.config.stacks.map(({ name }) => identityOf(name, lookup)),
@@ -108,8 +109,8 @@ async function findStack(name: string, lookup: LookupContext): Promise<Parsed<Re
 }
 
 /**
- * The cluster as a stack's service account, or as the agent for a stack that is not configured. The
- * stack's `allow` limits are not applied, since its objects may predate them.
+ * A cluster client that acts as the stack's service account, or as the agent for a stack that is
+ * not configured. The stack's `allow` limits are not applied, since its objects may predate them.
  */
 function clusterOf(
   name: string | undefined,
@@ -202,7 +203,7 @@ async function resolveAbsentObject(
   const knownIds: ObjectId[] = [];
   for (const [index, each] of checkoutResult.entries()) {
     const stack = config.stacks[index];
-    // If Git cannot be read, the id cannot be shown to be wrong.
+    // Accept the id if Git cannot be read, because the object may be there.
     if (stack === undefined || !each.ok) return { ok: true, value };
     const { manifests } = each.value.desired;
     const manifest = manifests.find((candidate) => isSameObject(candidate.id, id));
@@ -244,6 +245,7 @@ async function resolveLiveObject(
   return checkAgainstGit({ kind: "object", stack, ref, revision: undefined }, config, lookup);
 }
 
+/** Who manages a live object: no agent, a `stack` of this agent, or an `other` agent's stack. */
 type LiveOwner =
   | { readonly kind: "none" }
   | { readonly kind: "stack" | "other"; readonly name: string };

@@ -66,6 +66,8 @@ export async function checkSetup(
     const manifests = await runCheck({ check: "manifests", stack: stack.name }, async () => {
       const content = await readStackContent(stack, config, commandContext);
       if (content.ok) contents.push(content.value);
+      // `refused` holds the errors of objects with an invalid reference or annotation, or in a
+      // cycle.
       const problems = content.ok
         ? [...content.value.desired.graph.refused.values()].flat()
         : content.problems;

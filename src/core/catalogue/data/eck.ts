@@ -219,6 +219,7 @@ export const ECK: Integration = {
         targetName: "spec.elasticsearchRef.name",
         policies: "spec.policies",
         items: "spec.nodeSets",
+        // A policy scales the node sets that have the same roles.
         match: { policy: "roles", item: [`config["node.roles"]`, "config.node.roles"] },
         fields: [
           { paths: ["/count"] },

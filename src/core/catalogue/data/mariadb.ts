@@ -25,7 +25,7 @@ export const MARIADB: Integration = {
       progressing: "!condition(Updated) || !condition(StorageResized)",
       failed: `any(status.conditions, reason in ["InitError", "ScaleOutError", "ReplicaRecoverError", "ReplayBinlogsError"])`,
     },
-    // TASK checks the reason too, because Complete is also true for a failed Job.
+    // TASK_HEALTH checks the reason too, because Complete is also true for a failed Job.
     { kind: "Backup.k8s.mariadb.com", ...TASK_HEALTH },
     { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK_HEALTH },
     { kind: "Restore.k8s.mariadb.com", ...TASK_HEALTH },

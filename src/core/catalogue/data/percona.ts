@@ -77,6 +77,8 @@ export const PERCONA: Integration = {
         kinds: ["*.pxc.percona.com", "*.psmdb.percona.com"],
         secrets: [...POD_SECRETS, "spec.**.caBundle", "spec.source.credentialsSecret"],
         configMaps: POD_CONFIG_MAPS,
+        // `uidLabel: false`: Lockstep does not label these with the uids of the Secrets and
+        // ConfigMaps that they use.
         uidLabel: false,
       },
     ],

@@ -14,7 +14,7 @@ export const STRIMZI: Integration = {
       kind: "Kafka.kafka.strimzi.io",
       version: { declared: "spec.kafka.version", running: "status.kafkaVersion" },
     },
-    // A pool has no Ready condition; its Kafka reports for it.
+    // A node pool has no Ready condition; its readiness is part of its Kafka's.
     { kind: "KafkaNodePool.kafka.strimzi.io", ready: "exists(status.nodeIds)" },
     {
       kind: "KafkaRebalance.kafka.strimzi.io",
@@ -51,7 +51,8 @@ export const STRIMZI: Integration = {
   ],
   secrets: {
     references: [
-      // No uid label, because the operator copies labels to its pod templates.
+      // Lockstep does not label these with their Secrets' uids, because the operator copies labels
+      // to its pod templates.
       {
         kinds: [
           "Kafka.kafka.strimzi.io",

@@ -65,6 +65,8 @@ export const KNATIVE: Integration = {
         secrets: POD_SECRETS,
         configMaps: POD_CONFIG_MAPS,
       },
+      // `uidLabel: false`: Lockstep does not label these with the uids of the Secrets and
+      // ConfigMaps that they use.
       { kinds: ["Broker.eventing.knative.dev"], configMaps: ["spec.config"], uidLabel: false },
       {
         kinds: ["IntegrationSource.sources.knative.dev", "IntegrationSink.sinks.knative.dev"],

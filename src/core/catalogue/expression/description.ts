@@ -17,6 +17,10 @@ interface Scope {
    * object.
    */
   readonly prefix: string;
+  /**
+   * `full` lists every field, `brief` only those that decide the result, and `stable` omits
+   * condition messages.
+   */
   readonly style: "full" | "brief" | "stable";
 }
 

@@ -3,6 +3,7 @@ import { isJsonObject, type Json, listAt, valueAt } from "../../model/object/jso
 /** A parsed health expression. `parseExpression` is the only constructor, and limits the depth. */
 export type Expression =
   | { readonly kind: "comparison"; readonly operator: Comparator; readonly sides: Sides }
+  /** `complete` is true for a count such as `3/3`. */
   | { readonly kind: "exists" | "complete"; readonly path: ExpressionPath }
   /** `path` leads to the condition of that type. */
   | { readonly kind: "condition"; readonly type: string; readonly path: ExpressionPath }

@@ -128,7 +128,7 @@ function readArguments(
 
 function readConditionType(cursor: Cursor): Expression {
   const token = peek(cursor);
-  if (token?.kind !== "name" && token?.kind !== "text") {
+  if (token?.kind !== "name" && token?.kind !== "string") {
     return fail(cursor, "is missing a condition type", ALWAYS_FALSE);
   }
   advance(cursor);
@@ -155,7 +155,7 @@ function readComparison(cursor: Cursor): Expression {
   const left = readOperand(cursor);
   const next = peek(cursor);
   if (next?.kind === "name" && next.text === "in") return readInList(cursor, left);
-  const operator = COMPARATORS.find((each) => next?.kind !== "text" && each === next?.text);
+  const operator = COMPARATORS.find((each) => next?.kind !== "string" && each === next?.text);
   if (operator === undefined) return { kind: "value", operand: left };
   advance(cursor);
   const right = readOperand(cursor);
@@ -165,7 +165,7 @@ function readComparison(cursor: Cursor): Expression {
 function readOperand(cursor: Cursor): Operand {
   const token = peek(cursor);
   switch (token?.kind) {
-    case "text":
+    case "string":
       advance(cursor);
       return { kind: "literal", value: token.text };
     case "number":
@@ -177,7 +177,7 @@ function readOperand(cursor: Cursor): Operand {
       }
       advance(cursor);
       return { kind: "literal", value: token.text === "true" };
-    case "sign":
+    case "symbol":
     case undefined:
       return fail(cursor, "is missing a value", { kind: "literal", value: false });
   }
@@ -219,7 +219,7 @@ function readBracketContent(cursor: Cursor): ExpressionPathStep {
     advance(cursor);
     return { kind: "index", index: Number(token.text) };
   }
-  if (token?.kind === "text") {
+  if (token?.kind === "string") {
     advance(cursor);
     return { kind: "key", key: token.text };
   }
@@ -232,7 +232,7 @@ function readItem(cursor: Cursor): ExpressionPathStep {
     return fail(cursor, "is missing an index, a quoted name or name=value", NO_STEP);
   }
   cursor.index += 2;
-  if (value.kind === "sign") return fail(cursor, "is missing a value", NO_STEP);
+  if (value.kind === "symbol") return fail(cursor, "is missing a value", NO_STEP);
   advance(cursor);
   return { kind: "item", key: name.text, value: value.text };
 }

@@ -1,5 +1,5 @@
 export interface Token {
-  readonly kind: "name" | "text" | "number" | "sign";
+  readonly kind: "name" | "string" | "number" | "symbol";
   /** For a string, the content without the quotes. */
   readonly text: string;
   /** Zero-based offsets in the expression. */
@@ -40,8 +40,8 @@ function tokenOf(match: RegExpExecArray): Token {
   if (name !== undefined) return { kind: "name", text: name, ...position };
   if (number !== undefined) return { kind: "number", text: number, ...position };
   const quoted = double ?? single;
-  if (quoted !== undefined) return { kind: "text", text: quoted, ...position };
-  return { kind: "sign", text: sign, ...position };
+  if (quoted !== undefined) return { kind: "string", text: quoted, ...position };
+  return { kind: "symbol", text: sign, ...position };
 }
 
 function leadingSpaceLength(text: string): number {
@@ -73,7 +73,7 @@ export function advance(cursor: Cursor): void {
 }
 
 export function isSymbol(token: Token | undefined, sign: string): boolean {
-  return token?.kind === "sign" && token.text === sign;
+  return token?.kind === "symbol" && token.text === sign;
 }
 
 /** Consumes the next token if it is this symbol, and returns whether it did. */

@@ -62,7 +62,8 @@ export const GATEWAY_API: Integration = {
   ],
   secrets: {
     references: [
-      // No uid label, because some implementations copy labels to their pod templates.
+      // Lockstep does not label these with their Secrets' uids, because some implementations copy
+      // labels to their pod templates.
       {
         kinds: [
           "Gateway.gateway.networking.k8s.io",

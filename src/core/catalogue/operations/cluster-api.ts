@@ -40,7 +40,8 @@ export const CLUSTER_API: Integration = {
         kinds: ["KubeadmControlPlane.controlplane.cluster.x-k8s.io"],
         secrets: ["spec.kubeadmConfigSpec.**.secret"],
       },
-      // No uid label, because labels can propagate to machines.
+      // Lockstep does not label these with their Secrets' uids, because labels can propagate to
+      // machines.
       { kinds: ["*.bootstrap.cluster.x-k8s.io"], secrets: ["spec.**.secret"], uidLabel: false },
       {
         kinds: [

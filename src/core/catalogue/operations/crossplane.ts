@@ -99,7 +99,7 @@ export const CROSSPLANE: Integration = {
         ],
         configMaps: ["spec.forProvider.**.configMapKeyRef"],
       },
-      // These references resolve in Crossplane's own namespace, which is assumed to be the default.
+      // These references resolve in Crossplane's own namespace, assumed to be `crossplane-system`.
       {
         kinds: ["*.pkg.crossplane.io"],
         secrets: [

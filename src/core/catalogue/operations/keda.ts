@@ -49,7 +49,8 @@ export const KEDA: Integration = {
         secrets: ["spec.secretTargetRef[]", "spec.**.secretKeyRef"],
         configMaps: ["spec.configMapTargetRef[]"],
       },
-      // No uid label, because the operator copies labels to its pod templates.
+      // Lockstep does not label a ScaledJob with its Secrets' uids, because the operator copies
+      // labels to its pod templates.
       {
         kinds: ["ScaledJob.keda.sh"],
         secrets: [
@@ -62,7 +63,7 @@ export const KEDA: Integration = {
         configMaps: POD_CONFIG_MAPS,
         uidLabel: false,
       },
-      // These references resolve in KEDA's own namespace, which is assumed to be the default.
+      // These references resolve in KEDA's own namespace, assumed to be `keda`.
       {
         kinds: ["ClusterTriggerAuthentication.keda.sh"],
         secrets: ["spec.secretTargetRef[]", "spec.**.secretKeyRef"],

@@ -14,8 +14,8 @@ export const KUBE_DOWNSCALER: Integration = {
   name: "kube-downscaler",
   sources: ["https://github.com/caas-team/py-kube-downscaler/blob/HEAD/kube_downscaler/scaler.py"],
   ownership: {
-    // kube-downscaler's field manager is the name of a client library, so it is recognized by its
-    // marker annotation.
+    // kube-downscaler's field manager has the generic name of a client library, so the rule matches
+    // any manager that owns the `marker` annotation.
     allow: SCALED_FIELDS.map(({ kinds, paths }) => ({
       manager: "*",
       marker: "downscaler/original-replicas",

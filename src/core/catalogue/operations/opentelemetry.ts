@@ -8,7 +8,8 @@ export const OPENTELEMETRY: Integration = {
     "https://github.com/open-telemetry/opentelemetry-operator/tree/HEAD/internal/instrumentation/upgrade",
   ],
   health: [
-    // Ready means that the workload was written, not that its pods run.
+    // Ready means only that the workload was written, so `ready` checks the pods: `complete` is
+    // true for a count such as `3/3`.
     {
       kind: "OpenTelemetryCollector.opentelemetry.io",
       version: { declared: "spec.image", container: "otc-container" },
@@ -22,7 +23,8 @@ export const OPENTELEMETRY: Integration = {
   ],
   secrets: {
     references: [
-      // No uid label, because the operator copies labels to its pod templates.
+      // Lockstep does not label these with their Secrets' uids, because the operator copies labels
+      // to its pod templates.
       {
         kinds: [
           "OpenTelemetryCollector.opentelemetry.io",

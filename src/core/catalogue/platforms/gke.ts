@@ -22,6 +22,7 @@ export const GKE: Integration = {
         manager: "*",
         kinds: ["Ingress.networking.k8s.io"],
         paths: ["/metadata/annotations/ingress.gcp.kubernetes.io~1pre-shared-cert"],
+        // Only for an Ingress that has this annotation in Git.
         annotation: "networking.gke.io/managed-certificates",
         addsOnly: true,
         reason: "the attached managed certificates",

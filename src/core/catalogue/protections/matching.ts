@@ -2,7 +2,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
 
-/** A protection that an object has, as a label or as an annotation. */
+/** A protection that was found on an object. A mark is a label or an annotation. */
 export interface ProtectionMark extends Protection {
   readonly field: "labels" | "annotations";
 }

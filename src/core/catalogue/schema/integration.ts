@@ -26,13 +26,16 @@ export interface HealthEntry {
   readonly failed?: string;
   readonly observedGeneration?: "required" | "optional" | "ignored";
   readonly version?: {
+    /** The field with the desired version. */
     readonly declared: string;
+    /** The field with the running version. If absent, it is read from the pods. */
     readonly running?: string;
     readonly container?: string;
     readonly podLabel?: string;
     readonly podField?: string;
     readonly replicas?: string;
     readonly runningReplicas?: readonly string[];
+    /** An expression that is true when the version fields cannot be trusted. */
     readonly unless?: string;
   };
 }
@@ -43,7 +46,9 @@ export interface AssociationEntry {
   readonly field: string;
   readonly target: string;
   readonly gate?: string;
+  /** Shows the dependency without waiting for it. */
   readonly informational?: boolean;
+  /** Applies only to targets in the same stack, and is dropped if it forms a cycle. */
   readonly optional?: boolean;
   readonly selector?: (typeof SELECTORS)[number];
 }
@@ -95,8 +100,11 @@ interface AllowEntry {
   readonly operation?: "Apply" | "Update";
   readonly kinds?: readonly string[];
   readonly paths?: readonly string[];
+  /** The manager may add fields, but not change values that Git sets. */
   readonly addsOnly?: boolean;
+  /** Limits the rule to objects that have this annotation in Git. */
   readonly annotation?: string;
+  /** Limits the rule to a manager that owns this annotation on the live object. */
   readonly marker?: string;
   readonly reason: string;
 }

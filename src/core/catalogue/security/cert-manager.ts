@@ -51,8 +51,8 @@ export const CERT_MANAGER: Integration = {
     references: [
       { kinds: ["Certificate.cert-manager.io"], secrets: ["spec.keystores.*.passwordSecretRef"] },
       { kinds: ["Issuer.cert-manager.io"], secrets: ISSUER_SECRETS },
-      // These references resolve in cert-manager's cluster resource namespace, which is assumed to
-      // be the default.
+      // These references resolve in cert-manager's cluster resource namespace, assumed to be
+      // `cert-manager`.
       {
         kinds: ["ClusterIssuer.cert-manager.io"],
         secrets: ISSUER_SECRETS,
@@ -72,6 +72,7 @@ export const CERT_MANAGER: Integration = {
         manager: "cert-manager*",
         kinds: ["Ingress.networking.k8s.io"],
         paths: ["/spec/rules"],
+        // Only for an Ingress that has this annotation in Git.
         annotation: "acme.cert-manager.io/http01-edit-in-place",
         reason: "the path of an HTTP-01 challenge",
       },

@@ -22,8 +22,8 @@ export const SEALED_SECRETS: Integration = {
   },
   secrets: {
     references: [
-      // Without the annotation, a Secret of that name is the SealedSecret's output or is about to
-      // be replaced by it.
+      // A SealedSecret depends on the Secret of the same name only if that Secret has the patch
+      // annotation. Any other Secret of that name is its output, or is about to be replaced by it.
       {
         kinds: ["SealedSecret.bitnami.com"],
         secrets: ["metadata.name"],

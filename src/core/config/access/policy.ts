@@ -94,6 +94,7 @@ export class AccessPolicy {
     if (isTenant(this.#stack)) {
       return ["lockstep", agent.name].some((name) => `${id.name}-`.startsWith(`${name}-`));
     }
+    // A stack's inputs Secret has the name of its state ConfigMap and Lease, plus `-inputs`.
     const suffix = id.kind === "Secret" ? "-inputs" : "";
     return (
       STATE_KINDS.has(kindKey(id)) &&

@@ -29,6 +29,7 @@ const IGNORED_FIELDS = [
   "syncPolicy.automated",
 ];
 
+/** What to tell the user about each field that is not imported. */
 const ADVICE = {
   "source.kustomize": "changes the manifests; move it into kustomization.yaml before you enforce",
   "source.helm.parameters": "changes the manifests; move them into helm.values before you enforce",
@@ -185,7 +186,8 @@ function refOf(revision: string, notes: string[]): JsonObject {
 function ignoreRulesOf(rule: Json, notes: string[]): readonly JsonObject[] {
   const [group = "", kind = "*", name] = ["group", "kind", "name"].map((key) => textAt(rule, key));
   const pointers = textsAt(rule, "jsonPointers");
-  // Lockstep addresses list items by key, and has no rule for one namespace or for part of a group.
+  // Rules with a list index, a namespace or a partial wildcard are not converted: Lockstep
+  // addresses list items by key, and has no rule for one namespace or for part of a group.
   const isExact = valueAt(rule, "namespace") === undefined && (group === "*") === (kind === "*");
   const paths = isExact ? pointers.filter((path) => !/\/\d+(?:\/|$)/.test(path)) : [];
   const hasUnsupportedRules = ["jqPathExpressions", "managedFieldsManagers"].some(

@@ -41,6 +41,7 @@ export function withoutUnset(settings: Readonly<Record<string, Json | undefined>
   );
 }
 
+/** Comments to append to the first line of the file that matches each pattern. */
 const COMMENTS: readonly (readonly [RegExp, string])[] = [
   [/^ {2}name: .*/m, "used in the names of report branches"],
   [/^ {2}connect: .*/m, "lockstep install changes this to in-cluster for the pod"],

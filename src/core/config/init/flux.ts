@@ -12,6 +12,7 @@ const RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
 const MOVE_TO_KUSTOMIZATION =
   "changes the manifests; move it into kustomization.yaml before you enforce";
 
+/** What to tell the user about each field that is not imported. */
 const ADVICE = {
   patches: MOVE_TO_KUSTOMIZATION,
   images: MOVE_TO_KUSTOMIZATION,

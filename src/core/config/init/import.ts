@@ -14,7 +14,7 @@ import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import { parseConfig } from "../parsing/parser.ts";
 import { NAME_LENGTH_MAX, renderDraft, type StackDraft } from "./draft.ts";
 
-/** Another tool's object as a stack, or the reason why it cannot be one. */
+/** The stack that another tool's object converts to, or the reason why it cannot be converted. */
 export type Mapping = StackDraft | string;
 
 export interface Importer {
@@ -78,6 +78,7 @@ export function importStacks(
 
 function uniqueName(preferredName: string, existingStacks: ReadonlyMap<string, unknown>): string {
   let name = dnsLabelOf(preferredName, NAME_LENGTH_MAX) || "stack";
+  // Leave room for a suffix of up to six characters, such as `-2`.
   const stem = name.slice(0, NAME_LENGTH_MAX - 6);
   for (let count = 2; existingStacks.has(name); count += 1) name = `${stem}-${count}`;
   return name;

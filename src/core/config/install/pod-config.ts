@@ -27,7 +27,7 @@ export interface PodConfig {
 export const CREDENTIALS_FOLDER = "/var/run/secrets/lockstep";
 export const POD_PORTS = { page: 8080, probes: 8081, hooks: 8082 } as const;
 
-/** Sections with user-defined keys. */
+/** Sections with user-defined keys, where a key ending in `File` or `Env` is not a credential. */
 const FREE_FORM_SECTIONS: ReadonlySet<string> = new Set(["values", "vars"]);
 
 /** Rewrites the text of a valid configuration for the pod: its connection, addresses and paths. */
@@ -53,6 +53,9 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
   return { config, credentials };
 }
 
+/**
+ * Points each `…File` key at the mounted Secret, and adds it and each `…Env` key to `credentials`.
+ */
 function moveCredentials(value: Json, credentials: Credential[]): Json {
   if (isJsonList(value)) return value.map((each) => moveCredentials(each, credentials));
   if (!isJsonObject(value)) return value;

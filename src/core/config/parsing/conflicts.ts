@@ -74,6 +74,7 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
   );
 }
 
+/** Finds a token that is set twice, and a source folder inside the reports folder. */
 function findStackConflicts(stack: Json, index: number): readonly Conflict[] {
   const conflicts: Conflict[] = [];
   if (
@@ -228,8 +229,8 @@ function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
       );
   const [pinKey, ...otherPinKeys] = definedKeys("tag", "semver", "commit");
   if (pinKey === undefined) return conflicts;
-  // `branch` is allowed with `commit`: it is searched when the server does not serve commits by
-  // SHA.
+  // `branch` is allowed with `commit`: Lockstep searches that branch for the commit if the server
+  // does not serve commits by SHA.
   for (const key of pinKey === "commit"
     ? otherPinKeys
     : [...otherPinKeys, ...definedKeys("branch")]) {
