@@ -73,7 +73,7 @@ export interface AdoptableDrifts {
 
 /**
  * Drift classes in which the live value equals the one in Git. `coowned`: another manager also owns
- * the field. `legacy`: the tool that applied the object before Lockstep does.
+ * the field. `legacy`: that manager is from a client-side apply or an earlier name of Lockstep.
  */
 const CLASSES_WITHOUT_DIFFERENCE: ReadonlySet<Drift["class"]> = new Set(["coowned", "legacy"]);
 
