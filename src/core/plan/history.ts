@@ -23,8 +23,8 @@ import {
 import { isWebhookConfiguration } from "./webhooks/rejections.ts";
 
 /**
- * The first and the longest wait before a rejected write is retried. The wait doubles with each
- * rejection.
+ * The first and the longest wait before a rejected write is retried, by what may fix the error
+ * (`WriteError.retry`). The wait doubles with each rejection.
  */
 const BACK_OFF = {
   "after-wait": { firstMs: 1_000, longestMs: 60_000 },
@@ -55,6 +55,7 @@ export function findHistoryUpdates(
   const objects = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
     const history = recordOrphans(recordOutcome(each, outcomes.get(key), snapshot), orphans);
+    // `refused` is the last write that the API server rejected.
     if (history.refused === undefined) return [key, history] as const;
     if (hasWebhookChanged && history.refused.error.code === "webhook-failed") {
       // The API server takes a moment to load the new configuration.
@@ -133,21 +134,21 @@ function recordOutcome(
  * not count.
  */
 function countRestarts(
-  { nextHistory: updated, step }: ObjectPlan,
+  { nextHistory, step }: ObjectPlan,
   outcome: StepResult | undefined,
   { rules, nowMs }: Snapshot,
 ): ObjectHistory["restarts"] {
-  if (outcome?.kind !== "written" || step?.why !== "restart") return updated.restarts;
+  if (outcome?.kind !== "written" || step?.why !== "restart") return nextHistory.restarts;
   const rateLimitContext = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  return recordRestart(updated.restarts, step.restartsFor, rateLimitContext);
+  return recordRestart(nextHistory.restarts, step.restartsFor, rateLimitContext);
 }
 
 function recordTransferred(
-  { nextHistory: updated, drifts }: ObjectPlan,
+  { nextHistory, drifts }: ObjectPlan,
   outcome: StepResult | undefined,
 ): ObjectHistory["transferred"] {
   if (outcome?.kind === "written" || outcome?.kind === "deleted") return NO_HISTORY.transferred;
-  if (!isTransferredButNotApplied(outcome)) return updated.transferred;
+  if (!isTransferredButNotApplied(outcome)) return nextHistory.transferred;
   const reverted = drifts.filter(({ action }) => action === "reverted");
   return recordTransferredAdditions(reverted.map(({ drift }) => drift));
 }
@@ -163,13 +164,13 @@ function isTransferredButNotApplied(outcome: StepResult | undefined): boolean {
  * transfer is fighting.
  */
 function countReverts(
-  { nextHistory: updated, revertedChanges }: ObjectPlan,
+  { nextHistory, revertedChanges }: ObjectPlan,
   outcome: StepResult | undefined,
   { rules, nowMs }: Snapshot,
 ): ObjectHistory["fights"] {
   const hasWritten = outcome?.kind === "written" || isTransferredButNotApplied(outcome);
-  if (!hasWritten) return updated.fights;
-  return recordReverts(updated.fights, revertedChanges, { rules: rules.fights, nowMs });
+  if (!hasWritten) return nextHistory.fights;
+  return recordReverts(nextHistory.fights, revertedChanges, { rules: rules.fights, nowMs });
 }
 
 function countConflicts(plan: ObjectPlan, outcome: StepResult | undefined): number {
@@ -186,7 +187,7 @@ function recordResult(
   // After the delete of a recreate, the create is not a revert, and the earlier error no longer
   // applies.
   if (outcome?.kind === "deleted") return keepAcrossDelete(plan.nextHistory);
-  const { nextHistory: updated } = plan;
+  const { nextHistory } = plan;
   const after = recordStep(plan, outcome, snapshot);
   // A pass can have both a rejected change and a successful revert, so both results are kept.
   const dryRunError = findNewDryRunError(plan, snapshot);
@@ -194,21 +195,21 @@ function recordResult(
   const isRefused = outcome?.kind === "refused" && plan.step !== undefined;
   if (!isRefused) return after;
   const { desiredHash } = plan.step;
-  return { ...updated, ...backOff(plan.ref, { desiredHash, error: outcome.error }, snapshot) };
+  return { ...nextHistory, ...backOff(plan.ref, { desiredHash, error: outcome.error }, snapshot) };
 }
 
 function recordStep(
-  { nextHistory: updated, step }: ObjectPlan,
+  { nextHistory, step }: ObjectPlan,
   outcome: Outcome | undefined,
   snapshot: Snapshot,
 ): ObjectHistory {
-  if (step === undefined || outcome === undefined) return updated;
-  if (outcome.kind !== "written" || outcome.object === undefined) return updated;
-  // Our set of owned fields has changed, so the next pass verifies the object again.
-  if (step.why === "release") return { ...updated, verified: undefined };
+  if (step === undefined || outcome === undefined) return nextHistory;
+  if (outcome.kind !== "written" || outcome.object === undefined) return nextHistory;
+  // The step only gave up ownership of some fields, so the next pass verifies the object again.
+  if (step.why === "release") return { ...nextHistory, verified: undefined };
   const reaction = expectReaction(snapshot.rollouts.get(objectKey(step.ref.id)), outcome.object);
   return {
-    ...updated,
+    ...nextHistory,
     verified:
       step.isPartial === true
         ? undefined
@@ -218,7 +219,7 @@ function recordStep(
     appliedDigest: appliedDigestOf(step.desired),
     refused: undefined,
     progress: reaction && { fingerprint: "", sinceMs: snapshot.nowMs, reaction },
-    sourcesChangedAtMs: step.restartsFor.length > 0 ? undefined : updated.sourcesChangedAtMs,
+    sourcesChangedAtMs: step.restartsFor.length > 0 ? undefined : nextHistory.sourcesChangedAtMs,
   };
 }
 
@@ -229,12 +230,12 @@ interface FailedWrite {
 
 /** A dry run that was rejected in this pass. It starts a backoff like a rejected write. */
 function findNewDryRunError(
-  { nextHistory: updated, ref, error, step }: ObjectPlan,
+  { nextHistory, ref, error, step }: ObjectPlan,
   snapshot: Snapshot,
 ): FailedWrite | undefined {
   // For a recreate, only a rejected delete starts a backoff.
   if (step?.why === "recreate") return undefined;
-  const { preflight } = updated;
+  const { preflight } = nextHistory;
   const isFresh = preflight !== snapshot.history.get(objectKey(ref.id))?.preflight;
   if (preflight === undefined || !isFresh) return undefined;
   if (typeof preflight.outcome === "string") return undefined;

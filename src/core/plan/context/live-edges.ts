@@ -212,8 +212,8 @@ export function isOrderOnly(edge: Edge): boolean {
 }
 
 /**
- * The lockstep edges to an object, from Git and from live objects. A downgrade waits for their
- * dependents.
+ * The edges with a `lockstep` version gate to an object, from Git and from live objects. A
+ * downgrade waits for their dependents.
  */
 export function findLockstepEdgesTo(context: PlanContext, target: ObjectKey): readonly Edge[] {
   const inGit = findGitLockstepEdgesTo(context, target);

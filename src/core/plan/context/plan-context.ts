@@ -42,15 +42,15 @@ export interface PlanContext {
   /** What the selector finds among all known objects, sorted by key. The same map is returned until a value changes. */
   select<Value>(selector: Selector<Value>): ReadonlyMap<ObjectKey, Value>;
   /**
-   * The plans so far that the classifier accepts, in order. With `below`, only those that it gives
-   * a lower number.
+   * The plans so far that the classifier accepts, in order. With `below`, only those whose group
+   * number is lower.
    */
   findPlans(classify: PlanClassifier, below?: number): readonly ObjectPlan[];
   /** A value computed once per plan, as if no object were decided. Its readers are replanned only when it changes. */
   shared<Value>(compute: (context: PlanContext) => Value): Value;
   /**
-   * Caches a result under `owner`, for as long as `inputs` keep their identity. They must cover all
-   * that `compute` reads.
+   * Caches a result under `cacheKey`, for as long as `inputs` keep their identity. They must cover
+   * all that `compute` reads.
    */
   reuse<Value>(owner: object, inputs: readonly unknown[], compute: () => Value): Value;
 }
@@ -61,6 +61,7 @@ export interface PlanContext {
  */
 export type Selector<Value> = (key: ObjectKey, context: PlanContext) => Value | undefined;
 
+/** Returns `false` to leave a plan out, or `true` or a group number (a sync wave) to accept it. */
 export type PlanClassifier = (
   plan: ObjectPlan,
   desired: Pick<DesiredState, "graph">,

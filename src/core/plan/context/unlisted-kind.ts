@@ -2,7 +2,9 @@ import { isDenial } from "../../model/base/denial.ts";
 import { type Blocker, requirementOf } from "../../rollout/verdict.ts";
 import type { UnlistedKind } from "../model/snapshot.ts";
 
-/** The origin of a blocker for a kind that cannot be listed. Its `to` has the name `*`. */
+/**
+ * The origin of a blocker for a kind that cannot be listed. The blocker's target has the name `*`.
+ */
 const UNLISTED_KIND_ORIGIN = "structure:dependents";
 
 /**

@@ -29,6 +29,7 @@ export interface GateDecision {
   readonly untilMs: number | undefined;
 }
 
+/** The provisional decision until the stacks of `dependsOn` have been queried. */
 const STACKS_UNREAD: GateDecision = {
   blockers: [],
   overrides: [],
@@ -44,7 +45,7 @@ export function decideGates(
   context: PlanContext,
   write: GatedWrite,
 ): GateDecision {
-  // The stacks of `dependsOn` are read in a round of their own, before any target.
+  // The stacks of `dependsOn` are queried first, before any target is read.
   const stacks = checkStackDependencies({ item, write, context });
   if (stacks.kind === "needs") {
     requestQueries(context, stacks.queries);
@@ -69,6 +70,7 @@ export function decideGates(
     overrides: [...edges.gates, edges.skew].flatMap((each) => each.overrides),
     hasQueries: results.some(({ hasQueries }) => hasQueries),
     waitsForNextPass: waitsForCreate || holds.some((each) => each.waitsForNextPass === true),
+    // `sent`: the target is written earlier in this pass.
     after: edges.targets.flatMap(({ endpoint }) =>
       endpoint.change === "sent" ? [objectKey(endpoint.id)] : [],
     ),
@@ -77,7 +79,7 @@ export function decideGates(
 }
 
 /**
- * Whether an absent object is created again in this pass, or in the next because its own target is
+ * Whether an absent object is created again: in this pass, or in the next because its own target is
  * created in this one. Its version is unknown until it has been observed.
  */
 function isBeingRestored(id: ObjectId, context: PlanContext): boolean {

@@ -14,8 +14,8 @@ import { decideGates } from "./gates.ts";
 import { completePlan, decideObject } from "./object.ts";
 
 /**
- * The most blockers reported for a hook. A post hook waits for every other object, and the status
- * has a size limit.
+ * The maximum number of blockers reported for a hook. A post hook waits for every other object, and
+ * the status has a size limit.
  */
 const BLOCKERS_MAX = 20;
 

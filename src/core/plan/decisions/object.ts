@@ -125,7 +125,7 @@ function listCandidateWrites(
 
 /**
  * The revert to the last applied state, including any restart marks that are due. Without drift,
- * only the marks are written.
+ * only the marks are written (`why: "record"`).
  */
 function listReverts(
   item: ObjectState,
@@ -186,8 +186,10 @@ function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   if (isRecreatable && error?.code === "immutable") {
     return decideRecreation(attempt, { preflight, error }, context);
   }
-  const seen = withGatesAndPreflight(attempt, gates, preflight, context);
-  return mayProceed(gates, preflight) ? acceptWrite(attempt, { seen, gates }, context) : seen;
+  const decision = withGatesAndPreflight(attempt, gates, preflight, context);
+  return mayProceed(gates, preflight)
+    ? acceptWrite(attempt, { decision, gates }, context)
+    : decision;
 }
 
 /** Adds the results of the gates and the dry run to the decision so far. */
@@ -236,7 +238,7 @@ function isOpen({ blockers, waitsForNextPass }: GateDecision): boolean {
  */
 function acceptWrite(
   { item, write, drift }: WriteAttempt,
-  checked: { readonly seen: Decision; readonly gates: GateDecision },
+  checked: { readonly decision: Decision; readonly gates: GateDecision },
   context: PlanContext,
 ): Decision {
   const isAbsenceCached = item.live === undefined && !context.snapshot.freshlyRead.has(item.key);
@@ -246,10 +248,10 @@ function acceptWrite(
   ];
   requestQueries(context, queries);
   return {
-    ...checked.seen,
+    ...checked.decision,
     // An error about the last applied state no longer matters once a change replaces it.
-    error: write.kind === "change" ? undefined : checked.seen.error,
-    hasQueries: checked.seen.hasQueries || queries.length > 0,
+    error: write.kind === "change" ? undefined : checked.decision.error,
+    hasQueries: checked.decision.hasQueries || queries.length > 0,
     step: planStep(item, { ...write, drift, after: checked.gates.after }, context.snapshot),
   };
 }
@@ -260,21 +262,21 @@ function acceptWrite(
  */
 function decideRecreation(
   attempt: WriteAttempt,
-  seen: { readonly preflight: PreflightDecision; readonly error: WriteError },
+  rejection: { readonly preflight: PreflightDecision; readonly error: WriteError },
   context: PlanContext,
 ): Decision {
   const { item, write, drift, before } = attempt;
   const { kind, desired } = write;
   const gates = decideGates(item, context, { kind, body: desired.body, isRecreate: true });
   const held = {
-    ...withGatesAndPreflight(attempt, gates, seen.preflight, context),
+    ...withGatesAndPreflight(attempt, gates, rejection.preflight, context),
     error: before.error,
   };
   if (!isOpen(gates)) return held;
   const {
     holds: [hold],
     hasQueries,
-  } = runRules(RECREATE_RULES, { item, write, drift, updateError: seen.error, context });
+  } = runRules(RECREATE_RULES, { item, write, drift, updateError: rejection.error, context });
   if (hold !== undefined) return { ...held, ...hold, hasQueries: held.hasQueries || hasQueries };
   const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
   const pods = canKeepPods(item) ? { keepsPods: true } : {};

@@ -21,8 +21,8 @@ export function decidePrune(context: PlanContext): readonly OrphanPlan[] {
   const { value: orphans, queries } = findOrphans(context);
   requestQueries(context, queries);
   const plans = decideOrphans(orphans, new Set(), context);
-  // A PersistentVolumeClaim keeps its place in the order, because deleting it may need a storage
-  // driver that is pruned after it.
+  // Orphans that pods still use lose their place in the delete order. A PersistentVolumeClaim keeps
+  // its place, because deleting it may need a storage driver that is pruned after it.
   const inUse = new Set(
     plans.flatMap(({ ref: { id }, user }) =>
       user === undefined || id.kind === "PersistentVolumeClaim" ? [] : objectKey(id),

@@ -61,8 +61,8 @@ function hashBody(
   digest: Digest,
 ): Hashes {
   const hash = digest(canonicalText(withStackLabels(body, rules)));
-  // Generated values differ after a restart, and this hash is stored where it must not reveal
-  // secrets.
+  // `createdHash` prefers the manifest's digest to its body: generated values differ after a
+  // restart, and the stored hash must not reveal secrets.
   return { hash, createdHash: rendered === undefined ? hash : digest(rendered) };
 }
 

@@ -98,11 +98,11 @@ function describeHooks(
   const unfinishedTasks = tasks.filter(({ jobOutcome }) => jobOutcome !== "complete");
   const context = {
     state,
-    hasOpenTask: unfinishedTasks.length > 0,
+    hasUnfinishedTask: unfinishedTasks.length > 0,
     isInstalling: unfinishedTasks.some(
       ({ manifest }) => manifest.hook?.operations.includes("upgrade") === false,
     ),
-    used: snapshot.memos.call(findUsedByMain, order),
+    nonHookTargets: snapshot.memos.call(findUsedByMain, order),
   };
   const supports = hooks.flatMap((item) =>
     item.manifest.hook?.isTask === false
@@ -133,6 +133,7 @@ function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapsho
     }
     case "complete":
       return asDone(item, { status, deleteAtMs: findDeleteTime(item, run) });
+    // `lost`: the task was deleted before its outcome was recorded.
     case "failed":
     case "lost": {
       const hook = {
@@ -154,20 +155,22 @@ function findDeleteTime({ manifest, live }: ObjectState, run: Run): number | und
   return ttlMs === undefined ? undefined : run.endedAtMs + ttlMs;
 }
 
+/** The inputs for planning support hooks: those that are not tasks (Jobs or Pods). */
 interface SupportContext {
   readonly state: HookState;
-  readonly hasOpenTask: boolean;
+  readonly hasUnfinishedTask: boolean;
   /** An install-only task has yet to complete. */
   readonly isInstalling: boolean;
   /** The objects that non-hook objects depend on. */
-  readonly used: ReadonlySet<ObjectKey>;
+  readonly nonHookTargets: ReadonlySet<ObjectKey>;
 }
 
 function describeSupport(item: ObjectState, hook: Hook, context: SupportContext): ObjectState {
-  const isUsed = context.used.has(item.key);
+  const isUsed = context.nonHookTargets.has(item.key);
   const isDisposable =
     hook.deleteWhen.complete && DISPOSABLE_KINDS.has(kindKey(item.ref.id)) && !isUsed;
-  if (isDisposable && !context.hasOpenTask) return asDone(item, { status: "idle", deleteAtMs: 0 });
+  if (isDisposable && !context.hasUnfinishedTask)
+    return asDone(item, { status: "idle", deleteAtMs: 0 });
   const isMissing = item.live === undefined || isTerminating(item.live);
   if (!isSupportDue(item, hook, context) && !(isUsed && isMissing)) {
     return asDone(item, { status: "idle" });

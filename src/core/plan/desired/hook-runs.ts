@@ -38,8 +38,9 @@ interface RunInputs {
 const PREREQUISITES: ReadonlySet<string> = new Set(["Secret", "ConfigMap", "ServiceAccount"]);
 
 /**
- * Brings the recorded state up to date with the desired content and the live tasks. A hook without a run is not due.
- * Returns `undefined` while unreadable objects hide whether this is an install or an upgrade.
+ * Brings the recorded state up to date with the desired content and the live tasks (hook Jobs and
+ * Pods). A hook without a run is not due. Returns `undefined` while unreadable objects hide whether
+ * this is an install or an upgrade.
  */
 export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState | undefined {
   const before = parseHookState(snapshot.hooks?.state ?? "");
@@ -48,6 +49,7 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
   const operation = isSameContent ? before.operation : findOperation(snapshot, states, before);
   if (operation === undefined) return undefined;
   const request = snapshot.hooks?.retry;
+  // A digest of the retry annotation, or "-" if it was never set.
   const retry = request === undefined ? (before?.retry ?? "-") : shortDigest(snapshot, request);
   const isRetry = !isSameContent || before.retry !== retry;
   const context = { snapshot, states, before, operation, isRetry };
@@ -128,6 +130,7 @@ function findDueRun(item: ObjectState, last: Run | undefined, context: RunInputs
 
 /** Without recorded state, a task that was already applied for this content counts as its run. */
 function adoptRun(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
+  // `writtenAs` is the key in Git of a hook that Lockstep renamed.
   const applied = states.get(item.manifest.hook?.writtenAs ?? item.key) ?? item;
   const { lastApplied, live, jobOutcome } = applied;
   const isFromActiveRevision =
@@ -148,6 +151,7 @@ function observeRun(run: Run, item: ObjectState, snapshot: Snapshot): Run {
   };
 }
 
+/** The status of a run. `lost`: its task was deleted before its outcome was recorded. */
 function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["status"] {
   const { key, live, manifest } = item;
   if (manifest.hook?.isTask === false) return item.isPending ? "pending" : "complete";

@@ -37,22 +37,27 @@ export function findDeletedJobOutcome(
 /**
  * Records the outcome of a Job that finished and was deleted between two passes, if it is the one
  * that was last applied and Git still has that manifest.
- *
- * @param job `isSame`: the last applied manifest is the current one. `last`: the Job as its delete
- * event showed it.
+ * @param job `isManifestUnchanged`: the last applied manifest is the current one. `finalState`: the
+ * Job as its delete event showed it.
  */
 export function recordDeletedJob(
   history: ObjectHistory,
   job: {
     readonly isGone: boolean;
-    readonly isSame: boolean;
-    readonly last: JsonObject | undefined;
+    readonly isManifestUnchanged: boolean;
+    readonly finalState: JsonObject | undefined;
   },
   desiredHash: string,
 ): ObjectHistory {
-  const { isGone, isSame, last } = job;
-  if (!isGone || !isSame || last === undefined || uidOf(last) !== history.uid) return history;
-  const outcome = outcomeOf(last);
+  const { isGone, isManifestUnchanged, finalState } = job;
+  if (
+    !isGone ||
+    !isManifestUnchanged ||
+    finalState === undefined ||
+    uidOf(finalState) !== history.uid
+  )
+    return history;
+  const outcome = outcomeOf(finalState);
   return outcome === undefined
     ? history
     : { ...history, ended: { desiredHash: desiredHash.slice(0, HASH_LENGTH), outcome } };

@@ -20,10 +20,11 @@ export function matchesManifest(live: JsonObject, manifest: JsonObject): boolean
   const metadataValues = ["labels", "annotations"].flatMap((field) =>
     Object.entries(objectAt(metadata, field) ?? {})
       .filter(([key]) => !CONTROL_KEY_NAMES.has(key))
-      .map(([key, value]) => ({ value, has: valueAt(live, "metadata", field, key) })),
+      .map(([key, value]) => ({ value, liveValue: valueAt(live, "metadata", field, key) })),
   );
   return (
-    contains(live, content) && metadataValues.every(({ value, has }) => isJsonEqual(value, has))
+    contains(live, content) &&
+    metadataValues.every(({ value, liveValue }) => isJsonEqual(value, liveValue))
   );
 }
 

@@ -92,7 +92,7 @@ export interface ObjectState {
   readonly history: ObjectHistory;
   /** The edits that the watch observed, and our field manager. */
   readonly watchedEdits: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string };
-  /** Empty until the object's turn to be decided. */
+  /** Empty until `withRestartState` fills it in, just before the object is decided. */
   readonly restart: RestartState;
   /** Queries that must be answered before any object is decided. */
   readonly queries: readonly Query[];
@@ -172,8 +172,8 @@ export function buildObjectState(
   const isGone = observation?.kind === "absent";
   const deletedJob = {
     isGone,
-    isSame: wasApplied(lastApplied, wanted),
-    last: snapshot.deletedJobs.get(key),
+    isManifestUnchanged: wasApplied(lastApplied, wanted),
+    finalState: snapshot.deletedJobs.get(key),
   };
   const history = recordDeletedJob(stored, deletedJob, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
@@ -245,7 +245,8 @@ function buildDesiredObjects(
     ownsUnmanagedPaths,
   };
   if (applied?.kind !== "known") return { ...current, lastApplied: applied };
-  // A placeholder that Git now drops or replaces must not be blanked in the meantime.
+  // Placeholders (empty values in Git) that a controller has filled stay unmanaged in the last
+  // applied state. Otherwise a revert would blank them while Git's change is held.
   const filledPlaceholders = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
   const last = withoutUnmanagedPaths(
     applied.manifest,
@@ -350,8 +351,8 @@ function findAppliedManifest(
   if (appliedManifest === "lost" || appliedManifest.apiVersion !== manifest.apiVersion) {
     return { kind: "lost", revision };
   }
-  // The applied manifest was rendered from other inputs. Reverting to this one would take a change
-  // past its gates.
+  // The applied manifest was rendered from other inputs. Using the current
+  // rendering for a revert would apply a change without checking its gates.
   if (appliedManifest.digest !== seen.digest) return { kind: "lost", revision };
   return { kind: "known", manifest: appliedManifest, revision };
 }

@@ -49,6 +49,7 @@ export function withoutUnmanagedPaths(
   }
 
   const entries = live === undefined ? [] : readManagerEntries(live).entries;
+  // `copied` paths stay in the body, where `withLiveValues` sets them to their live values.
   const options = {
     unmanaged: unmanaged.paths.filter(({ kind }) => kind !== "copied"),
     shape: shapeOf(entries.map(({ fields }) => fields)),

@@ -51,7 +51,9 @@ export interface DriftDecision {
   /** A query is outstanding, so the drift is unknown. */
   readonly hasQueries: boolean;
   readonly queries: readonly Query[];
+  /** The paths to transfer from other field managers to our Apply entry before a revert. */
   readonly moves: readonly Move[];
+  /** The unowned paths to add to our Apply entry, if that entry was lost. */
   readonly claims: FieldSet;
   /**
    * If our Apply entry was lost: the fields that it held, according to the dry run. They may now
@@ -174,8 +176,8 @@ export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
 
 /**
  * Whether a difference is reported. A field that a never applied object lacks is a pending change,
- * not a removal. Ownership that is still lost after our write, as when a proxy strips
- * `managedFields`, is ignored, because rewriting would loop.
+ * not a removal. If our Apply entry is still missing (`lost`) after our write, as when a proxy
+ * strips `managedFields`, that is ignored, because rewriting would loop.
  */
 function isReportable(
   { concerns, drift }: FoundDrift,
@@ -256,6 +258,7 @@ function digestOwned(live: JsonObject, manager: string, digest: Digest): string 
 
 interface DriftSubject {
   readonly item: ObjectState;
+  /** The last applied state, or the state in Git if that is unknown. */
   readonly base: DesiredObject;
   readonly live: JsonObject;
   readonly context: PlanContext;
@@ -385,8 +388,8 @@ function isSameState(object: JsonObject, live: JsonObject): boolean {
 }
 
 /**
- * `keyed` if the object may hold secret or generated values. That is assumed for an earlier render,
- * which is no longer available.
+ * `keyed` (the receipt is salted with a secret) if the object may hold secret or generated values.
+ * That is assumed for an earlier render, which is no longer available.
  */
 function receiptKindOf({ manifest, live, history }: ObjectState): Verification["receipt"] {
   const isSecret =
@@ -398,9 +401,9 @@ function receiptKindOf({ manifest, live, history }: ObjectState): Verification["
 }
 
 /**
- * Chooses how the object's verification is stored. There is no receipt while other managers own
- * some of its desired fields, because removing those would not change our owned values. That lasts
- * until it is verified with other values.
+ * Chooses how the object's verification is stored: as a receipt (a short digest), or not at all.
+ * There is no receipt while other managers own some of its desired fields, because removing those
+ * would not change our owned values. That lasts until it is verified with other values.
  */
 export function chooseReceiptKind(
   item: ObjectState,

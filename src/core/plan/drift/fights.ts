@@ -58,7 +58,8 @@ function findForeignChanges(item: ObjectState, { found }: DriftDecision): readon
     .map((each) => attributeDrift(each, item));
   const reported = drifts.filter((drift) => !isOwnAnnotation(drift));
   if (reported.length > 0) return reported.map(foreignChangeOf);
-  // A client that keeps rewriting only Lockstep's annotations must still be rate-limited, so that counts for the whole object.
+  // Drift in Lockstep's own annotations counts for the whole object (the empty path), so that a
+  // client that keeps rewriting only those is still rate-limited.
   return drifts.slice(0, 1).map((drift) => foreignChangeOf({ ...drift, path: "" }));
 }
 

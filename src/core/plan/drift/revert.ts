@@ -149,10 +149,8 @@ export function withoutAllowedPaths(
 }
 
 function hasSameValueAt(a: JsonObject, b: JsonObject, path: FieldPath): boolean {
-  const [unenforced, rightValue] = [valueIn(a, path), valueIn(b, path)];
-  return (
-    unenforced !== undefined && rightValue !== undefined && isJsonEqual(unenforced, rightValue)
-  );
+  const [valueA, valueB] = [valueIn(a, path), valueIn(b, path)];
+  return valueA !== undefined && valueB !== undefined && isJsonEqual(valueA, valueB);
 }
 
 function asUnmanagedPath(path: FieldPath): UnmanagedPath {

@@ -58,8 +58,8 @@ function waitsForDependent({ blockers }: ObjectPlan): boolean {
 }
 
 /**
- * Keeps the objects that each wait for another stuck one. Targets come first, so a chain is removed
- * in one round.
+ * Keeps the stuck objects: those that wait for another stuck object. Targets come first, so a chain
+ * that is not stuck is removed in one round.
  */
 function filterStuck(found: Waits, context: PlanContext): Waits {
   const stuck = new Map(found);

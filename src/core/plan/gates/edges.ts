@@ -56,10 +56,14 @@ export function evaluateEdges(
     const queries = findStatusQueries(context, [self.id, ...ids]);
     return { self, targets, dependents, gates, skew, externals, queries };
   }
-  const own = context.edgesFrom.get(item.key) ?? [];
+  const gitEdges = context.edgesFrom.get(item.key) ?? [];
   const edges = isChange
-    ? withoutRepairBlockingEdges(item, [...own, ...findEarlierWaveEdges(item, context)], context)
-    : own;
+    ? withoutRepairBlockingEdges(
+        item,
+        [...gitEdges, ...findEarlierWaveEdges(item, context)],
+        context,
+      )
+    : gitEdges;
   const inCluster = evaluate(
     edges.map((edge) => resolveEdge(context, edge, edge.target)),
     [],
@@ -160,21 +164,22 @@ function findEarlierWaveEdges(
   context: PlanContext,
 ): readonly Edge[] {
   const { waves } = context.snapshot.desired.graph;
-  const own = waves?.byObject.get(key);
-  if (waves === undefined || own === undefined) return [];
+  const ownWave = waves?.byObject.get(key);
+  if (waves === undefined || ownWave === undefined) return [];
   const direct = (context.edgesFrom.get(key) ?? []).filter(
     ({ gate }) => gate.kind !== "exists" && gate.kind !== "ready",
   );
   const awaitedKeys = new Set(direct.map(({ target }) => objectKey(target)));
   const earlierWaveTargets = [...awaitedKeys].filter(
-    (target) => (waves.byObject.get(target) ?? own) < own,
+    (target) => (waves.byObject.get(target) ?? ownWave) < ownWave,
   );
-  // A pending object of the previous wave holds this one, and waits for the earlier waves itself.
+  // No extra edges are needed: a pending object of the previous wave holds this one, and itself
+  // waits for the earlier waves.
   if (earlierWaveTargets.every((target) => context.states.get(target)?.isPending)) {
     return [];
   }
   return context
-    .findPlans(waveIfUnsettled, own)
+    .findPlans(waveIfUnsettled, ownWave)
     .filter(({ ref }) => !awaitedKeys.has(objectKey(ref.id)))
     .map(({ ref }) => waveEdge(manifest.id, ref.id))
     .filter((edge) => !waves.overridden.has(edgeKey(edge)));

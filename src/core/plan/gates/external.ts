@@ -55,6 +55,7 @@ export function findFreshExternalQueries(
     .map((target) => ({ type: "external", ...target }));
 }
 
+/** An edge's `external` is the kind of a target outside the cluster, or empty. */
 function targetOf({ target, external }: Edge): ExternalTarget | undefined {
   if (external === "") return undefined;
   return { ref: { id: target, apiVersion: "v1" }, kind: external };

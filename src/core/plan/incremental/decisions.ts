@@ -26,12 +26,13 @@ export class DecisionTable {
   readonly #states: StateTable;
   readonly #readers = new Readers<Entry>();
   readonly #dirty = new Set<Entry>();
+  /** The objects with something to do, wait for or report. See `Plan.active`. */
   readonly #active = new Set<Entry>();
   /** When time alone may change each plan. */
   readonly #expiriesMs = new Map<Entry, number>();
   readonly #requests = new Map<Entry, Requests>();
   #ordered: readonly Entry[] = [];
-  /** By rank: 1 while the object waits for its turn in `update`. */
+  /** Indexed by rank: 1 while the object is queued to be decided, otherwise 0. */
   #queue = new Uint8Array(0);
   #objects: readonly ObjectPlan[] = [];
 
@@ -144,7 +145,7 @@ function decideEntry(
   entry: Entry,
   context: PlanContext,
 ): { readonly item: ObjectState; readonly plan: ObjectPlan } {
-  invariant(entry.stateWithHooks !== undefined, "objects are described before they are decided");
+  invariant(entry.stateWithHooks !== undefined, "states are built before objects are decided");
   entry.stateWithRestarts = entry.stateWithHooks;
   const { value: item, queries } = withRestartState(entry.stateWithHooks, context);
   requestQueries(context, queries);
@@ -170,7 +171,7 @@ function findExpiry(
 
 /**
  * Whether a fight or a restart is within its rate-limit window, during which its budget changes
- * continuously.
+ * continuously. `whole` counts for the object as a whole, not for one path.
  */
 function isRateLimited(
   { nextHistory: { fights, restarts } }: ObjectPlan,

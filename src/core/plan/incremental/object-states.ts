@@ -87,7 +87,7 @@ export class StateTable {
 
   #rebuildState(entry: Entry): boolean {
     const stateInputs = this.#unmanagedInputs;
-    invariant(stateInputs !== undefined, "released paths are indexed before objects are described");
+    invariant(stateInputs !== undefined, "unmanaged path inputs are set before states are built");
     const { value, inputs } = this.#context.run(BEFORE_ALL, entry.key, () =>
       buildObjectState(entry.manifest, this.#context.snapshot, stateInputs),
     );

@@ -243,7 +243,8 @@ class Selection<Value> {
     if (stale.size > 0) this.#stale = new Set();
     for (const key of stale) {
       const { value, inputs } = log.record(key, () => select(key));
-      // A selector that reads more than its own object is never up to date.
+      // A selector that read other objects runs again every time, because those reads are not
+      // tracked.
       if (inputs.length > 0) this.#stale.add(key);
       if (dequal(value, this.#values.get(key))) continue;
       put(this.#values, key, value);

@@ -159,8 +159,8 @@ export class TrackedSnapshot {
 }
 
 /**
- * The fields whose reads are not logged, because every object reads them. Timers cover the time,
- * and a new revision is compared object by object.
+ * The fields whose reads are not logged, because every object reads them. Requeue times handle
+ * changes of `nowMs`, and a new revision is compared object by object.
  */
 function commonFields(snapshot: Snapshot): Partial<Snapshot> {
   const { nowMs, desired, rules, digest, memos, isSuspended = false } = snapshot;

@@ -9,7 +9,7 @@ import { ownEntryOf } from "./membership.ts";
 export interface LivenessInputs {
   /** The stack's Lease (coordination.k8s.io/v1). */
   readonly lease: Observation;
-  /** The stack's state ConfigMap, which holds the status. */
+  /** The stack's state ConfigMap (its ApplySet parent), which holds the status. */
   readonly parent: JsonObject | undefined;
   /** Lockstep's field manager. */
   readonly manager: string;

@@ -18,8 +18,8 @@ const RECEIPTS_MAX = 50_000;
 export interface Verification {
   readonly uid: string;
   /**
-   * `keyed`: the object holds secret values. `none`: the owned values do not cover the desired
-   * state, so it gets no receipt.
+   * `keyed`: the object holds secret values, so its receipt is salted with a secret. `none`: the
+   * owned values do not cover the desired state, so it gets no receipt.
    */
   readonly receipt?: "keyed" | "none" | undefined;
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;

@@ -34,7 +34,7 @@ export interface StoredState {
   readonly restarts: string;
   /** The latest run of each hook (`renderHookState`); empty if the stack has no hooks. */
   readonly hooks: string;
-  /** Which objects need no dry run after a restart (`Receipts`). */
+  /** Digests of the objects that need no dry run after the agent restarts (`Receipts`). */
   readonly receipts: string;
 }
 
@@ -250,6 +250,7 @@ export function activeSuspension(
   return Date.parse(suspension?.until ?? "") <= nowMs ? undefined : suspension;
 }
 
+/** The maximum length of the reason for a suspension. */
 const REASON_MAX = 1_000;
 
 /** The ConfigMap keys that store a suspension. */

@@ -24,6 +24,7 @@ export function migrateStatus(status: StackStatus): StackStatus {
 }
 
 function migrateBlocker(blocker: BlockerStatus): BlockerStatus {
+  // `want` describes what the gate requires, and `have` what was found.
   const { reason, want, have } = blocker;
   const isPolicyDenial = have.includes("denied by the configuration");
   const isUnreported = reason === "VersionUnknown" && have.startsWith("status reports no version");

@@ -23,12 +23,16 @@ const fight = z.object({
   firstMs: time,
   lastMs: time,
   recentMs: z.array(time).max(1_000),
+  /** The stored name of `delayedCount`: the reverts since the budget ran out. */
   slowed: count.exactOptional(),
+  /** The stored name of `hasExhaustedBudget`. */
   hasSpent: z.boolean(),
   isNeverStopped: z.boolean(),
+  /** The stored name of `isDrifted`. */
   isTaken: z.boolean(),
 });
 
+/** For each object, the fight over the object as a whole and those over single paths. */
 const storedFightsSchema = z.array(
   z.object({
     id: z.string(),
@@ -72,7 +76,8 @@ export function readFights(text: string): ReadonlyMap<string, ObjectFights> {
 function writeObject(id: string, { whole, paths }: ObjectFights): readonly StoredObjectFights[] {
   if (whole === undefined) return [];
   const newest = [...paths]
-    // The path of an item of a set list holds its value, which may be a credential. The object's own count remains.
+    // Skip the items of set lists (`/[=value]`): their paths contain the value, which may be a
+    // credential. The object's own count remains.
     .filter(([path]) => !path.includes("/[="))
     .toSorted(([a, left], [b, right]) => right.lastMs - left.lastMs || compareText(a, b))
     .slice(0, PATHS_MAX)
@@ -81,8 +86,8 @@ function writeObject(id: string, { whole, paths }: ObjectFights): readonly Store
 }
 
 /**
- * The stored form of a fight. `seenMs` changes in every pass, so it is omitted; `lastMs` replaces
- * it after a restart.
+ * The stored form of a fight. `lastActivityMs` changes in every pass, so it is omitted; `lastMs`
+ * replaces it after a restart.
  */
 function writeFight(fightState: Fight): StoredFight {
   return {

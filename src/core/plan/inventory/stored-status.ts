@@ -27,6 +27,8 @@ export function renderStatusText(status: StackStatus): string {
     const fullText = serializeStatus(status);
     if (fitsLimit(fullText)) return fullText;
   }
+  // `leftOut`: skipped files. `declined`: proposals that users declined. `refusals`: errors of the
+  // whole stack.
   const { leftOut: _, declined: __, ...baseStatus } = status;
   const unsettled = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
   const reducedStatuses: readonly StackStatus[] = [

@@ -27,8 +27,8 @@ export interface ModeRules {
 /**
  * Chooses an object's mode. The most specific wins: the object's annotation, then its kind's, then
  * the stack's. A stack in mode `off` overrides all. An invalid annotation is ignored here, and
- * fails validation elsewhere. Another tool's mark can only restrict the mode, so it never causes a
- * create in a stack in mode `observe`.
+ * fails validation elsewhere. Another tool's mark (label or annotation) can only restrict the mode,
+ * so it never causes a create in a stack in mode `observe`.
  */
 export function modeOf(
   manifest: { readonly id: ObjectId; readonly body: JsonObject },
@@ -62,6 +62,7 @@ export function modeIn(body: JsonObject): Mode | undefined {
 }
 
 function findModeMark(body: JsonObject): ProtectionMark | undefined {
+  // `unmanaged` marks forbid every write; `create-once` and `hands-off` marks forbid updates.
   return findProtection(body, ["unmanaged"]) ?? findProtection(body, ["create-once", "hands-off"]);
 }
 

@@ -238,8 +238,12 @@ export interface OrphanPlan {
   readonly hook?: true;
   /** Which data is deleted with it, unless it is kept. */
   readonly dataLoss?: string;
-  /** The mode annotation of its last manifest in Git, if it is known. */
+  /**
+   * The mode annotation of its last manifest in Git, if that manifest is known. `none`: it had no
+   * such annotation.
+   */
   readonly ownMode?: Mode | "none";
+  /** A protection against deletion that its last manifest had, and that was never applied. */
   readonly unappliedMark?: string;
   /** The other stacks of the configuration that block this prune. */
   readonly blockingStacks: readonly string[];

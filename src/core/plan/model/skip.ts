@@ -46,9 +46,9 @@ export interface SkipRules {
 const NO_SKIP: SkipFinding = { skip: undefined, notes: [] };
 
 /**
- * Whether the live object asks not to be written, by a skip label or by another tool's mark.
- *
- * @param git The manifest. A mark that it has too sets the object's mode instead.
+ * Whether the live object asks not to be written, by a skip label or by another tool's mark (label
+ * or annotation).
+ * @param manifest A mark that the manifest also has sets the object's mode instead of skipping it.
  */
 export function findSkip(
   live: JsonObject | undefined,

@@ -41,6 +41,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** Our field manager, and its earlier names. */
   readonly manager: string;
   readonly renamedFrom: readonly string[];
+  /** Each change gets a server-side dry run before the first write of a revision. */
   readonly isPreflighted: boolean;
   /** Pull requests may also propose changes to RBAC objects and admission webhooks. */
   readonly proposesPermissions: boolean;
@@ -72,6 +73,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   };
 }
 
+/** A wait for a stack of `dependsOn`. */
 export interface StackWait {
   readonly blocker: Blocker;
   /** Our objects that do not wait, because they must change before that stack can continue. */
@@ -235,6 +237,7 @@ export type DryRunResult =
   | { readonly kind: "accepted"; readonly object: JsonObject }
   | { readonly kind: "refused"; readonly error: WriteError };
 
+/** The result of a probe: a dry-run create under a generated name. */
 export type ProbeResult =
   | { readonly kind: "clean"; readonly object: JsonObject }
   | {
@@ -262,6 +265,7 @@ export const RECREATE_PROBE_PREFIX = "recreation";
 export interface WriteError {
   readonly code: string;
   readonly message: string;
+  /** When a retry may succeed: after some time, after something has changed, or never. */
   readonly retry: "after-wait" | "after-change" | "never";
   /** The object may be recreated, but the API server would reject the replacement too. */
   readonly isReplacementRejected?: true;
@@ -307,7 +311,10 @@ export interface ObjectHistory {
         readonly isOutdated?: true;
       }
     | undefined;
-  /** The fingerprint of the rollout at its last progress, for the progress deadline. */
+  /**
+   * The fingerprint of the rollout at its last progress, for the progress deadline. `reaction` is
+   * set until the operator has reacted to our write.
+   */
   readonly progress:
     | {
         readonly fingerprint: string;
@@ -319,7 +326,10 @@ export interface ObjectHistory {
     | undefined;
   /** How a Job ended, and for which manifest. */
   readonly ended: JobEnd | undefined;
-  /** The mode annotation of its last manifest in Git; `undefined` if unknown. */
+  /**
+   * The mode annotation of its last manifest in Git. `none`: it had no such annotation.
+   * `undefined`: unknown.
+   */
   readonly ownMode: Mode | "none" | undefined;
   /** A protection against deletion that its last manifest had, and that was never applied. */
   readonly unappliedMark?: string | undefined;

@@ -44,6 +44,7 @@ const PROTECTED_KINDS: ReadonlySet<string> = new Set([
   "PersistentVolumeClaim",
 ]);
 
+/** The effects of other tools' labels and annotations that forbid deleting an object. */
 const PROTECTING_EFFECTS: readonly Effect[] = ["keep", "hands-off", "unmanaged"];
 
 /** Whether pruning this kind needs an explicit opt-in. */
@@ -51,7 +52,10 @@ export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
   return PROTECTED_KINDS.has(kindKey(id));
 }
 
-/** The mark that forbids deleting an object that is still in Git, as a recreate would; `undefined` if there is none. */
+/**
+ * Describes the label or annotation that forbids deleting an object that is still in Git, as a
+ * recreate would; `undefined` if there is none.
+ */
 export function findDeleteProtection(object: JsonObject): string | undefined {
   const mark = findProtection(object, ["confirm"]);
   return findPruneBan(object) ?? (mark && `${describeMark(mark)} allows only a confirmed prune`);
@@ -70,8 +74,8 @@ export function findUnappliedProtection(
 }
 
 /**
- * The mark that forbids pruning the object. Any value of Lockstep's own annotation counts, because
- * its author meant to keep the object.
+ * Describes the label or annotation that forbids pruning the object. Any value of Lockstep's own
+ * annotation counts, because its author meant to keep the object.
  */
 function findPruneBan(object: JsonObject): string | undefined {
   const pruneAnnotation = { field: "annotations", key: CONTROL_KEYS.prune } as const;

@@ -43,8 +43,10 @@ export interface OwnedObject {
 }
 
 /**
- * Whether Git takes an object over from the stack that owns it. `asking`: the manifests at these
- * commits are needed first. `unchecked`: the other stack's repository has to be checked first.
+ * Whether this stack takes an object over from the stack that owns it.
+ * - `already-used`: the take-over annotation has worked once, and does not work again.
+ * - `needs-stack-check`: the other stack's repository has to be checked first.
+ * - `needs-queries`: the manifests at these commits are needed first.
  */
 export type TakeOver =
   | { readonly kind: "not-wanted" | "wanted" | "done" | "unchecked" }
@@ -63,7 +65,7 @@ export function findTakeOver(
 ): TakeOver {
   if (live === undefined || owner.kind !== "other") return { kind: "not-wanted" };
   const move = findMove(manifest, owner.partOf, snapshot);
-  if (move !== "stays") return { kind: move };
+  if (move !== "not-moving") return { kind: move };
   if (takeOverIn(manifest) !== owner.name) return { kind: "not-wanted" };
   // A stack with our name belongs to another agent, which may read this same repository.
   const hasSameName = owner.name === snapshot.rules.name;
@@ -89,16 +91,16 @@ function findMove(
   { id }: Manifest,
   partOf: string,
   { rules, otherStacks, stackChecks }: Snapshot,
-): "wanted" | "unchecked" | "stays" {
+): "wanted" | "unchecked" | "not-moving" {
   if (rules.earlierApplySetIds.has(partOf)) return "wanted";
   // Objects of a renamed stack may still carry its earlier name.
   const otherStack = otherStacks.find(
     (each) => each.applySetId === partOf || each.earlierApplySetIds.has(partOf),
   );
-  if (otherStack === undefined) return "stays";
+  if (otherStack === undefined) return "not-moving";
   const key = objectKey(id);
   if (otherStack.keys?.has(key) === false) return "wanted";
-  return stackChecks.has(key) ? "stays" : "unchecked";
+  return stackChecks.has(key) ? "not-moving" : "unchecked";
 }
 
 function takeOverIn(manifest: Manifest): string | undefined {

@@ -51,7 +51,10 @@ function isRejectedService({ ref, error, blockers, mode }: ObjectPlan): boolean 
   );
 }
 
-/** Leaves out the live references whose removal waits for the orphan's successor. */
+/**
+ * Leaves out the dependents that still refer to an orphaned Service only because their change waits
+ * for the Service that replaces it.
+ */
 export function withoutDependentsAwaitingSuccessor(
   dependents: Dependents,
   successors: ReadonlyMap<ObjectKey, ObjectKey>,

@@ -162,6 +162,7 @@ function dependentsOf(
   const pairs = edges.flatMap((edge): Pair[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
     const isOrphan = orphans.has(dependent);
+    // An orphan holds its target by a live edge. Any other dependent holds it only by a real use.
     const holdsPrune = isOrphan ? !isInGit : !isOrderOnly(edge);
     if (edge.informational || !orphans.has(target) || !holdsPrune) return [];
     return [{ target, dependent: { id: edge.dependent, isInGit, stack, origin: edge.origin } }];
@@ -216,10 +217,9 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Adds waits of orphaned workloads and their permissions for orphaned custom resources that have a
+ * Makes orphaned workloads and their permissions wait for orphaned custom resources that have a
  * finalizer. It is unknown which workload is the operator, and without the operator the finalizer
  * is never removed. Adds no cycle.
- *
  * @param prunable The orphans that are to be deleted.
  */
 export function waitForFinalizers(dependents: Dependents, prunable: readonly Orphan[]): Dependents {

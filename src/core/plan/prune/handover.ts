@@ -166,6 +166,7 @@ function findBehindSameService(
     commit,
     context,
   );
+  // `lost`: that commit is gone or lacks the Service. If it is only unread, assume a match.
   const wasSelected =
     typeof earlierManifest === "object"
       ? selects(selectorOf(earlierManifest.body), workload)

@@ -87,7 +87,8 @@ export function buildPruneInputs(
       successors.has(orphan.key)
         ? withoutQueries(undefined)
         : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
-    // An orphan that waits for its own confirmation must not hold the others through the limit.
+    // Orphans that need their own confirmation do not count towards the limit, or they would hold
+    // the others.
     limitError: explainPruneLimit(
       prunable.filter(
         ({ object }) => findMissingConfirmation(object, context.snapshot) === undefined,
@@ -100,7 +101,7 @@ export function buildPruneInputs(
 /** The members of the orphan's dependency cycle, or only the orphan if it is in none. */
 export function findCycleMembers(
   key: ObjectKey,
-  { cyclicComponents: cycles, orphans }: PruneInputs,
+  { cyclicComponents, orphans }: PruneInputs,
 ): readonly Orphan[] {
-  return (cycles.get(key)?.keys ?? [key]).flatMap((each) => orphans.get(each) ?? []);
+  return (cyclicComponents.get(key)?.keys ?? [key]).flatMap((each) => orphans.get(each) ?? []);
 }

@@ -77,6 +77,7 @@ function explainModeAtAppliedCommit(
     const value = `its mode at commit ${commit.slice(0, 10)} cannot be read from the repository`;
     return { value, queries };
   }
+  // `lost`: the commit is gone or lacks the object.
   if (manifest === "lost") return withoutQueries(undefined);
   return withoutQueries(
     explainMode(chooseMode(ref.id, modeIn(manifest.body), context.snapshot.rules)),

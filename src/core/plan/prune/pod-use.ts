@@ -35,7 +35,7 @@ export function listPods(
     : withoutQueries(listed);
 }
 
-/** The first user of each object that the pods and controllers name. */
+/** For each object that these pods and controllers refer to, the first of them that uses it. */
 export function indexUsers(objects: readonly JsonObject[]): ReadonlyMap<ObjectKey, PodUser> {
   const users = new Map<ObjectKey, PodUser>();
   for (const object of objects.filter(runsOrCreatesPods)) {

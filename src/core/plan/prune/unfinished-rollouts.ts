@@ -143,8 +143,8 @@ function mayRunOutdatedSpec({ ref }: ObjectPlan, { snapshot }: PlanContext): boo
 }
 
 /**
- * Whether the object is applied and unhealthy, with nothing older known to run. `findPossibleUse`
- * checks custom resources further.
+ * Whether the object is applied and unhealthy, with no older spec or version known to run.
+ * `findPossibleUse` checks custom resources further.
  */
 function isOnlyUnready(
   { ref, phase, error, version }: ObjectPlan,
@@ -272,6 +272,7 @@ function findEarlierUse(
   if (commit === undefined) return undefined;
   const { value: earlierManifest, queries } = findEarlierManifest(ref, commit, context);
   if (earlierManifest === undefined || earlierManifest === "unreachable") return { queries };
+  // `lost`: the commit is gone or lacks the resource.
   return possibleUseIf(
     earlierManifest !== "lost" &&
       context.snapshot.memos.call(namesIn, earlierManifest.body).has(idOf(orphan).name),

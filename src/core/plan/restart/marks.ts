@@ -36,7 +36,8 @@ import { phaseOfRollout } from "../result/phase.ts";
 import { findSource, type ObservedSource } from "./sources.ts";
 
 /**
- * Adds the restart state and marks to a workload. The last applied state gets the marks of the
+ * Adds the restart state to a workload, and the restart marks: labels and annotations that record
+ * the content of its sources (Secrets and ConfigMaps). The last applied state gets the marks of the
  * content that its pods started with. The desired object gets those of the new content once the
  * wait for further changes is over, or at once if Git changes it anyway.
  */
@@ -85,12 +86,14 @@ interface RestartInputs {
   /** The marks on the live workload; `undefined` if it is absent. */
   readonly liveMarks: RestartMarks | undefined;
   readonly observedSources: readonly ObservedSource[];
+  /** Sources whose changes an operator handles. They only get a uid label, and restart nothing. */
   readonly labelOnly: readonly ConfigSource[];
 }
 
 function applyRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {
   const { item, template, liveMarks } = inputs;
   const timing = findTiming(inputs, context);
+  // `recorded` marks leave the pod template alone; `restarted` marks change it.
   const { recorded, restarted } = timing.markDecision;
   const observed = observeSources(inputs, timing, context);
   const markOptions = { template, digest: context.snapshot.digest };
@@ -114,9 +117,8 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
 }
 
 /**
- * The decision on sources to report. The first apply of a workload restarts nothing, but for a
- * workload that was never applied and is not enforced, sources that changed since they were first
- * observed are still reported.
+ * Finds the changed sources to report. A workload that was never applied and is not enforced never
+ * restarts, but its sources that changed since they were first observed are still reported.
  */
 function observeSources(
   inputs: RestartInputs,
@@ -153,16 +155,17 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   );
   const markDecision = decideSourceMarks(inputs, sources, findKnownMarks(inputs), context);
   const { isSinglePass = false, nowMs, rules } = context.snapshot;
-  const known = { markDecision, isRestartOnly, ...NOT_DUE };
-  if (markDecision.changed.length === 0) return known;
+  const notDue = { markDecision, isRestartOnly, ...NOT_DUE };
+  if (markDecision.changed.length === 0) return notDue;
   const dueAtMs = (item.history.sourcesChangedAtMs ?? nowMs) + rules.restarts.windowMs;
   const isWindowOver = isSinglePass || nowMs >= dueAtMs;
-  if (!isRestartOnly) return { ...known, dueAtMs, isDue: true };
-  if (!isWindowOver || isSourceBeingWritten(observedSources)) return { ...known, dueAtMs };
+  if (!isRestartOnly) return { ...notDue, dueAtMs, isDue: true };
+  if (!isWindowOver || isSourceBeingWritten(observedSources)) return { ...notDue, dueAtMs };
   const deferredUntilMs = findRestartDeferral(item, keysOf(item, markDecision.changed), context);
-  if (deferredUntilMs !== undefined) return { ...known, dueAtMs: deferredUntilMs, deferredUntilMs };
+  if (deferredUntilMs !== undefined)
+    return { ...notDue, dueAtMs: deferredUntilMs, deferredUntilMs };
   const waitsForRollout = mustWaitForRollout(item, context);
-  return { ...known, isDue: !waitsForRollout, waitsForRollout };
+  return { ...notDue, isDue: !waitsForRollout, waitsForRollout };
 }
 
 function findRestartDeferral(
@@ -304,19 +307,21 @@ function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
  * The marks from the history if the workload's own have not changed since, and else the workload's.
  */
 function chooseKnownMarks(
-  noted: RecordedSources | undefined,
-  present: RestartMarks | undefined,
+  recordedSources: RecordedSources | undefined,
+  liveMarks: RestartMarks | undefined,
 ): RestartMarks | undefined {
-  if (noted === undefined || present === undefined) return present;
-  return noted.liveMarksText === formatMarks(present) ? noted.marks : present;
+  if (recordedSources === undefined || liveMarks === undefined) return liveMarks;
+  return recordedSources.liveMarksText === formatMarks(liveMarks)
+    ? recordedSources.marks
+    : liveMarks;
 }
 
 /** The marks to keep in the history; `undefined` if the workload carries them all. */
 function recordSources(
   marks: RestartMarks,
-  present: RestartMarks | undefined,
+  liveMarks: RestartMarks | undefined,
 ): RecordedSources | undefined {
-  if (present === undefined) return undefined;
-  const liveMarksText = formatMarks(present);
+  if (liveMarks === undefined) return undefined;
+  const liveMarksText = formatMarks(liveMarks);
   return liveMarksText === formatMarks(marks) ? undefined : { liveMarksText, marks };
 }

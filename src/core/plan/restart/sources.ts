@@ -39,6 +39,7 @@ export function findSource(
   const { kind, name, isOptional } = usedSource;
   const id = configSourceId(usedSource, consumer.item.manifest.id.namespace);
   const { memos, digest } = context.snapshot;
+  // `slot` is the hash that identifies the source in annotation keys.
   const source = { kind, name, isOptional, slot: memos.call(slotOf, usedSource, digest) };
   const { value: state, queries } = findState(usedSource, id, consumer, context);
   const current = { ...source, state };
@@ -77,6 +78,7 @@ function findState(
   ) {
     return withoutQueries({ kind: "unwatched" });
   }
+  // Without the keys for content digests, changes cannot be detected.
   if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
   const key = objectKey(id);
   const read = sources.read.get(key);
@@ -107,6 +109,7 @@ function stateOfUnlisted(
   context: PlanContext,
 ): Queried<ConfigSourceState> {
   const { rules, sources } = context.snapshot;
+  // `lists` holds the error of each LIST, which is empty after a success.
   if (sources?.lists.get(listKey(id)) !== "") return withoutQueries({ kind: "unknown" });
   if (rules.restarts.watch === "all") return withoutQueries({ kind: "absent" });
   const query = { type: "source", ref: { id, apiVersion: "v1" } } as const;

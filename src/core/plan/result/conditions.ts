@@ -221,7 +221,7 @@ function outcomeOf(item: ObjectState, decision: Decision): string {
 const { after, mode, prune, recreate, restart, revert, skip, skipUntil, takeOver, version } =
   CONTROL_KEYS;
 
-/** Annotations that count in Git only. */
+/** Annotations that have an effect only if they are set in Git. */
 const GIT_ONLY = [after, mode, recreate, restart, takeOver, version];
 
 const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil];
