@@ -52,11 +52,9 @@ const EDITS_MAX = 16;
 const VALUE_CHARACTERS_MAX = 4096;
 
 /**
- * Records what one write removed, and what another manager's apply set. `managedFields` shows the
- * writer of neither afterwards. Earlier edits of the same paths are dropped.
- *
- * The two versions must be consecutive, so they must come from a watch and not from a list.
- *
+ * Records what one write removed, and what another manager's apply set. Afterwards, `managedFields`
+ * does not show who made either change. Earlier edits of the same paths are dropped. The two
+ * versions must be consecutive, so they must come from a watch and not from a list.
  * @returns `earlierEdits` itself if no compared field changed.
  */
 export function recordEdits(

@@ -86,7 +86,7 @@ export interface SkippedInput {
   /** Its path, with the line and column of the first error if it does not parse. */
   readonly where: string;
   /**
-   * Why it could not be read, in which case it holds pruning. `null` if it certainly defines no
+   * Why it could not be read, in which case it blocks pruning. `null` if it certainly defines no
    * object.
    */
   readonly fault: string | null;

@@ -31,8 +31,9 @@ export class PrivateValues {
   }
 
   /**
-   * Why a drift's values must stay out of Git, or `undefined` if they need not. It searches by
-   * value too, because users paste private values into other fields and objects.
+   * Why a drift's values must stay out of Git, or `undefined` if they need not. `encrypted`: a
+   * decrypted value. `rendered`: a variable's value. It searches by value too, because users paste
+   * private values into other fields and objects.
    */
   find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
     const strings = scalarStringsOf([live ?? null, desired ?? null]);

@@ -35,8 +35,8 @@ export interface ProposedChange {
   /** The number of the last pull request that proposed it, 0 if none did, or `OPENING`. */
   readonly pullRequest: number;
   /**
-   * True if a user closed that pull request without merging it. The change is not proposed again
-   * until it differs.
+   * True if a user closed that pull request without merging it. The change is proposed again only
+   * if its value or manager changes.
    */
   readonly isDeclined: boolean;
   /**
@@ -85,7 +85,7 @@ export const EMPTY_PULL_REQUEST_RECORD: PullRequestRecord = {
   ownCloses: 0,
 };
 
-/** What is stored across restarts. */
+/** What is stored across restarts. `notes` is the stored name of the pull request's record. */
 export interface StoredProposals {
   readonly proposals: ProposalList;
   readonly notes: PullRequestRecord;

@@ -63,6 +63,7 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
   const lines = (count === 0 ? adoption.refused.slice(0, ROW_LIMITS[0]) : adoption.edited).map(
     ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
   );
+  // This commit trailer marks the commit as Lockstep's proposal ("offer") for the stack.
   const trailer = `Lockstep-Offer: ${cluster}/${stack}`;
   return { title, body, message: `${title}\n\n${lines.join("\n")}\n\n${trailer}\n` };
 }
@@ -146,19 +147,21 @@ function countReverted({ adoption, proposals }: PullRequestContent): number {
  * fourth column would be cut off.
  */
 function editedTable({ adoption, proposals }: PullRequestContent): MarkdownTable {
-  const rows = adoption.edited.map(({ drift, file, line }) =>
-    markdownRow([
-      [
-        `**${markdownCode(objectKey(drift.id))}**`,
-        markdownCode(readablePath(drift.path)),
-        `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
-        `in ${markdownCode(`${file}:${line}`)}`,
-      ].join("<br>"),
-      codeOrUnknown(drift.manager),
-      proposals.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
-    ]),
-  );
-  return { columns: ["Difference: Git → cluster", "Changed by", "State"], rows };
+  return {
+    columns: ["Difference: Git → cluster", "Changed by", "State"],
+    rows: adoption.edited.map(({ drift, file, line }) =>
+      markdownRow([
+        [
+          `**${markdownCode(objectKey(drift.id))}**`,
+          markdownCode(readablePath(drift.path)),
+          `${codeOfValue(drift.desired ?? null)} → ${codeOfValue(drift.live ?? null)}`,
+          `in ${markdownCode(`${file}:${line}`)}`,
+        ].join("<br>"),
+        codeOrUnknown(drift.manager),
+        proposals.get(drift)?.state === "reverted" ? "reverted" : "not reverted",
+      ]),
+    ),
+  };
 }
 
 function formatField({ id, path }: ProposedDrift): string {
@@ -167,10 +170,12 @@ function formatField({ id, path }: ProposedDrift): string {
 }
 
 function unadoptedTable({ refused }: Adoption<ProposedDrift>): MarkdownTable {
-  const rows = refused.map((each) =>
-    markdownRow([formatField(each.drift), renderUnadoptedReason(each)]),
-  );
-  return { columns: ["Difference", "Reason"], rows };
+  return {
+    columns: ["Difference", "Reason"],
+    rows: refused.map((each) =>
+      markdownRow([formatField(each.drift), renderUnadoptedReason(each)]),
+    ),
+  };
 }
 
 function renderUnadoptedReason({ reason, file, line }: UnadoptedDrift<ProposedDrift>): string {
@@ -200,12 +205,13 @@ export interface NewestAdoption {
  */
 export function planNewest(
   request: AdoptionRequest<ProposedDrift>,
-  { count: proposals, bytes }: ProposalBudget,
+  budget: ProposalBudget,
 ): NewestAdoption {
   const all = planAdoption(request);
   const newest = all.edited.map(({ drift }) => drift).toReversed();
   const deferredCount =
-    all.edited.length - takeFitting(newest.slice(0, proposals), bytes, serializeAtMaxSize).length;
+    all.edited.length -
+    takeFitting(newest.slice(0, budget.count), budget.bytes, serializeAtMaxSize).length;
   if (deferredCount === 0) return { adoption: all, deferredCount };
   const chosen = new Set(all.edited.slice(deferredCount).map(({ drift }) => drift));
   const drifts = request.drifts.filter((drift) => chosen.has(drift));

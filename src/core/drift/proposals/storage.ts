@@ -22,6 +22,10 @@ import {
  */
 const SERIALIZED_LENGTH_MAX = 60_000;
 
+/**
+ * The drift classes. `coowned`: another manager also owns the field. `legacy`: a managedFields
+ * entry from before Lockstep still owns it.
+ */
 const CLASSES = ["changed", "added", "removed", "missing", "coowned", "legacy"] as const;
 const STATES = ["open", "reverted"] as const;
 
@@ -32,8 +36,8 @@ const STATES = ["open", "reverted"] as const;
 const jsonText = z.string().max(6_200).exactOptional();
 
 /**
- * A time in epoch milliseconds. The maximum is below that of `Date`, so that adding `reports.offer`
- * still gives a valid date.
+ * A time in epoch milliseconds. The maximum is below that of `Date`, so that adding the time for
+ * which a change stays proposed still gives a valid date.
  */
 const timeMs = z.number().min(0).max(8.6e15);
 
@@ -52,6 +56,7 @@ const storedProposal = z.object({
   reportedIn: z.int().min(1).exactOptional(),
 });
 
+/** The stored format: `notes` is the pull request's record, and `offers` are the proposed changes. */
 const storedProposals = z.object({
   notes: z.object({
     pushed: z.string().max(64),
@@ -64,7 +69,10 @@ const storedProposals = z.object({
   offers: z.array(z.unknown()),
 });
 
-/** The part of `SERIALIZED_LENGTH_MAX` that is reserved for `notes` and the JSON brackets. */
+/**
+ * The part of `SERIALIZED_LENGTH_MAX` that is reserved for the pull request's record (`notes`) and
+ * the JSON brackets.
+ */
 const OVERHEAD_LENGTH_MAX = 500;
 
 /**

@@ -15,18 +15,16 @@ import {
 /** The drift that one pass found. */
 export interface DriftScan {
   readonly proposalCandidates: readonly ProposalCandidate[];
-  /** The keys of the objects that were checked. All of their drift is in `found`. */
+  /** The keys of the objects that were checked. All of their drift is in `proposalCandidates`. */
   readonly checkedKeys: Pick<ReadonlySet<string>, "has">;
   /** Epoch milliseconds. */
   readonly nowMs: number;
 }
 
-/**
- * The settings for proposals: `reports.people`, and how long a reverted change stays proposed
- * (`reports.offer`).
- */
 export interface ProposalRules {
+  /** The field managers that count as people (`reports.people`). */
   readonly people: readonly ManagerPattern[];
+  /** How long a reverted change stays proposed (`reports.offer`). */
   readonly proposalMs: number;
 }
 
@@ -59,7 +57,8 @@ function toProposal(
 ): readonly ProposedChange[] {
   const state = stateOf(action, mode);
   if (state === undefined) return [];
-  // Reverted changes are proposed only if a person made them, not a controller.
+  // A change that was reverted, or is in a fight (`contested`), is proposed only if a person made
+  // it, not a controller.
   const isPerson = isPersonLike(drift.manager, rules.people);
   if ((state === "reverted" || action === "contested") && !isPerson) return [];
   const { id, path, desired, live, manager, withheld } = drift;

@@ -57,7 +57,7 @@ interface AtomicAncestor {
 export interface UnmanagedPaths {
   readonly paths: readonly UnmanagedPath[];
   readonly atomic: readonly AtomicAncestor[];
-  /** Autoscaled paths that are reverted anyway because of `ownership.strict`. */
+  /** Autoscaled paths that Lockstep reverts anyway, because `ownership.strict` is set. */
   readonly overruled?: readonly UnmanagedPath[];
 }
 
@@ -159,7 +159,9 @@ function findAutoscaled(
   const [scaledPath = REPLICAS_PATH] = scaleEntries.flatMap(({ fields }) =>
     leavesOf(fields).map(formatPath),
   );
-  // If the CRD is unreadable, only a scale entry shows the path. The server records none for a field without an owner.
+  // If the CRD is unreadable, the replicas path is known only from a `scale` entry in
+  // managedFields. The server records no such entry for a field without an owner, so the apply
+  // copies the live value to keep owning it.
   const kind = replicasPath === undefined && scaledPath !== REPLICAS_PATH ? "copied" : "path";
   const replicas = { kind, path: replicasPath ?? scaledPath, by: "controller" } as const;
   // If autoscalers cannot be listed, a write by their controller shows that there is one.

@@ -43,7 +43,8 @@ export function replaceUnmanaged(
       remainingSegments: escapedSegments(unmanagedPath.path),
     }));
   const unmanagedValues: UnmanagedValue[] = [];
-  // Without a schema, the server removes a map that an apply omits together with other managers' fields in it.
+  // Whether to keep a map that became empty. In a custom resource, omitting it could make the
+  // server remove other managers' fields in it too.
   function keepsEmpty(cursor: Cursor): boolean {
     const isLive = shape === undefined || cursor.shape !== undefined;
     return isLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata";

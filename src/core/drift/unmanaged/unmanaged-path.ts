@@ -13,7 +13,7 @@ export interface UnmanagedPath {
   /**
    * - `pattern`: a pattern for `matchesPattern`.
    * - `path`: an exact path from `formatPath`, with everything below it.
-   * - `member`: an exact path without its children. It is not drift, but is still applied.
+   * - `node-only`: an exact path without its children. It is not drift, but is still applied.
    * - `copied`: a pattern that an apply cannot omit, so the apply repeats its live value.
    */
   readonly kind: "pattern" | "path" | "member" | "copied";
@@ -68,7 +68,10 @@ function covers({ kind, path }: UnmanagedPath, pointer: string): boolean {
   return kind === "path" ? isAtOrBelow(path, pointer) : pointer === path;
 }
 
-/** Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. */
+/**
+ * Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. In this text,
+ * "released" means that Lockstep leaves the one field to others.
+ */
 export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): string {
   return by === "ignore"
     ? `released by a rule (${controllerOrRule})`

@@ -46,13 +46,13 @@ export interface Selection {
   /** The marker file of each folder that is built on its own. */
   readonly builds: readonly SelectedFile[];
   /**
-   * Files that no renderer reads. They hold pruning if their content looks as if it defines
+   * Files that no renderer reads. They block pruning if their content looks as if it defines
    * objects.
    */
   readonly unrecognized: readonly SelectedFile[];
   /** Argo CD's override files in the folders that are read or built on their own. */
   readonly overrides: readonly SelectedFile[];
-  /** Entries that cannot be read, such as submodules. They hold pruning. */
+  /** Entries that cannot be read, such as submodules. They block pruning. */
   readonly unread: readonly SkippedInput[];
   /** Validation errors. If there are any, the files are read only to report more errors. */
   readonly problems: readonly Problem[];

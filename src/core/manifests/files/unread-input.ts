@@ -1,6 +1,6 @@
-// Input that Lockstep cannot read may still define objects, so it holds pruning. This module
-// decides which files certainly define none. All others get a `fault` in their `SkippedInput`
-// entry.
+// Input that Lockstep cannot read may still define objects, so it blocks pruning. This module
+// decides which files certainly define none. For all others, it gives the reason why they were not
+// read.
 
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonObject, type Json } from "../../model/object/json.ts";
@@ -85,6 +85,7 @@ export function findNamedFileProblems(
 ): readonly Problem[] {
   return skippedInputs.flatMap(({ where, fault }) =>
     fault !== null &&
+    // A location is the path alone, `path:line:column` or `path (object)`.
     [":", " ("].some((end) => (where + end).startsWith(normalizeFolder(path) + end))
       ? [{ where, what: fault, expected: "Kubernetes objects in YAML or JSON" }]
       : [],

@@ -11,7 +11,7 @@ import {
 } from "../hook-annotations.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
 
-/** The most hooks in a stack. Each takes one line of the state ConfigMap. */
+/** The most hooks in a stack. Each hook takes one line of the state ConfigMap. */
 const HOOKS_MAX = 500;
 
 /** The longest hook name. A Job's name becomes a label value on its pods. */

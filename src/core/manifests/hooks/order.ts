@@ -47,15 +47,18 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
 function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition[] {
   const ranked = manifests
     .map(({ id, body, hook }) => ({
-      slot: { key: objectKey(id), id, hook },
+      position: { key: objectKey(id), id, hook },
       phase: PHASE_RANK[hook?.phase ?? "sync"],
       weight: hook?.weight ?? waveOf(body),
-      tie: `${hook?.isTask === true ? 1 : 0} ${id.name} ${objectKey(id)}`,
+      // Within a stage, Jobs and Pods come last, and objects are sorted by name.
+      tieBreaker: `${hook?.isTask === true ? 1 : 0} ${id.name} ${objectKey(id)}`,
     }))
-    .toSorted((a, b) => a.phase - b.phase || a.weight - b.weight || compareText(a.tie, b.tie));
+    .toSorted(
+      (a, b) => a.phase - b.phase || a.weight - b.weight || compareText(a.tieBreaker, b.tieBreaker),
+    );
   const stages = groupBy(ranked, ({ phase, weight }) => `${phase} ${weight}`);
   return [...stages.values()].flatMap((members, stage) =>
-    members.map(({ slot: position }) => ({ ...position, stage })),
+    members.map(({ position }) => ({ ...position, stage })),
   );
 }
 
@@ -69,14 +72,14 @@ function takeWithDependencies(
   dependencies: ReadonlyMap<ObjectKey, readonly Edge[]>,
 ): readonly RolloutPosition[] {
   const dependencyOrder: RolloutPosition[] = [];
-  const stack = [{ slot: root, isExpanded: false }];
+  const stack = [{ position: root, isExpanded: false }];
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
-    if (next.isExpanded) dependencyOrder.push(next.slot);
-    if (!unplaced.delete(next.slot.key)) continue;
-    stack.push({ slot: next.slot, isExpanded: true });
-    for (const { target } of dependencies.get(next.slot.key) ?? []) {
+    if (next.isExpanded) dependencyOrder.push(next.position);
+    if (!unplaced.delete(next.position.key)) continue;
+    stack.push({ position: next.position, isExpanded: true });
+    for (const { target } of dependencies.get(next.position.key) ?? []) {
       const position = unplaced.get(objectKey(target));
-      if (position !== undefined) stack.push({ slot: position, isExpanded: false });
+      if (position !== undefined) stack.push({ position, isExpanded: false });
     }
   }
   return dependencyOrder;

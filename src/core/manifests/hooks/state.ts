@@ -32,6 +32,7 @@ export function hasFailed(run: Run | undefined): boolean {
   return run?.status === "failed" || run?.status === "lost";
 }
 
+/** Serializes the state as a header line and one line for each run, with space-separated fields. */
 export function renderHookState({ operation, content, retry, runs }: HookState): string {
   const lines = [...runs].map(
     ([key, run]) => `${key} ${run.status} ${run.id} ${run.content} ${run.endedAtMs}`,

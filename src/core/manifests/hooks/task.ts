@@ -4,6 +4,7 @@ import { conditionStatus } from "../../rollout/status-fields.ts";
 import { isHookTask } from "../hook-annotations.ts";
 import type { Run } from "./state.ts";
 
+/** The annotation that holds the run's id on a hook's Job or Pod. */
 const RUN_KEY = "lockstep.dev/hook-run";
 
 /**
@@ -31,6 +32,7 @@ export function buildRunTask(body: JsonObject, run: Run): JsonObject {
       };
 }
 
+/** The Job's `ttlSecondsAfterFinished` in milliseconds, if it is below `TTL_SECONDS_MIN`. */
 export function shortTtlMsOf(body: JsonObject): number | undefined {
   const seconds = valueAt(body, "spec", "ttlSecondsAfterFinished");
   return typeof seconds === "number" && seconds < TTL_SECONDS_MIN ? seconds * 1_000 : undefined;

@@ -6,8 +6,8 @@ import type { Manifest } from "../manifest.ts";
 import { setField, withoutGeneratedValues } from "./generated/generated-fields.ts";
 
 /**
- * The digest prefix of an object that holds secret values. It keeps them masked after they are
- * removed from Git.
+ * The digest prefix of an object that holds secret values. It marks the live object as sensitive,
+ * so that its values stay masked after they are removed from Git.
  */
 const SECRET_PREFIX = "secret-";
 

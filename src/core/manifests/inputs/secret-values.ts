@@ -23,7 +23,7 @@ const SUBSTRING_LENGTH_MIN = 4;
 /** Matches a checksum. It is treated as secret, because a reader could use it to test guesses. */
 const CHECKSUM = /^[0-9a-f]{40,128}$/;
 
-/** Fields of errors, warnings and status that hold free text. */
+/** The names of the fields that hold free text in errors, warnings, blockers and versions. */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "what",
   "expected",

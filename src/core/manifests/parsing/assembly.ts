@@ -46,6 +46,7 @@ type Scopes = ReadonlyMap<string, ReturnType<ScopeOf>>;
 export interface AssembledManifests {
   /** By kind key: the scopes that the revision's CRDs define. */
   readonly definedScopes: Scopes;
+  /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped: ReadonlySet<ObjectKey>;
   readonly manifests: readonly Manifest[];
   readonly warnings: readonly Warning[];
@@ -65,8 +66,7 @@ export type Assembly =
 
 /**
  * Combines the parsed files into a revision's desired state: fills in namespaces and finds
- * conflicts between files. The order of `written` does not matter.
- *
+ * conflicts between files. The order of `parsed` does not matter.
  * @returns The manifests, or all validation errors.
  */
 export function assembleManifests(
@@ -267,7 +267,7 @@ const SERVICE_LISTS: readonly KeyedList[] = [
 /** The defaults of list keys that an item may omit. */
 const DEFAULTS: ReadonlyMap<string, Json> = new Map([["protocol", "TCP"]]);
 
-/** The path of the pod spec in each built-in kind. */
+/** The path of the pod spec, by `group/Kind`. The core group is empty. */
 const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
   ["/Pod", ["spec"]],
   ["/PodTemplate", ["template", "spec"]],

@@ -100,7 +100,7 @@ function skipFile(file: SkippedInput): ParsedFile {
 
 /**
  * Handles a file that cannot be parsed. It is an error if the file has object keys. Otherwise the
- * file is skipped and holds pruning.
+ * file is skipped and blocks pruning.
  */
 function rejectOrSkip(fault: YamlProblem, file: SourceFile, hasObjectKeys: boolean): ParsedFile {
   const problem = problemOf(fault, file, null);
@@ -110,7 +110,9 @@ function rejectOrSkip(fault: YamlProblem, file: SourceFile, hasObjectKeys: boole
 
 interface DocumentResult extends ParsedObjects {
   readonly isNonObject: boolean;
-  /** Why the document was not understood, if that holds pruning instead of being an error. */
+  /**
+   * The document and why it was not understood, if that blocks pruning instead of being an error.
+   */
   readonly fault?: SkippedInput;
 }
 

@@ -32,7 +32,10 @@ export interface PathProblem extends PathWarning {
   readonly expected: string;
 }
 
-/** @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/object-meta/ (read-only fields) */
+/**
+ * The fields that the API server sets.
+ * @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/object-meta/
+ */
 const SERVER_FIELDS: readonly (readonly string[])[] = [
   ["status"],
   ["metadata", "creationTimestamp"],

@@ -202,7 +202,11 @@ function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
   };
 }
 
-/** @see https://github.com/kubernetes-sigs/kustomize/blob/master/cmd/config/docs/api-conventions/functions-spec.md */
+/**
+ * Whether the object is marked as input for build tools, not for the cluster.
+ * @see
+ * https://github.com/kubernetes-sigs/kustomize/blob/master/cmd/config/docs/api-conventions/functions-spec.md
+ */
 function isLocalConfig(value: JsonObject): boolean {
   const mark = valueAt(value, "metadata", "annotations", "config.kubernetes.io/local-config");
   return mark === "true";

@@ -15,9 +15,10 @@ interface Edit {
 }
 
 /**
- * Assembles only the edited files. `base` must have been assembled with the same options.
- *
- * @returns `undefined` if the edit has errors or may affect other files, so that all must be assembled.
+ * Updates `base` by assembling only the edited files. `base` must have been assembled with the same
+ * options.
+ * @returns `undefined` if the edit has errors or may affect other files. The caller must then
+ * assemble all files.
  */
 export function reassemble(
   base: AssembledManifests,

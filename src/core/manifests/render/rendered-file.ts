@@ -1,6 +1,6 @@
 import type { SourceFile } from "../manifest.ts";
 
-/** Manifests as text, as a renderer produced them. `path` names the file that messages point to. */
+/** Manifest text that a renderer produced. `path` is the file that messages point to. */
 export interface RenderedFile extends SourceFile {
   /** The text depends on more than the commit: configuration, the cluster's version, a registry or a key. */
   readonly hasExternalInputs?: boolean;

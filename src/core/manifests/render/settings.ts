@@ -4,7 +4,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 export interface HelmSettings {
   readonly releaseName: string;
   /**
-   * Set if the stack was renamed, so that its name may differ from the installed release's and
+   * The stack was renamed. Its name may then differ from the installed Helm release's, so
    * `releaseName` must be configured.
    */
   readonly needsReleaseName?: boolean;

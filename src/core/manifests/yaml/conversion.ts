@@ -48,10 +48,15 @@ interface Path {
   readonly step: Step;
 }
 
-/** An anchor's value, which is `undefined` while its node is still being read. */
+/**
+ * An anchor's value, which is `undefined` while its node is still being read, and the size of that
+ * value.
+ */
 interface AnchorEntry {
   readonly value: Json | undefined;
+  /** The number of values in it, including nested ones. */
   readonly size: number;
+  /** The total length of its strings and keys. */
   readonly length: number;
 }
 
@@ -61,6 +66,7 @@ interface WalkState {
   values: number;
   aliases: number;
   aliasedValues: number;
+  /** The total length of the strings and keys so far. */
   length: number;
   remainingAliasedLength: number;
   hasTooManyAliases: boolean;

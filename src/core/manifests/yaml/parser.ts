@@ -90,7 +90,7 @@ function* tokensOf(
 ): Generator<CST.Token | YamlProblem, void> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  let size = { start: 0, pieces: 0, bytes: 0 };
+  let size = { start: 0, lexemes: 0, bytes: 0 };
   let totalLexemes = 0;
   for (const lexeme of lexAsKubectl(text)) {
     if (lexeme === NEXT_JSON_OBJECT) {
@@ -99,9 +99,9 @@ function* tokensOf(
       continue;
     }
     const start = parser.stack[0]?.offset ?? 0;
-    if (start !== size.start) size = { start, pieces: 0, bytes: 0 };
+    if (start !== size.start) size = { start, lexemes: 0, bytes: 0 };
     totalLexemes += 1;
-    size.pieces += 1;
+    size.lexemes += 1;
     if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) size.bytes += utf8Size(lexeme);
     if (size.bytes > DOCUMENT_BYTES_MAX) {
       yield tooLarge(positionAt(lines, start));
@@ -111,7 +111,7 @@ function* tokensOf(
       yield tooDeep(positionAt(lines, start));
       return;
     }
-    if (size.pieces > LEXEMES_MAX || totalLexemes > lexemesMax) {
+    if (size.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
       yield tooLong(positionAt(lines, start), Math.min(LEXEMES_MAX, lexemesMax));
       return;
     }

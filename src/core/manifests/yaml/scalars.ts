@@ -7,11 +7,12 @@ export type PlainScalar =
   | { readonly kind: "integer"; readonly value: number }
   | { readonly kind: "float"; readonly value: number }
   | { readonly kind: "text"; readonly value: string }
-  /** A value that JSON or a double cannot hold. */
+  /** A value that is rejected, for example because JSON or a double cannot hold it. */
   | {
       readonly kind: "refused";
       readonly what: string;
       readonly expected: string;
+      /** The nearest double, if the value is an integer beyond 2^53. */
       readonly rounded?: number;
     };
 

@@ -32,8 +32,8 @@ export const CONTROL_KEYS = {
  */
 export const CONTROL_PREFIXES = {
   /**
-   * Annotation with the baseline digest. It is on the workload, because one on the pod template
-   * would restart the pods.
+   * Annotation with the digest of the Secret or ConfigMap that later changes are compared with. It
+   * is on the workload, because an annotation on the pod template would restart the pods.
    */
   seen: "lockstep.dev/seen-",
   /** Annotation on the pod template. Changing it restarts the pods. */

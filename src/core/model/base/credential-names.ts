@@ -39,7 +39,7 @@ const REFERENCE_ANNOTATION = /(?:^|\.)lockstep\.dev\/|ingress\.kubernetes\.io\/.
 const NAME_LENGTH_MAX = 320;
 
 /**
- * Substrings of which every credential name contains one. Checking them first avoids splitting most
+ * Every credential name contains one of these substrings. Checking them first avoids splitting most
  * names into words.
  */
 export const CREDENTIAL_HINT = /pass|pw|secret|token|cred|key|dsn|auth|cookie|connection/i;
@@ -80,7 +80,10 @@ export function isHarmless(value: string): boolean {
   return HARMLESS.test(value.trim().replace(/^(["'])(.*)\1[,;]?$/, "$2"));
 }
 
-/** A mask, or the start of a map, whose members have names of their own. */
+/**
+ * Matches text that needs no masking: an existing mask, or the start of a map, whose members are
+ * checked by their own names.
+ */
 const NO_VALUE = /^(?:\((?:secret|credentials)\)|\{(?:["\s]|$))/;
 
 /** A value in quotes, or up to the next space. */

@@ -4,29 +4,38 @@ import { truncate } from "./text.ts";
 const MASK = "(credentials)";
 
 /** Patterns of credentials, each with its replacement. All match in linear time. */
-const CREDENTIAL_PATTERNS: readonly { readonly shape: RegExp; readonly left: string }[] = [
+const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replacement: string }[] = [
   // The user information of a URL: everything up to the last `@` of the authority (RFC 3986, section 3.2).
-  { shape: /\b([a-z][a-z0-9+.-]{0,30}:\/\/)[^\s/?#"'<>]*@/gi, left: `$1${MASK}@` },
+  { pattern: /\b([a-z][a-z0-9+.-]{0,30}:\/\/)[^\s/?#"'<>]*@/gi, replacement: `$1${MASK}@` },
   // The user information in a data source name of Go's MySQL driver.
-  { shape: /(?<![^\s"'=])[\w.-]{1,100}:[^\s"']{1,200}@(?=(?:tcp|unix)\()/g, left: `${MASK}@` },
   {
-    shape:
+    pattern: /(?<![^\s"'=])[\w.-]{1,100}:[^\s"']{1,200}@(?=(?:tcp|unix)\()/g,
+    replacement: `${MASK}@`,
+  },
+  {
+    pattern:
       /\b((?:proxy-)?authorization|private-token|x-api-key|x-auth-token)("?'?\s{0,9}[:=]\s{0,9}"?'?)(?:[a-z]{1,20}\s{1,9})?[^\s"',;]+/gi,
-    left: `$1$2${MASK}`,
+    replacement: `$1$2${MASK}`,
   },
-  { shape: /\b(bearer\s{1,9})[^\s"',;()]+/gi, left: `$1${MASK}` },
-  { shape: /\b(basic\s{1,9})(?=[a-z]{0,99}[0-9+/=])[a-z0-9+/]{6,}={0,2}/gi, left: `$1${MASK}` },
+  { pattern: /\b(bearer\s{1,9})[^\s"',;()]+/gi, replacement: `$1${MASK}` },
   {
-    shape:
+    pattern: /\b(basic\s{1,9})(?=[a-z]{0,99}[0-9+/=])[a-z0-9+/]{6,}={0,2}/gi,
+    replacement: `$1${MASK}`,
+  },
+  {
+    pattern:
       /([?&;](?:access_token|private_token|token|password|passwd|secret|client_secret|api_?key|signature|sig|x-amz-signature)=)[^\s&#"'<>]+/gi,
-    left: `$1${MASK}`,
+    replacement: `$1${MASK}`,
   },
-  { shape: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[A-Za-z0-9_-]{16,}/g, left: MASK },
-  { shape: /\beyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*/g, left: MASK },
   {
-    shape:
+    pattern: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[A-Za-z0-9_-]{16,}/g,
+    replacement: MASK,
+  },
+  { pattern: /\beyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*/g, replacement: MASK },
+  {
+    pattern:
       /-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----[^-]*(?:-----END [A-Z ]{0,30}PRIVATE KEY-----)?/g,
-    left: MASK,
+    replacement: MASK,
   },
 ];
 
@@ -41,8 +50,8 @@ const PAIR =
   /\bname[\\"]{0,2}[:=] ?[\\"]{0,2}([\w.-]{1,320})[\\"]{0,2},? ?[\\"]{0,2}value[\\"]{0,2}[:=] ?/gi;
 
 /**
- * Characters of which every pattern needs one. Most strings are short words without any, and skip
- * the patterns.
+ * Every credential pattern needs one of these characters. Most strings are short words without any,
+ * and skip the patterns.
  */
 const SEPARATOR = /[\s:=_.-]/;
 
@@ -53,7 +62,7 @@ const SEPARATOR = /[\s:=_.-]/;
 export function maskCredentials(text: string): string {
   if (!SEPARATOR.test(text)) return text;
   const masked = CREDENTIAL_PATTERNS.reduce(
-    (partlyMasked, { shape, left }) => partlyMasked.replaceAll(shape, left),
+    (partlyMasked, { pattern, replacement }) => partlyMasked.replaceAll(pattern, replacement),
     text,
   );
   return maskAfter(maskAfter(masked, ASSIGNMENT), PAIR);

@@ -80,8 +80,9 @@ export function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boo
 const SLICE_LENGTH = 256;
 
 /**
- * For long lists of immutable items, of which few are replaced at a time. Returns the concatenated results of a pure `scan` over
- * slices of the list, and repeats it only for slices that differ from the last list with the same first item.
+ * Memoizes a pure `scan` over a long list of immutable items, of which few are replaced at a time.
+ * It scans the list in slices and concatenates the results. Only slices that differ from the last
+ * list with the same first item are scanned again.
  */
 export function memoizeScan<Item extends object, Result>(
   scan: (slice: readonly Item[]) => readonly Result[],

@@ -19,9 +19,13 @@ import {
 import { pointerSegments } from "./pointer.ts";
 
 /**
- * What the enclosing field names imply about a value. Under `reference`, the field `key` names an
- * entry of another object. Under `selector`, which includes tolerations and CRD schemas, no name
- * indicates a credential.
+ * What the enclosing field names imply about a value.
+ *
+ * - `plain`: nothing.
+ * - `credential`: it is masked, and so are its members, except settings.
+ * - `auth`: a field named `auth`. A scalar is masked, but members are judged by their own names.
+ * - `reference`: the field `key` names an entry of another object.
+ * - `selector`: a selector, toleration or CRD schema, in which no name indicates a credential.
  */
 type Scope = "plain" | "credential" | "auth" | "reference" | "selector";
 

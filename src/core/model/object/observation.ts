@@ -1,8 +1,8 @@
 import type { JsonObject } from "./json.ts";
 
 /**
- * The result of reading one object. `unreadable` must never be treated as `absent`: it allows no
- * decision.
+ * The result of reading one object. `not-served`: the API server does not serve its kind.
+ * `unreadable` must never be treated as `absent`, because the object may exist.
  */
 export type Observation =
   | { readonly kind: "present"; readonly object: JsonObject }

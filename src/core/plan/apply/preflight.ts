@@ -17,13 +17,14 @@ import {
 import { planStep } from "./step.ts";
 
 /**
- * The result of dry-running a change. `later`: another write has to happen first. `asking`: the dry
- * run is still to be sent.
+ * The result of dry-running a change. `deferred`: another write has to happen first.
+ * `needs-dry-run`: the dry run is still to be sent. `nextHistory` is the result to remember for the
+ * next pass.
  */
 export type PreflightDecision = {
   readonly nextHistory: ObjectHistory["preflight"];
 } & (
-  | { readonly kind: "passed" | "later" }
+  | { readonly kind: "passed" | "deferred" }
   | { readonly kind: "asking"; readonly queries: readonly Query[] }
   | { readonly kind: "refused"; readonly error: WriteError }
 );
@@ -46,8 +47,8 @@ export interface PreflightInput {
 
 /**
  * Dry-runs each changed object before the first write of a revision. An object that needs another
- * of the same revision is dry-run once its gates open. A recreatable object is always dry-run again
- * at that point, because a delete must not rely on an earlier result.
+ * object of the same revision is dry-run once its gates open. A recreatable object is always
+ * dry-run again at that point, because a delete must not rely on an earlier result.
  */
 export function decidePreflight(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write } = input;
@@ -57,28 +58,28 @@ export function decidePreflight(input: PreflightInput, context: PlanContext): Pr
   }
   const lastDryRun = findPassedDryRun(item, write);
   if (lastDryRun !== undefined) return { kind: "passed", nextHistory: lastDryRun };
-  if (input.isRecreatable && isKnownImmutable(item, write)) return WITHOUT_DRY_RUN.later;
+  if (input.isRecreatable && isKnownImmutable(item, write)) return WITHOUT_DRY_RUN.deferred;
   return decideFirstDryRun(input, context);
 }
 
 const WITHOUT_DRY_RUN = {
   passed: { kind: "passed", nextHistory: undefined },
-  later: { kind: "later", nextHistory: undefined },
+  deferred: { kind: "deferred", nextHistory: undefined },
 } as const;
 
 function decideFirstDryRun(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, areGatesOpen } = input;
-  // A stack of `dependsOn` may still create the object's Namespace, a new schema or an admission
-  // webhook.
+  // A stack that this one `dependsOn` may still create the object's Namespace, a new schema or an
+  // admission webhook.
   const stacks = findChangeBlockers(item, context);
-  if (stacks.value.length + stacks.queries.length > 0) return WITHOUT_DRY_RUN.later;
+  if (stacks.value.length + stacks.queries.length > 0) return WITHOUT_DRY_RUN.deferred;
   const arePrerequisitesApplied = hasPrerequisites(item, context);
   // Its Namespace or CRD is written earlier in this plan, so it cannot be dry-run before its own
   // apply.
   if (areGatesOpen && !arePrerequisitesApplied) return WITHOUT_DRY_RUN.passed;
   const mustDefer =
     !arePrerequisitesApplied || (!areGatesOpen && isAdmissionChanging(item, context));
-  return mustDefer ? WITHOUT_DRY_RUN.later : findDryRunOutcome(input, context);
+  return mustDefer ? WITHOUT_DRY_RUN.deferred : findDryRunOutcome(input, context);
 }
 
 function findDryRunOutcome(input: PreflightInput, context: PlanContext): PreflightDecision {
@@ -102,9 +103,9 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
 }
 
 /**
- * Classifies the result of a dry run. Two errors are inconclusive and hold nothing: a webhook that
- * does not answer dry runs, and a rejection that may be caused by fields which the write first
- * transfers and removes. An immutable field is always conclusive.
+ * Classifies the result of a dry run. Two errors give `unverified`, which does not hold the write:
+ * a webhook that does not answer dry runs, and a rejection that may be caused by fields which the
+ * write first takes over and removes. An immutable field is always conclusive.
  */
 function outcomeOf(
   result: DryRunResult,

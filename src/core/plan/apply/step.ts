@@ -43,8 +43,8 @@ import type { WriteStep } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 
 /**
- * Builds the step of a write. Its ownership transfer moves to Lockstep the fields that other
- * managers added, and those they co-own that the desired object drops. The apply then removes them.
+ * Builds the step of a write. It first transfers two sets of fields to Lockstep: those that other
+ * managers added, and co-owned ones that the desired object drops. The apply then removes them.
  */
 export function planStep(
   item: ObjectState,
@@ -68,7 +68,10 @@ export function planStep(
   };
 }
 
-/** A step that only gives up our ownership of unmanaged paths. No value changes. */
+/**
+ * A step that only gives up Lockstep's ownership of unmanaged paths. No value changes. `release`
+ * here refers to those fields, not to the object.
+ */
 export function planOwnershipRelease(
   item: ObjectState,
   live: JsonObject,
@@ -175,8 +178,8 @@ function planOwnershipMoves(
 }
 
 /**
- * The paths of our last apply that other managers now own, and that Git's change may drop. Not used
- * for a revert, which must leave the fields that it omits with their owners.
+ * The paths of Lockstep's last apply that other managers now own, and that Git's change may drop.
+ * Not used for a revert, which must leave the fields that it omits with their owners.
  */
 function findForeignOwnedPaths(
   { lastApplied, wanted, manifest: { id } }: ObjectState,

@@ -22,8 +22,9 @@ import { type PlanContext } from "./plan-context.ts";
 import { isUnlistedKind } from "./unlisted-kind.ts";
 
 /**
- * One end of an edge, with the decisions of this plan so far. An object that exists without a
- * rollout status is reported as unreadable; `findStatusQueries` returns the read that it lacks.
+ * Describes one end of an edge, including the decisions of this plan so far. An existing object
+ * whose rollout status was not read is reported as unreadable; `findStatusQueries` returns the
+ * missing read.
  */
 export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoint {
   const key = objectKey(id);
@@ -55,8 +56,8 @@ const TEMPLATE_LAG = waiting("RollingOut", "its pod template changed just now; n
 const OPERATOR_LAG = waiting("RollingOut", "its operator has not updated its workloads yet");
 
 /**
- * The change of the workload from which a custom resource takes its pod template. A workload that
- * is decided later is ignored, because it may itself wait for the resource.
+ * The change state of the workload from which a custom resource takes its pod template. A workload
+ * that is decided later is ignored, because it may itself wait for the resource.
  */
 function findTemplateChange(
   context: PlanContext,
@@ -161,6 +162,7 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
         action !== "ignored" && ["changed", "removed", "missing"].includes(drift.class),
     ),
     error: plan.error?.message,
+    // `refused-component`: the object's manifest failed validation.
     isRejectedInGit: plan.error?.code === "refused-component",
     stall: plan.phase === "Stalled" ? stall : undefined,
     mayRecover: plan.phase === "ApplyingChanges",
@@ -168,8 +170,8 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
 }
 
 /**
- * The reads that are missing before these objects count as read in this pass. An absent object is read too, because the
- * absence of a dependent allows a downgrade of its target.
+ * The queries for those of these objects that this pass has not read from the API server yet. An
+ * absent object is read too, because the absence of a dependent allows a downgrade of its target.
  */
 export function findFreshQueries(
   context: PlanContext,
@@ -226,8 +228,8 @@ function findChange(
 }
 
 /**
- * Whether a changed Secret or ConfigMap is about to restart its pods. A rate-limited restart does
- * not count, so that a source that keeps changing holds no dependent.
+ * Whether a changed Secret or ConfigMap is about to restart the workload's pods. A rate-limited
+ * restart does not count, so that a Secret or ConfigMap that keeps changing holds no dependent.
  */
 function isRestartPending({ mode, restart, skipStatus }: ObjectState): boolean {
   if (restart.deferredUntilMs !== undefined) return false;

@@ -10,12 +10,13 @@ const OPT_OUT_HINT = `to keep the text, annotate the object with ${OPT_OUT_KEY}:
 
 /** The warning for each cause. They name fields but never values, which may be passwords. */
 const MESSAGES = {
-  dollar: (fields) => `variable substitution turns "$$" into "$" in ${fields}; ${OPT_OUT_HINT}`,
-  script: (fields) =>
+  "lost-dollar": (fields) =>
+    `variable substitution turns "$$" into "$" in ${fields}; ${OPT_OUT_HINT}`,
+  "shell-variable": (fields) =>
     `variable substitution replaces what may be a shell variable with its default in ${fields}; to keep it, write $\${…}`,
   "line-break": (fields) =>
     `variable substitution removes the line breaks from a value in ${fields}; to keep them, encode the value in base64`,
-  retyped: (fields) =>
+  "changed-type": (fields) =>
     `variable substitution reads the value of ${fields} as a number or boolean with different text; to keep a string, put quotes into the variable's value`,
 } as const satisfies Record<string, (fields: string) => string>;
 

@@ -51,7 +51,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     if (variables.multilineNames?.includes(name)) alterations.push({ cause: "line-break", path });
     if (Object.hasOwn(variables.values, name)) return variables.values[name];
     if (variables.isIncomplete === true) return name.toLowerCase().replaceAll("_", "");
-    if (isScript(template, path)) alterations.push({ cause: "script", path });
+    if (isScript(template, path)) alterations.push({ cause: "shell-variable", path });
     return undefined;
   }
   function expandString(template: string, path: readonly Step[]): string {
@@ -59,7 +59,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     const expansion = expand(template, (name) => lookup(name, template, path));
     for (const error of expansion.errors) errors.push({ ...error, path });
     if (losesDollar(template, object["kind"] === "Secret")) {
-      alterations.push({ cause: "dollar", path });
+      alterations.push({ cause: "lost-dollar", path });
     }
     flags.isChanged ||= expansion.text !== template;
     return expansion.text;
@@ -82,7 +82,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
     const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
-    if (changesSpelling(text, parsedValue, path)) alterations.push({ cause: "retyped", path });
+    if (changesSpelling(text, parsedValue, path)) alterations.push({ cause: "changed-type", path });
     return parsedValue;
   }
   const isDisabled = [labelOf(object, OPT_OUT_KEY), annotationOf(object, OPT_OUT_KEY)].includes(
