@@ -62,8 +62,8 @@ function additionsByEntry(analysis: DriftAnalysis): readonly Move[] {
 
 /**
  * Whether an entry's paths can be additions. Writes through `scale` are not, because Lockstep does
- * not manage replicas that Git omits. An Apply entry under an earlier name of Lockstep is migrated
- * whole instead.
+ * not manage replicas that Git omits. The role `legacy` is a client-side apply or an earlier name
+ * of Lockstep. An Apply entry under such a name is migrated whole instead.
  */
 function mayAdd(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
   const role = managerRoleOf(entry, analysis.input.rules);
@@ -190,14 +190,15 @@ function describeAddition(
     .filter((part) => !isEmptySet(part.paths));
   const owners = parts.map((part) => part.entry);
   const contributors = ownersOf(analysis, path).filter((entry) => !owners.includes(entry));
-  const key = formatPath(path);
   const isGitKnown = analysis.git !== undefined;
-  const moves = isGitKnown ? parts.flatMap((part) => movablePart(analysis, part, key)) : [];
+  const moves = isGitKnown
+    ? parts.flatMap((part) => movablePart(analysis, part, formatPath(path)))
+    : [];
   return {
     drift: {
       id: analysis.input.id,
       class: isGitKnown ? "added" : "changed",
-      path: key,
+      path: formatPath(path),
       desired: undefined,
       live: valueIn(analysis.input.live, path),
       ...attributeValue(owners, contributors),
@@ -223,9 +224,11 @@ function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
 }
 
 /**
- * The part of an addition that can be transferred to Lockstep. `ancient-changes` may hold fields of
- * allowed managers, so only paths in `ownership.revert` are taken from it. From an entry with
- * another apiVersion, only paths that mean the same in both versions are taken.
+ * The part of an addition that can be transferred to Lockstep. The server merges old entries into
+ * `ancient-changes`, including those of allowed managers, so only paths in `ownership.revert` are
+ * taken from it. From an entry with another apiVersion, only paths that mean the same in both
+ * versions are taken.
+ *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
 function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonly Move[] {
@@ -317,7 +320,8 @@ export function isCertainlyAdded({ drift, location }: FoundDrift, live: JsonObje
 }
 
 function readLastApplied(live: JsonObject): JsonObject | undefined {
-  const key = textAt(live, "metadata", "annotations", LAST_APPLIED);
-  const lastApplied = key === undefined ? undefined : parseJsonText(key)?.value;
+  const lastApplied = parseJsonText(
+    textAt(live, "metadata", "annotations", LAST_APPLIED) ?? "null",
+  )?.value;
   return isJsonObject(lastApplied) ? lastApplied : undefined;
 }

@@ -24,7 +24,11 @@ import {
 /** The reason why a field manager may keep a value that differs from Git. */
 export interface Allowance {
   readonly why: string;
-  /** `serialization` means that the two values are equivalent, so there is nothing to report. */
+  /**
+   * What allows the value: a user's or built-in `rule`, a catalogue entry (`integration`), or the
+   * manager being the object's `controller`. `serialization` means that the two values are
+   * equivalent, so there is nothing to report.
+   */
   readonly by: "rule" | "integration" | "controller" | "serialization";
 }
 

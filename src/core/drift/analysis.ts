@@ -60,7 +60,7 @@ export interface FoundDrift {
    * What differs:
    *
    * - `value`: a field's value.
-   * - `ownership`: only its owners (`coowned`, `legacy`).
+   * - `ownership`: only its owners (the drift classes `coowned` and `legacy`).
    * - `lost`: Lockstep's `managedFields` entry is gone, so its fields cannot be identified until
    * the next apply.
    */
@@ -114,7 +114,10 @@ export function isUnmanaged(analysis: DriftAnalysis, path: string): boolean {
   return findUnmanaged(analysis.input.unmanaged, path) !== undefined;
 }
 
-/** The entries of other managers that own the path. */
+/**
+ * The entries of other managers that own the path, including `legacy` ones: client-side applies and
+ * earlier names of Lockstep.
+ */
 export function ownersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
   return analysis.entries.filter((entry) => {
     const role = managerRoleOf(entry, analysis.input.rules);

@@ -10,8 +10,9 @@ type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | 
 
 /**
  * Attributes a drifted path to its most likely writer, and lists the other owners. The attribution
- * is `unknown` if there is no owner, or if one is an entry that the server merged from several
- * managers.
+ * is `recorded` for a single owner and `shared` for several. It is `unknown` if there is no owner,
+ * or if one is an entry that the server merged from several managers.
+ *
  * @param contributors Managers that wrote part of the value but did not cause the drift.
  */
 export function attributeToOwners(

@@ -210,7 +210,8 @@ function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | und
   const allowances = writersOf(analysis, change).map((entry) =>
     findChangeAllowance(entry, change, context),
   );
-  // Before the first sync, a member that Git lacks may come from an older manifest.
+  // Before Lockstep's first apply, a field that Git lacks may come from an older manifest instead
+  // of a controller.
   if (analysis.ownEntry === undefined && allowances.some((each) => each?.by === "controller")) {
     return undefined;
   }

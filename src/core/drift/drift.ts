@@ -1,9 +1,17 @@
 import type { Json } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 
+/**
+ * A field was `changed`, `added` or `removed`, or the whole object is `missing`. In the last two
+ * classes only ownership differs: a field is also owned by another manager (`coowned`), or by a
+ * client-side apply or an earlier name of Lockstep (`legacy`).
+ */
 export type DriftClass = "changed" | "added" | "removed" | "missing" | "coowned" | "legacy";
 
-/** What was done about a drift. */
+/**
+ * What was done about a drift. `observed`: the mode does not revert. `contested`: a fight delays or
+ * stops the revert. `open`: not reverted yet.
+ */
 export type DriftAction =
   | "reverted"
   | "observed"
@@ -37,6 +45,7 @@ export interface Drift {
   readonly operation: "Apply" | "Update" | "";
   /** When the manager last wrote, as RFC 3339. Empty if unknown. */
   readonly at: string;
+  /** How certain `manager` is: it is the only writer (`recorded`), one of several, or unknown. */
   readonly attribution: "recorded" | "shared" | "unknown";
   /** The other managers that own the same path. */
   readonly sharedWith: readonly string[];

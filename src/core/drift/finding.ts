@@ -9,15 +9,15 @@ import { findOwnershipDrift, findUnownedAdditions, isOwnEntryLost } from "./owne
 
 /** The result of checking one live object for drift. */
 export interface DriftFinding {
-  /** Sorted by path, class and manager. */
+  /** The drifts, sorted by path, class and manager. */
   readonly found: readonly FoundDrift[];
   /** Allowed changes. They are not drift, and applies for other reasons preserve them. */
   readonly allowed: readonly AllowedChange[];
   /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];
   /**
-   * Some additions may be server defaults. They must not be transferred until a dry-run create
-   * (`dryRunCreated`) has ruled that out.
+   * A probe is needed: a dry-run create (`dryRunCreated`) that shows which additions are only
+   * server defaults. Additions must not be transferred before it.
    */
   readonly needsProbe: boolean;
 }

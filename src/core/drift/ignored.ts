@@ -78,7 +78,10 @@ function describeDifferences(
     );
 }
 
-/** Ignored paths that another manager sets and Git does not. */
+/**
+ * Ignored paths that another manager sets and Git does not. A `legacy` manager is a client-side
+ * apply or an earlier name of Lockstep.
+ */
 function findIgnoredAdditions(analysis: DriftAnalysis): readonly Drift[] {
   const { fullDesired = {}, live, unmanaged: unmanagedPaths } = analysis.input;
   const ignoredValues = new Map(

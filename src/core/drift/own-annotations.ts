@@ -3,6 +3,7 @@ import { isJsonObject } from "../model/object/json.ts";
 import { pointerSegments } from "../model/object/pointer.ts";
 import type { Drift } from "./drift.ts";
 
+/** The annotations that Lockstep writes in an object's own metadata. */
 const OBJECT_ANNOTATIONS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
@@ -31,10 +32,14 @@ export function isOwnAnnotation({
   return keys.length > 0 && keys.every(isLockstepKey);
 }
 
+/**
+ * The `seen-` annotations record the content of the Secrets and ConfigMaps that a workload uses.
+ */
 function isLockstepObjectKey(key: string): boolean {
   return OBJECT_ANNOTATIONS.has(key) || key.startsWith(CONTROL_PREFIXES.seen);
 }
 
+/** The `content-` annotations restart the pods when such content changes. */
 function isLockstepTemplateKey(key: string): boolean {
   return key.startsWith(CONTROL_PREFIXES.content);
 }

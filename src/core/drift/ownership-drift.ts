@@ -33,8 +33,9 @@ import type { Move } from "./ownership/transfer.ts";
 import { findUnmanagedInside } from "./unmanaged/unmanaged-path.ts";
 
 /**
- * Finds `coowned` and `legacy` drift: entries that also own Lockstep's fields, and would keep them
- * after Git removes them.
+ * Finds entries that also own Lockstep's fields, and would keep them after Git removes them. The
+ * drift class is `legacy` for a client-side apply or an earlier name of Lockstep, and otherwise
+ * `coowned`.
  */
 export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift[] {
   return [

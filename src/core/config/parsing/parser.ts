@@ -62,6 +62,7 @@ function normaliseStack(written: ConfigFileStack, cluster: string): StackConfig 
   const { progressDeadline, ...gates } = written.gates;
   const { poll, ...external } = written.external;
   const { strict, ...ownership } = written.ownership;
+  // `offer` is how long a reverted change stays proposed in the pull request.
   const { every, offer, ...reports } = written.reports;
   const { allowHosts, credentials, ...source } = written.source;
   return {
@@ -84,7 +85,8 @@ function normaliseStack(written: ConfigFileStack, cluster: string): StackConfig 
       namespace: written.namespace,
       ...written.serviceAccount,
     },
-    // Keep the key order of `gates` and `prune`: it is part of the fingerprint that preview comments store.
+    // Keep the key order of `gates` and `prune`: it is part of the configuration fingerprint that
+    // is stored in preview comments.
     gates: { progressDeadlineMs: progressDeadline, ...gates },
     associations: [...written.associations, ...written.secrets.references.flatMap(expandReference)],
     external: { ...external, pollMs: poll },
@@ -146,7 +148,10 @@ function normalisePullRequest(
   };
 }
 
-/** Previews use the forge of `reports.pullRequest`, and have the same keys for a stack without that section. */
+/**
+ * Previews use the forge settings of `reports.pullRequest`. If the stack has no such section, the
+ * settings come from `previews`.
+ */
 function normalisePreviews(stack: ConfigFileStack, cluster: string): PullRequestConfig | undefined {
   if (stack.previews?.enabled !== true) return undefined;
   const { enabled: _, ...keys } = stack.previews;

@@ -49,8 +49,8 @@ function isPreviewed(stack: Json): boolean {
 }
 
 /**
- * Checks `previews`. If there is no `reports.pullRequest`, its forge keys are validated by the
- * rules of that section.
+ * Checks `previews`. If there is no `reports.pullRequest`, the forge keys in `previews` are
+ * validated as if they were in that section.
  */
 function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];

@@ -5,8 +5,8 @@ import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
 
 /**
- * Wraps a check so that it returns the original string instead of the parsed value. An entry then
- * has the same type as a catalogue entry.
+ * Wraps a check so that it returns the original string instead of the parsed value. A configured
+ * entry then has the same type as a built-in catalogue entry.
  */
 function keepOriginalString(
   check: (text: string) => Checked<unknown>,
@@ -27,6 +27,7 @@ const kind = text(STRING_CHECKS.kind);
 const field = text(keepOriginalString(checkFieldPath));
 const expression = text(keepOriginalString(checkExpression));
 
+/** An entry of `ownership.autoscalers`: a kind of autoscaler, and the fields that it manages. */
 export const autoscalerConfig = section({
   kind,
   version: text(STRING_CHECKS.label),
@@ -40,12 +41,14 @@ export const autoscalerConfig = section({
   ),
 });
 
+/** An entry of `apply.neverRecreate`. */
 export const recreateConfig = section({
   kind,
   unless: expression.optional(),
   reason: text(STRING_CHECKS.plain).default("apply.neverRecreate lists its kind"),
 });
 
+/** An entry of `external.endpoints`: where a service outside the cluster reports its version. */
 export const endpointConfig = section({
   kind,
   path: text(checkUrlPath),

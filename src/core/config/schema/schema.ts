@@ -89,8 +89,10 @@ const agent = section({
   renamedFrom: z.array(plainString).default([]),
   namespace: dnsLabel.default("lockstep-system"),
   workDir: plainString.default(".lockstep"),
+  /** The listen address of the status page. */
   page: listen.default(DEFAULTS.page),
   probes: listen.default(DEFAULTS.probes),
+  /** The listener for webhooks from a forge. */
   hooks: webhooks.optional(),
   concurrency: wholeNumber({ min: 1, max: 256 }).default(16),
 });
@@ -119,6 +121,7 @@ const source = section({
   semver: text(checkSemverRange).optional(),
   commit: text(checkCommit).optional(),
   path: text(STRING_CHECKS.folder).default(DEFAULTS.sourcePath),
+  /** Skips the files that Flux or Argo CD would skip. */
   conventions: z.enum(CONVENTIONS).optional(),
   username: plainString.optional(),
   tokenFile: plainString.optional(),
@@ -142,15 +145,17 @@ const association = section({
   target: kind,
   gate: text(STRING_CHECKS.gate).default("lockstep"),
   compare: z.enum(["full", "minor"]).default("full"),
+  /** Shows the dependency without waiting for it. */
   informational: z.boolean().default(false),
   optional: z.boolean().optional(),
   selector: z.enum(SELECTORS).optional(),
   unknownVersion,
+  /** Where the target's running version is read: from its status, or from its pods. */
   trust: z.enum(["status", "pods"]).default("status"),
   enabled: z.boolean().default(true),
 }).refine((entry) => !entry.enabled || entry.gate !== "lockstep" || !entry.kind.includes("*"), {
-  // Before a downgrade, Lockstep lists the dependents of a `lockstep` gate, which needs exact
-  // kinds.
+  // Before a downgrade, Lockstep lists the dependents of each `lockstep` gate (a version gate), and
+  // a kind pattern cannot be listed.
   message: "has a kind pattern and the gate lockstep",
   params: { expected: "another gate, or one entry for each kind" },
 });
@@ -184,6 +189,7 @@ const ownership = section({
         paths: z.array(pathPattern).default([]),
         addsOnly: z.boolean().optional(),
         annotation: plainString.optional(),
+        /** The rule applies only while the manager owns this annotation. */
         marker: plainString.optional(),
         reason: plainString.optional(),
       }),
@@ -209,7 +215,7 @@ const prune = section({
     percent: wholeNumber({ min: 0, max: 100 }).default(20),
   }).prefault({}),
   allowKinds: z.array(kind).default([]),
-  /** The earlier name of `allowKinds`. */
+  /** The deprecated name of `allowKinds`: protected kinds that may be pruned. */
   protected: z.array(kind).default([]),
 });
 
@@ -222,6 +228,7 @@ const external = section({
 const fights = section({
   budget: wholeNumber({ min: 1, max: 100 }).default(5),
   window: text(checkDuration("1s", "24h")).default(600_000),
+  /** Whether reverts slow down or stop after `budget` reverts in one `window`. */
   onBudget: z.enum(["slow", "stop"]).default("slow"),
 });
 
@@ -229,7 +236,9 @@ const secrets = section({
   watch: z.enum(["labelled", "all", "off"]).default("labelled"),
   window: text(checkDuration("0s", "1h")).default(5_000),
   imagePullSecrets: z.boolean().default(false),
+  /** How many workloads may restart at the same time. */
   rollAtOnce: wholeNumber({ min: 1, max: 1_000 }).default(3),
+  /** Restarts per workload and `fights.window` before they slow down. */
   budget: wholeNumber({ min: 1, max: 100 }).default(10),
   duringRollout: z.enum(["restart", "wait"]).default("restart"),
   templates: z.array(section({ kind, path: text(checkDottedPath) })).default([]),
@@ -259,6 +268,7 @@ const forgeKeys = {
 
 const pullRequest = section({
   ...forgeKeys,
+  /** Also proposes changes to RBAC and admission webhooks. */
   includeRights: z.boolean().default(false),
   labels: boundedList(text(checkForgeLabel), 10, "at most ten labels").default([]),
 });
@@ -267,8 +277,11 @@ const reports = section({
   path: text(STRING_CHECKS.reportFolder).default(DEFAULTS.reportPath),
   branch: text(STRING_CHECKS.branchPattern).default(DEFAULTS.reportBranch),
   every: text(checkDuration("1s", "168h")).default(300_000),
+  /** How long a reverted change stays in the pull request. */
   offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
+  /** Further field managers that count as people. */
   people: z.array(text(checkManagerPattern)).default([]),
+  /** Whether drift reports show field values. */
   values: z.boolean().default(true),
   author: section({ name: text(checkPersonName), email: text(checkEmail) }).optional(),
   trailers: boundedList(text(checkTrailer), 20, "at most twenty trailers").default([]),

@@ -1,5 +1,6 @@
 /** Defaults that the schema shares with the conflict checks, which read the file before defaults are filled in. */
 export const DEFAULTS = {
+  /** The listen address of the status page. */
   page: { host: "127.0.0.1", port: 8080 },
   probes: { host: "0.0.0.0", port: 8081 },
   webhooks: { host: "0.0.0.0", port: 8082 },

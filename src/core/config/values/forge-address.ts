@@ -12,6 +12,7 @@ export interface ForgeAddress {
 
 export const FORGES = ["gitea", "github", "gitlab"] as const;
 
+/** Public forge services. In `api`, `$&` stands for the matched host. */
 const HOSTED_FORGES: readonly {
   readonly host: RegExp;
   readonly forge: Forge;

@@ -41,7 +41,7 @@ export function expandBranchPattern(
     .replaceAll("{stack}", () => names.stack);
 }
 
-/** The branch of a stack's pull request. */
+/** The head branch of the pull request that proposes adopting a stack's drift. */
 export function adoptBranchOf(names: { readonly cluster: string; readonly stack: string }): string {
   return `${expandBranchPattern("lockstep/{cluster}/{stack}", names)}-adopt`;
 }

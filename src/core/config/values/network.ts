@@ -31,7 +31,7 @@ export function parseListen(text: string): Listen | undefined {
 }
 
 const HOST_AND_PORT =
-  /^(?:\[(?<six>[0-9A-Fa-f.]*:[0-9A-Fa-f:.]{1,44})\]|(?<name>[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?))(?::(?<port>[1-9]\d{0,4}))?$/;
+  /^(?:\[(?<ipv6>[0-9A-Fa-f.]*:[0-9A-Fa-f:.]{1,44})\]|(?<name>[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?))(?::(?<port>[1-9]\d{0,4}))?$/;
 const DOTTED_QUAD = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.|$)){4}$/;
 /**
  * Matches a host whose last part is a number. Resolvers read it as an IPv4 address, also in forms
@@ -44,7 +44,7 @@ const NUMERIC_END = /(?:^|\.)(?:\d+|0[xX][0-9A-Fa-f]*)$/;
  * notations are rejected.
  */
 export function checkExternalHost(text: string): Checked<RemoteHost> {
-  const { six = "", name = "", port } = HOST_AND_PORT.exec(text)?.groups ?? {};
+  const { ipv6: six = "", name = "", port } = HOST_AND_PORT.exec(text)?.groups ?? {};
   const host = six === "" ? checkName(name) : six;
   if (host === "" || Number(port ?? 1) > 65_535) {
     return invalid(

@@ -6,6 +6,7 @@ import { STRING_CHECKS } from "./text.ts";
 
 /** Fields that every object needs or that only the server writes, so `ignore` may not name them. */
 const UNIGNORABLE_FIELDS = ["apiVersion", "kind", "status"];
+/** The same for `metadata`. The empty name stands for all of it. */
 const UNIGNORABLE_METADATA = ["", "name", "namespace"];
 
 /**
@@ -48,15 +49,16 @@ interface RegexState {
   /** For each open group, outermost first, whether it contains a quantifier. */
   readonly groups: readonly boolean[];
   /**
-   * What a quantifier would apply to here. `repeating` is a group that already contains a
+   * What a quantifier would apply to here. `quantified-group` is a group that already contains a
    * quantifier.
    */
-  readonly previousToken: "nothing" | "atom" | "repeating";
+  readonly previousToken: "nothing" | "atom" | "quantified-group";
 }
 
 /** One character or range in `[…]`. A literal hyphen must be escaped, first or last. */
 const CLASS_MEMBER = String.raw`(\\(?:[dDwWsS]|[^A-Za-z0-9])|[^\]\\-])(?:-(\\[^A-Za-z0-9]|[^\]\\-]))?`;
 
+/** One token: an escape, a character class, `(`, one of `)|^$`, a quantifier or a literal. */
 const TOKEN = new RegExp(
   [
     String.raw`\\(?:[dDwWsS]|[^A-Za-z0-9])`,
@@ -117,7 +119,7 @@ function readToken(token: string, { groups, previousToken }: RegexState): RegexS
   }
   if (/^[*+?{]/.test(token)) {
     if (previousToken === "nothing") return "has a quantifier with nothing to repeat";
-    if (previousToken === "repeating") return "has nested quantifiers";
+    if (previousToken === "quantified-group") return "has nested quantifiers";
     if (hasReversedBounds(token)) return "has a quantifier whose minimum exceeds its maximum";
     return { groups: [...groups.slice(0, -1), true], previousToken: "nothing" };
   }
@@ -131,7 +133,7 @@ function readToken(token: string, { groups, previousToken }: RegexState): RegexS
 function closeGroup(groups: readonly boolean[]): RegexState {
   const outer = groups.slice(0, -1);
   if (groups.at(-1) !== true) return { groups: outer, previousToken: "atom" };
-  return { groups: [...outer.slice(0, -1), true], previousToken: "repeating" };
+  return { groups: [...outer.slice(0, -1), true], previousToken: "quantified-group" };
 }
 
 function tokensOf(source: string): readonly string[] | undefined {

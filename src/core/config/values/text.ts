@@ -5,7 +5,10 @@ import { checkBranch } from "./git.ts";
 import type { Listen } from "./network.ts";
 import { checkExternalHost, LOOPBACK_HOSTS, parseListen } from "./network.ts";
 
-/** Checks for string values, by the type of value. */
+/**
+ * Checks for string values, by the type of value. `label` is a DNS label, `skipLabel` a label key,
+ * and `plain` any printable string.
+ */
 export const STRING_CHECKS = {
   label: (text: string) => checkDnsLabel(text, 63),
   stackName: (text: string) => checkDnsLabel(text, 40),

@@ -81,7 +81,7 @@ export const UNADOPTED_REASONS = [
   "render-failed",
   /** The time for trial renders ran out. */
   "search-limit",
-  /** A report would mask or truncate the value, so it is kept out of pull requests. */
+  /** A drift report would mask or truncate the value, so it is kept out of pull requests. */
   "masked",
   /** The live value has the name or the form of a credential, or holds a value of a Secret. */
   "credential",

@@ -39,7 +39,9 @@ export function withoutGitCheck<Each extends FieldEdit>(edit: Each): Each {
 }
 
 /**
- * The document change that performs an edit, or the reason why there is none.
+ * The document change that performs an edit, or the reason why there is none. `already` means that
+ * Git has the live value, and `git-moved` that its value changed after the drift was detected.
+ *
  * @param at The path of the manifest within the document.
  */
 export function findChange(
@@ -162,7 +164,7 @@ function findReordering(git: Json, live: Json): readonly number[] | undefined {
   return isReordered && !order.includes(-1) ? order : undefined;
 }
 
-/** Whether `whole` has every value that `part` has. */
+/** Whether `container` has every value that `part` has. */
 function isSubset(part: Json, container: Json): boolean {
   if (isJsonObject(part) && isJsonObject(container)) {
     return Object.entries(part).every(

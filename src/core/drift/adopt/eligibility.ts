@@ -31,8 +31,9 @@ interface UnadoptableInput {
 }
 
 /**
- * Why a drift cannot be adopted, without reading any file. `undefined` means that the answer
- * depends on the files.
+ * Why a drift cannot be adopted, as one of `UNADOPTED_REASONS`, without reading any file.
+ * `undefined` means that it depends on the files. The reason `rendered` means that the manifest
+ * uses variables, and `rights` that it is RBAC or an admission webhook.
  */
 export function findUnadoptableReason(
   drift: AdoptableDrift,
@@ -147,7 +148,10 @@ function mayLosePrecision(value: Json): boolean {
   return isJsonObject(value) && Object.values(value).some(mayLosePrecision);
 }
 
-/** Drift classes that have no field value to adopt. */
+/**
+ * Drift classes that have no field value to adopt. In `coowned` and `legacy` drift, only the
+ * field's owners differ.
+ */
 const REASON_BY_CLASS: ReadonlyMap<Drift["class"], UnadoptedReason> = new Map([
   ["missing", "missing-object"],
   ["coowned", "ownership"],

@@ -85,7 +85,10 @@ function editIndependent(
 
 type Outcome = EditedFile["outcomes"][number];
 
-/** Failures that another edit of the same file may resolve. */
+/**
+ * Outcomes that another edit of the same file may resolve: not tried yet (`undefined`), or failed
+ * because of a YAML anchor, a merge key (`merged`) or the surrounding text.
+ */
 const RETRYABLE: ReadonlySet<Outcome | undefined> = new Set<Outcome | undefined>([
   undefined,
   "shared-anchor",
@@ -112,6 +115,7 @@ function newlyApplied(
   return edits.filter((edit) => !isApplied(before, edit) && isApplied(after, edit));
 }
 
+/** Whether the text has the live value (`already`), or lacks a field that is to be removed. */
 function isApplied(editable: EditableText, edit: DocumentEdit): boolean {
   const value = editable.documents[edit.document]?.value ?? null;
   return (
@@ -186,6 +190,7 @@ function verifyEdit(
   const { edit, change, budget } = attempt;
   const before = state.editable.documents.map(({ value }) => value);
   const after = edited.documents.map(({ value }) => value);
+  // The original documents with only this change applied.
   const original = before.map((value, index) =>
     index === edit.document ? withChange(value, change) : value,
   );
@@ -229,7 +234,8 @@ function findManifestError(
 ): UnadoptedReason | undefined {
   if (!haveSameIds(before, after)) return "no-safe-edit";
   const changed = after.filter(({ body }, index) => !isJsonEqual(body, before[index]?.body));
-  // The parser strips some fields from manifests, so editing them would not reach the cluster.
+  // The parser strips some fields from manifests, such as Lockstep's own labels (control keys), so
+  // editing them would not reach the cluster.
   if (changed.length === 0) return "control-key";
   const hasValue =
     appliedEdit === undefined ||

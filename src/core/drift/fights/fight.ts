@@ -7,7 +7,7 @@ export interface FightRules {
   readonly onBudget: "slow" | "stop";
 }
 
-/** The rules and the current time. */
+/** The fight rules and the current time. */
 export interface FightClock {
   readonly rules: FightRules;
   readonly nowMs: number;
@@ -87,9 +87,7 @@ const PATH_LENGTH_MAX = 300;
  */
 const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
 
-/**
- * Whether the budget has run out, and the path has not stayed unchanged for a whole window since.
- */
+/** Whether the budget has run out, and no full window has passed without a change since then. */
 export function isContested(
   fight: Fight | undefined,
   clock: FightClock,

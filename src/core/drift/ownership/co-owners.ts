@@ -38,6 +38,7 @@ export interface CoOwners {
   readonly disownedContainers: FieldSet;
 }
 
+/** An apply that removes paths from an object, with the entries that may co-own them. */
 interface Removal {
   readonly id: ObjectId;
   readonly entries: readonly ManagerEntry[];

@@ -39,7 +39,7 @@ function containersOf(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
 
 /**
  * Whether the path is in a section, such as `spec.backup`, that a commit removes as a whole. A
- * controller's defaults in it must go too, or the feature would stay enabled.
+ * controller's defaults in it must be removed too, or the feature would stay enabled.
  */
 export function isInDroppedSection(
   path: FieldPath,

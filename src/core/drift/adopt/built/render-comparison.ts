@@ -32,6 +32,10 @@ function findObject(objects: readonly ParsedManifest[], id: ObjectId): ParsedMan
   );
 }
 
+/**
+ * Finds the drifted field in a render. Returns `already` if the render has the live value, or else
+ * the reason why the field cannot be changed.
+ */
 export function findRenderedField(
   objects: readonly ParsedManifest[],
   drift: AdoptableDrift,

@@ -7,6 +7,9 @@ import { overrideAlias, replaceNode } from "./replacement.ts";
 import { type TextChange, withChange } from "./text-change.ts";
 import { applySplices, type Splice } from "./text-lines.ts";
 
+/**
+ * `merged`: the key comes from a YAML merge (`<<`). `tagged`: a tag such as `!!str` fixes the type.
+ */
 type EditFailure = "merged" | "no-safe-edit" | "not-in-file" | "tagged";
 
 /** Applies one change to a document by replacing as little text as possible. */

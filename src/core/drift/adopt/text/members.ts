@@ -191,6 +191,7 @@ export function removeMember(
     : removeLines(node, { index, start, end }, editable.text);
 }
 
+/** The text range and the index of a map member or list item. */
 interface Member extends Span {
   readonly index: number;
 }

@@ -12,7 +12,7 @@ interface BlockFormat {
   readonly usesBlockScalars: boolean;
 }
 
-/** Whether a value is written over several lines in block style. */
+/** Whether a value is a non-empty map or list, and so is written in block style. */
 export function isBlock(value: Json): boolean {
   if (isJsonList(value)) return value.length > 0;
   return isJsonObject(value) && Object.keys(value).length > 0;
@@ -151,15 +151,16 @@ function isPrintable(text: string): boolean {
 
 /**
  * Characters that are escaped so that a reviewer can see them, including zero-width and
- * bidirectional controls. Those above U+FFFF are left, because YAML and JSON have no common escape
- * for them.
+ * bidirectional controls. Those above U+FFFF are not escaped, because YAML and JSON have no common
+ * escape for them.
  */
 const INVISIBLE_CHARACTER =
   /[\p{Cc}\p{Cs}\u2028\u2029\uFFFE\uFFFF]|(?![\u{10000}-\u{10FFFF}])[\p{Cf}\p{Co}]/u;
 const INVISIBLE_CHARACTERS = new RegExp(INVISIBLE_CHARACTER, "gu");
 
 /**
- * JSON's escapes are a subset of YAML's.
+ * Renders a double-quoted YAML string. JSON's escapes are a subset of YAML's.
+ *
  * @see https://yaml.org/spec/1.2.2/#731-double-quoted-style
  */
 function doubleQuoted(text: string): string {

@@ -4,7 +4,9 @@ import { isJsonList, isJsonObject, type Json, parseJsonText } from "../../../mod
 import { pointerOf, pointerSegments } from "../../../model/object/pointer.ts";
 
 /**
- * One element of a FieldsV1 path (structured-merge-diff): a field, an item of a keyed list, an item of a set list, an index.
+ * One element of a FieldsV1 path (structured-merge-diff): a `field`, an item of a keyed list
+ * (`key`), an item of a set list (`value`), or an `index`.
+ *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export type PathElement =

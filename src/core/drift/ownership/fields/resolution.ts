@@ -88,6 +88,7 @@ function matchesKeys(
   return presentKeyCount > 0;
 }
 
+/** The value at a path, or `undefined` if it is missing. */
 export function valueIn(body: Json, path: FieldPath): Json | undefined {
   const found = resolvePath(body, path);
   return found.kind === "found" ? found.value : undefined;

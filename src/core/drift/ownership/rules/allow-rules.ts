@@ -99,8 +99,8 @@ export function findAllowRule(
   rules: OwnershipRules,
 ): AllowRule | undefined {
   const userRule = rules.allow.find((rule) => covers(rule, entry, target));
-  // Only the user's rules apply to subresources. Autoscaled paths are already unmanaged at this
-  // point.
+  // Only the user's rules apply to subresources. Autoscaled paths need no rule, because the caller
+  // already treats them as unmanaged.
   if (userRule !== undefined || entry.subresource !== "") return userRule;
   const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, target));
   if (builtIn !== undefined || isAlwaysReverted(target.path, rules)) return builtIn;

@@ -28,7 +28,10 @@ const DATA_FIELDS = ["data", "binaryData"];
 const STATUS = fieldPath(["status"]);
 const FINALIZERS = fieldPath(["metadata", "finalizers"]);
 
-/** Why a program may keep a field that Git does not set although no rule names it, or `undefined` if it may not. */
+/**
+ * Why a program may keep a field that Git does not set and that no rule allows. Returns `undefined`
+ * if it may not.
+ */
 export function explainAddition(
   entry: ManagerEntry,
   path: FieldPath,
@@ -61,7 +64,10 @@ export function ownsData({ fields }: ManagerEntry): boolean {
   );
 }
 
-/** The field managers in the `filled-by` annotation. */
+/**
+ * The programs that wrote a Secret's or ConfigMap's data before Git set any, from the `filled-by`
+ * annotation.
+ */
 export function readDataWriters(body: JsonObject | undefined): readonly string[] {
   const text = body && annotationOf(body, CONTROL_KEYS.filledBy);
   return text === undefined ? [] : textsAt(parseJsonText(text)?.value);

@@ -174,7 +174,8 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
     kinds: ["ApplicationSet.argoproj.io"],
     paths: ["/metadata/annotations/argocd.argoproj.io~1application-set-refresh"],
   },
-  // The controller's records, and the request of `kubectl argo rollouts restart`, which stops halfway if it is removed.
+  // The Argo Rollouts controller's annotations, and the request of `kubectl argo rollouts restart`,
+  // which stops halfway if it is removed.
   // https://github.com/argoproj/argo-rollouts/blob/master/utils/annotations/annotations.go
   // https://github.com/argoproj/argo-rollouts/blob/master/rollout/restart.go
   {
@@ -198,7 +199,7 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       "/spec/*/*/volumeMounts/[mountPath=~1var~1run~1secrets~1kubernetes.io~1serviceaccount]",
     ],
   },
-  // Set by the server on every Namespace. The label holds the name, so a dry-run probe under
+  // Set by the server on every Namespace. The label holds the name, so a dry-run create under
   // another name would not reveal it as a default.
   // https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/#automatic-labelling
   {
