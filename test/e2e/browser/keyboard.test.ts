@@ -13,7 +13,7 @@ describe("keyboard use of the status page", () => {
     await browser.close();
   });
 
-  test("the focus visits every control once, from left to right, and is always visible", async () => {
+  test("Tab visits every control once, from left to right, and the focus is always visible", async () => {
     const tab = await openPage(browser, heldPage());
     const visited: string[] = [];
     for (let step = 0; step < 30; step += 1) {

@@ -45,6 +45,7 @@ describe("live updates of the page", () => {
     await page.evaluate("getSelection().selectAllChildren(document.querySelector('.facts'))");
     const before = await page.evaluate(POSITION_SCRIPT);
     tab.show(largePageRollingOut(7));
+    // `moving` is the group of objects that are rolling out.
     await until(page, "document.querySelectorAll('[data-group=moving].card').length === 7");
     expect(await page.evaluate(POSITION_SCRIPT)).toEqual(before);
     expect(await page.evaluate("document.activeElement.closest('.card').textContent")).toContain(
@@ -91,16 +92,17 @@ describe("live updates of the page", () => {
 
   test("only changes are sent, and nothing is sent without a change", async () => {
     const tab = await open(largePageRollingOut(0));
+    // A `frame` event carries one page update, and a `beat` event is a heartbeat.
     await tab.page.evaluate(`
-      window.sizes = [];
+      window.updateSizes = [];
       const events = new EventSource("/events?frame=" + document.body.dataset.frame);
-      events.addEventListener("frame", (event) => sizes.push(event.data.length));
+      events.addEventListener("frame", (event) => updateSizes.push(event.data.length));
       new Promise((resolve) => events.addEventListener("beat", resolve, { once: true }))`);
     tab.show(largePageRollingOut(0));
     tab.show(largePageRollingOut(1));
-    await until(tab.page, "sizes.length > 0");
+    await until(tab.page, "updateSizes.length > 0");
     const fullPageSize = JSON.stringify(await (await fetch(tab.address)).text()).length;
-    const sizes: unknown = await tab.page.evaluate("sizes");
+    const sizes: unknown = await tab.page.evaluate("updateSizes");
     expect(sizes).toEqual([expect.any(Number)]);
     expect(Number(Array.isArray(sizes) && sizes[0])).toBeLessThan(fullPageSize / 10);
     await tab.close();
@@ -197,10 +199,10 @@ const POSITION_SCRIPT = `({
  */
 async function outline(page: Page): Promise<unknown> {
   return page.evaluate(`(() => {
-    const isRendered = ({ name }) => !name.startsWith("data-script") && name !== "open" && name !== "checked";
+    const isFromServer = ({ name }) => !name.startsWith("data-script") && name !== "open" && name !== "checked";
     const outline = (node) => {
       if (node.nodeType === Node.TEXT_NODE) return node.nodeValue;
-      const attributes = [...node.attributes].filter(isRendered).map(({ name, value }) => name + "=" + value).sort();
+      const attributes = [...node.attributes].filter(isFromServer).map(({ name, value }) => name + "=" + value).sort();
       const isSetByScript = node.localName === "time" || node.localName === "output";
       return [node.localName, attributes, isSetByScript ? [] : [...node.childNodes].map(outline)];
     };

@@ -25,12 +25,13 @@ describe("names and values that look like markup", () => {
     await expect.poll(async () => tab.page.locator(".stack").count()).toBe(8);
     await tab.page.evaluate(EXPAND_ALL_SCRIPT);
     expect(await tab.page.evaluate(FINDINGS_SCRIPT)).toEqual({
+      // The hostile values try to set `window.hacked`.
       hacked: "undefined",
-      foreignElements: 0,
-      handlers: 0,
-      oddLinks: 0,
+      injectedElements: 0,
+      inlineEventHandlers: 0,
+      nonHttpLinks: 0,
       hiddenCharacters: false,
-      overflow: 0,
+      overflowPixels: 0,
     });
     expect(tab.consoleErrors).toEqual([]);
     await tab.close();
@@ -54,9 +55,9 @@ const EXPAND_ALL_SCRIPT = `for (const summary of document.querySelectorAll("summ
 
 const FINDINGS_SCRIPT = `({
   hacked: typeof window.hacked,
-  foreignElements: document.querySelectorAll("main :is(img, script, iframe, style)").length,
-  handlers: [...document.querySelectorAll("*")].filter((each) => each.getAttributeNames().some((name) => name.startsWith("on"))).length,
-  oddLinks: [...document.links].filter(({ protocol }) => protocol !== "http:").length,
+  injectedElements: document.querySelectorAll("main :is(img, script, iframe, style)").length,
+  inlineEventHandlers: [...document.querySelectorAll("*")].filter((each) => each.getAttributeNames().some((name) => name.startsWith("on"))).length,
+  nonHttpLinks: [...document.links].filter(({ protocol }) => protocol !== "http:").length,
   hiddenCharacters: /[\\u200b-\\u200f\\u202a-\\u202e\\u2066-\\u2069]/.test(document.body.innerText + document.title),
-  overflow: document.documentElement.scrollWidth - document.documentElement.clientWidth,
+  overflowPixels: document.documentElement.scrollWidth - document.documentElement.clientWidth,
 })`;

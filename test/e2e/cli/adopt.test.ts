@@ -76,6 +76,7 @@ describeReal("lockstep adopt", () => {
     expect(stdout).not.toContain("hidden-two");
     const [stack] = adoptionDocumentSchema.parse(JSON.parse(stdout)).stacks;
     expect(stack?.refused.map(({ path, reason, where }) => `${path} ${reason} ${where}`)).toEqual([
+      // `git-moved`: the file no longer has the applied value.
       `/data/colour git-moved ${FILE}:7`,
       `/data/token secret ${FILE}:9`,
     ]);

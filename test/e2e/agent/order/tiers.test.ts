@@ -30,6 +30,7 @@ describeReal("the order of tiers", () => {
     const blocker = await fixture.untilKibanaHeld("the status is seen", (line) =>
       line.includes("VersionBehind"),
     );
+    // A blocker reads `<target> <reason> wants <required> has <observed>`.
     expect(blocker).toBe(`Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`);
     await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark)).toEqual(["patch elasticsearches/logs 200"]);
@@ -82,13 +83,13 @@ describeReal("the order of tiers", () => {
     );
     expect(numberAt(patched, "metadata", "generation")).toBe(observed + 2);
     await setElasticStatus(admin(), es, { observedGeneration: observed + 1 });
-    await fixture.untilKibanaHeld("the report is seen", (line) =>
+    await fixture.untilKibanaHeld("the stale observedGeneration is seen", (line) =>
       line.endsWith(`observed ${observed + 1}`),
     );
     await runPasses(stack, 5);
     expect(await patchesSince(fixture, mark, "kibanas")).toEqual([]);
 
-    await eventually("the live generation is observed, and Kibana released", async () => {
+    await eventually("the live generation is observed, and Kibana is upgraded", async () => {
       await rollOut(es);
       await stack.pass();
       return textAt(await admin().get(kibana), "spec", "version") === NEW;

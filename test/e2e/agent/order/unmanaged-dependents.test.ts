@@ -120,6 +120,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     const mark = await auditMark();
     await first.commit(targetFiles(OLD));
     const id = elasticId("Elasticsearch", first.namespace, "logs");
+    // A blocker reads `<target> <reason> wants <required> has <observed>`.
     const expectedBlockers = [`Kibana/ui VersionAhead wants ${OLD} has ${NEW}`];
     const planned = (await first.preview()).objects.find((each) => each.id === id);
     expect(planned).toMatchObject({ action: "hold", blockers: [{ reason: "VersionAhead" }] });
@@ -161,12 +162,13 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     expect(await liveVersion(stack)).toBe(OLD);
   });
 
-  test("an ordering annotation counts on another stack's member, but not on an unmanaged object", async () => {
+  test("an ordering annotation is honoured on another stack's object, but not on an unmanaged object", async () => {
     const first = await openTestStack();
     const { namespace } = first;
     await first.commit(manifestFiles(deploymentAt("db", "2.0.0")));
     await first.sync();
     const second = await openOtherStack(first);
+    // `@lockstep` waits until the target runs at least the dependent's version.
     const ordering = { annotations: { "lockstep.dev/after": "Deployment.apps/db@lockstep" } };
     const api = withMetadata(deploymentAt("api", "2.0.0"), ordering);
     await second.commit(manifestFiles(api));

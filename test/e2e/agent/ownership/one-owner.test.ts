@@ -24,7 +24,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const SHARED = settings("shared", { from: "one", only: "one" });
 const OTHER = settings("shared", { from: "two" });
 
-/** How the second owner is related to the first. */
+/** `second` returns the options that open the second stack, given the first. */
 const PAIRS: readonly {
   readonly who: string;
   readonly second: (first: TestStack) => TestStackOptions;
@@ -57,9 +57,9 @@ function blockersOfShared(stack: TestStack): readonly string[] {
   return blockers.map(({ reason, have }) => `${reason} ${have}`);
 }
 
-describeReal("One owner", () => {
+describeReal("An object has only one owning stack", () => {
   test.each(sampleRows(PAIRS, ({ who }) => who.startsWith("two agents")))(
-    "$who want one object: the second is held for that object only, and ownership does not flip",
+    "$who declare the same object: the second is held for that object only, and ownership does not flip",
     async ({ second }) => {
       const first = await openTestStack();
       const target = targetIn(first.namespace, SHARED);

@@ -74,7 +74,7 @@ describeReal("A second writer between two requests of a release", () => {
       (point) => point === "beforePatch",
     ),
   )(
-    "%s: our entry and labels are removed, and all values and other entries stay",
+    "%s: Lockstep's managedFields entry and labels are removed, and all values and other entries stay",
     async (point) => {
       const { stack, target } = await openSky();
       const keeper = entryOf(await admin().get(target), "keeper Update");
@@ -130,6 +130,7 @@ describeReal("A second writer between two requests of a release", () => {
   test("an object that is deleted meanwhile is not recreated", async () => {
     const { stack, target } = await openSky();
     const released = await releaseSky(stack, "beforePatch", async () => admin().delete(target));
+    // `gone`: the object no longer exists.
     expect(released.outcome).toBe("gone");
     expect(await admin().find(target)).toBeUndefined();
   });
@@ -162,6 +163,7 @@ describeReal("A second writer between two requests of a release", () => {
       isDryRun: false,
       beforeEach: async () => undefined,
     });
+    // `refused`: the release failed.
     expect(result.objects.map(({ outcome }) => outcome)).toEqual(["refused"]);
     expect(result.objects[0]?.message).toMatch(/stop it, then retry$/);
     const after = await admin().get(target);

@@ -26,6 +26,7 @@ const SHARED = settings("shared", { from: "one" });
 const OTHER = settings("shared", { from: "two" });
 
 interface Fixture {
+  /** The two stacks' shared setup, which makes them stacks of one agent. */
   readonly family: StackPair;
   readonly first: TestStack;
   readonly second: TestStack;

@@ -37,13 +37,13 @@ describeReal("Several foreign managers at once", () => {
   test.each(
     sampleRows(
       [
-        { what: "the allowed one updates", isApply: false },
-        { what: "the allowed one applies", isApply: true },
+        { what: "the allowed manager uses Update", isApply: false },
+        { what: "the allowed manager uses Apply", isApply: true },
       ],
       ({ isApply }) => isApply,
     ),
   )(
-    "three foreign entries in any position are reverted and the allowed entry stays when $what",
+    "three foreign managers are reverted in any managedFields order, and the allowed one stays, when $what",
     async ({ isApply }) => {
       const paths = "['/data/kept']";
       const stack = await openTestStack({

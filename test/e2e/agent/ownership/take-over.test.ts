@@ -28,7 +28,9 @@ const SERVICE = service("web");
 const SKY = settings("sky", { colour: "blue", cloud: "white" });
 /** The manifests in Git, in the order in which the status lists them. */
 const GIT = [SKY, WEB, SERVICE, DB];
-/** The manifests that the earlier tool installed. Git has since dropped the key `old`. */
+/**
+ * The manifests that the previous deployment tool installed. Git has since dropped the key `old`.
+ */
 const INSTALLED = [WEB, DB, SERVICE, settings("sky", { colour: "blue", cloud: "white", old: "x" })];
 
 /** The uids of pods, ReplicaSets and revisions, which a restart would change. */
@@ -61,6 +63,8 @@ describeReal("Taking over", () => {
     ),
   )(
     "from $name: the plan reports it, no pod restarts, and the tool's marks and dropped fields are removed",
+    // `agent` is the tool's name in the `OtherAgent` condition. `marks` are the keys of its
+    // tracking labels and annotations.
     async ({ agent, manager, marks, ...tool }) => {
       const namespace = await freshNamespace();
       for (const manifest of INSTALLED) {
@@ -106,7 +110,7 @@ describeReal("Taking over", () => {
     },
   );
 
-  test("the plan predicts when a take-over replaces pods", async () => {
+  test("the plan predicts whether a take-over replaces pods", async () => {
     const namespace = await freshNamespace();
     const [tool] = EARLIER_TOOLS;
     await tool?.install(namespace, WEB);

@@ -41,12 +41,12 @@ describeReal("The first sync of a manually created object", () => {
       [
         {
           how: "kubectl apply",
-          make: async (body: JsonObject, where: string) =>
+          create: async (body: JsonObject, where: string) =>
             runKubectl(["apply", "--filename=-", where], { input: JSON.stringify(body) }),
         },
         {
           how: "kubectl create and replace",
-          make: async (body: JsonObject, where: string) => {
+          create: async (body: JsonObject, where: string) => {
             await runKubectl(["create", "--filename=-", where], { input: JSON.stringify(body) });
             await runKubectl(["replace", "--filename=-", where], {
               input: JSON.stringify(withMetadata(body, { labels: { replaced: "yes" } })),
@@ -55,7 +55,7 @@ describeReal("The first sync of a manually created object", () => {
         },
         {
           how: "an Update named lockstep",
-          make: async (body: JsonObject, where: string) => {
+          create: async (body: JsonObject, where: string) => {
             const [, namespace = ""] = where.split("=");
             await admin().create(
               { ...body, metadata: { name: textAt(body, "metadata", "name") ?? "", namespace } },
@@ -68,11 +68,11 @@ describeReal("The first sync of a manually created object", () => {
     ),
   )(
     "a field set by $how that Git lacks is removed, and server-allocated values stay",
-    async ({ make }) => {
+    async ({ create }) => {
       const stack = await openTestStack();
       const web = service("web", { type: "NodePort" });
       const target = targetIn(stack.namespace, web);
-      await make(
+      await create(
         service("web", { type: "NodePort", ...DROPPED }),
         `--namespace=${stack.namespace}`,
       );

@@ -145,7 +145,9 @@ async function dropInOnePass(
     );
     if (raced.has(scenario.name) || isExempt(before)) return [];
     const leftovers = findLeftovers(scenario, { before, after, fresh });
-    return leftovers.length === 0 ? [] : [`${describeCase(scenario)}: too late`, ...leftovers];
+    return leftovers.length === 0
+      ? []
+      : [`${describeCase(scenario)}: dropped fields remain after one pass`, ...leftovers];
   });
 }
 
@@ -168,6 +170,7 @@ function describeFailures(
   const failures = checkCase(scenario, objects);
   if (failures.length === 0) return [];
   const status = stack.object(idIn(stack.namespace, scenario.last));
+  // `refusals` is the status field that lists failed requests.
   const refusalMessage =
     stack.stack.status.refusals.find(({ id }) => id === status?.id)?.message ?? "";
   return [

@@ -61,6 +61,7 @@ async function dropKeyTwo(
 ): Promise<JsonObject> {
   await stack.commit(manifestFiles(settings("a", { one: "1", ...data })));
   await untilSeen(stack, target);
+  // `refusals` is the status field that lists failed requests.
   expect(await stack.sync(SYNC_TIMEOUT_MS)).toMatchObject({ inSync: true, refusals: [] });
   return admin().get(target);
 }
@@ -68,35 +69,35 @@ async function dropKeyTwo(
 /** Unusual entries of `managedFields` that the server accepts. */
 const ODD_ENTRIES: readonly {
   readonly what: string;
-  readonly oddEntry: JsonObject;
+  readonly unusualEntry: JsonObject;
   /** The dropped field stays, because ownership through a subresource is not transferred. */
   readonly keepsField?: boolean;
 }[] = [
   {
     what: "a path element of a future server version",
-    oddEntry: entry("later", { "x:what": {}, "f:data": { "f:gone": {} } }),
+    unusualEntry: entry("later", { "x:what": {}, "f:data": { "f:gone": {} } }),
   },
   {
     what: "a number that JavaScript cannot represent",
-    oddEntry: entry("precise", { "f:data": { "v:9007199254740993": {} } }),
+    unusualEntry: entry("precise", { "f:data": { "v:9007199254740993": {} } }),
   },
   {
     what: "unsorted list keys on a map",
-    oddEntry: entry("keyed", { "f:data": { 'k:{"z":1, "a":[null,true]}': { ".": {} } } }),
+    unusualEntry: entry("keyed", { "f:data": { 'k:{"z":1, "a":[null,true]}': { ".": {} } } }),
   },
-  { what: "an index", oddEntry: entry("indexed", { "f:data": { "i:0": {} } }) },
+  { what: "an index", unusualEntry: entry("indexed", { "f:data": { "i:0": {} } }) },
   {
     what: "an empty name and a non-Latin name",
-    oddEntry: entry("", { "f:data": { "f:": {}, "f:ключ": {} } }),
+    unusualEntry: entry("", { "f:data": { "f:": {}, "f:ключ": {} } }),
   },
   {
     what: "fields that the kind does not have",
-    oddEntry: entry("lost", { "f:spec": { "f:nowhere": { "f:deep": {} } } }),
+    unusualEntry: entry("lost", { "f:spec": { "f:nowhere": { "f:deep": {} } } }),
   },
-  { what: "no field at all", oddEntry: entry("empty", {}) },
+  { what: "no field at all", unusualEntry: entry("empty", {}) },
   {
     what: "an unserved version",
-    oddEntry: entry(
+    unusualEntry: entry(
       "old",
       { "f:data": { "f:two": {} } },
       { apiVersion: "v0", operation: "Update" },
@@ -105,7 +106,7 @@ const ODD_ENTRIES: readonly {
   {
     what: "an unknown subresource",
     keepsField: true,
-    oddEntry: entry("sub", { "f:data": { "f:two": {} } }, { subresource: "unheard-of" }),
+    unusualEntry: entry("sub", { "f:data": { "f:two": {} } }, { subresource: "unheard-of" }),
   },
 ];
 
@@ -139,7 +140,7 @@ describeReal("Ownership transfer in extreme cases", () => {
     expect(entriesOf(after)).toEqual(["lockstep Apply"]);
   });
 
-  test("unusual entries stay unchanged when a co-owned field is removed", async () => {
+  test("unusual managedFields entries stay unchanged when a co-owned field is removed", async () => {
     const stack = await openTestStack();
     const rows = ODD_ENTRIES.map((row, index) => ({
       ...row,
@@ -154,7 +155,7 @@ describeReal("Ownership transfer in extreme cases", () => {
     const forgedRows = await Promise.all(
       rows.map(async (row) => ({
         ...row,
-        before: await writeEntries(row.target, (entries) => [...entries, peer, row.oddEntry]),
+        before: await writeEntries(row.target, (entries) => [...entries, peer, row.unusualEntry]),
       })),
     );
 

@@ -20,6 +20,7 @@ async function applyAs(as: string, { namespace = "", name }: Target, data: JsonO
 describeReal("A second writer between two requests", () => {
   test.each(
     sampleRows(
+      // The probe is a dry-run create, which shows the server's defaults.
       ["beforeDryRun", "beforeProbe", "beforePatch", "beforeApply", "afterApply"] as const,
       (point) => point === "beforePatch" || point === "beforeApply",
     ),

@@ -30,8 +30,8 @@ async function applyAs(as: string, { namespace = "", name }: Target, data: JsonO
   await admin().apply(settings(name, data, { namespace }), { as, force: true });
 }
 
-describeReal("Starting states of ownership", () => {
-  test("fields of an earlier manager name are taken over by one guarded patch, and removed when Git drops them", async () => {
+describeReal("Ownership transfer from different initial managedFields", () => {
+  test("fields of an earlier manager name are taken over by one patch, and removed when Git drops them", async () => {
     const stack = await openTestStack();
     const target = targetIn(stack.namespace, settings("a", {}));
     await stack.commit(manifestFiles(settings("a", { one: "1", two: "2", three: "3" })));
@@ -115,6 +115,7 @@ describeReal("Starting states of ownership", () => {
     const target = targetIn(stack.namespace, a);
     await stack.commit(manifestFiles(a));
     await stack.sync();
+    // Above ten Update entries, the server merges the oldest into one named `ancient-changes`.
     for (let index = 0; index < 12; index += 1) {
       await updateAs(`many-${index}`, target, { data: { [`m${index}`]: "1" } });
     }
@@ -185,6 +186,7 @@ describeReal("Starting states of ownership", () => {
       { one: "1" },
       "1",
     ]);
+    // `recorded`: the manager was read from managedFields.
     expect(drift.map((each) => `${each.path} by ${each.manager} ${each.attribution}`)).toEqual([
       "/data/ours by lockstep recorded",
       "/data/tuned by tuner recorded",

@@ -28,7 +28,7 @@ async function removeFromGit(stack: TestStack, name: string): Promise<void> {
 }
 
 describeReal("Pruning a cycle of orphans across two stacks", () => {
-  test("running agents resolve the cycle without another event", async () => {
+  test("running agents prune both orphans without a further commit or event", async () => {
     const { shop, billing } = await openCycle(TWO);
     shop.start();
     billing.start();
@@ -44,6 +44,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
   });
 
   test("the cycle is resolved when two replicas lead one stack each", async () => {
+    // Stacks that share a `family` belong to one agent.
     const { shop, billing, family } = await openCycle(TWO);
     const replica = { ...family, registry: new StackRegistry() };
     const [otherShop, otherBilling] = [
@@ -100,17 +101,19 @@ async function openCycle(two: typeof TWO): Promise<{
   const shop = await openFirst(family);
   const billing = await openSecond(family, shop);
   await shop.commit(manifestFiles(KEPT, ONE));
-  await passUntil(shop, "one is there", isInSync);
+  await passUntil(shop, "ConfigMap one is applied", isInSync);
   const after = { annotations: { "lockstep.dev/after": "ConfigMap/one@exists" } };
   await billing.commit(manifestFiles(settings("stays", { a: "1" }), withMetadata(two, after)));
-  await passUntil(billing, "two is there", isInSync);
+  await passUntil(billing, "ConfigMap two is applied", isInSync);
   const reverseEdge = { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } };
   await shop.commit(manifestFiles(withMetadata(ONE, reverseEdge)));
-  await passUntil(shop, "each is after the other", isInSync);
+  await passUntil(shop, "the cycle is applied", isInSync);
   return { family, shop, billing, mark: await auditMark() };
 }
 
-/** The family as one stack sees it, with the other stack's repository. */
+/**
+ * Returns the stack pair with only the other stack's repository, which is what one stack is given.
+ */
 function familyOf(family: StackPair, other: TestStack): StackPair {
   return { ...family, repositories: new Map([[other.name, other.repository]]) };
 }

@@ -85,7 +85,7 @@ describeReal("Pruning that could deadlock", () => {
     });
   });
 
-  test.concurrent("a Service behind an Ingress gives up its port only to a valid successor", async ({
+  test.concurrent("a Service behind an Ingress is pruned to free its node port only if its replacement is valid", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
@@ -96,7 +96,7 @@ describeReal("Pruning that could deadlock", () => {
     expect(await findLive(stack, ingress("shop"))).toMatchObject(ingress("shop"));
   });
 
-  test.concurrent("an unready workload without older pods holds no delete", async ({
+  test.concurrent("an unready workload that has no pods of an earlier revision does not delay any prune", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
@@ -137,6 +137,7 @@ describeReal("Pruning that could deadlock", () => {
             (await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace }))[0],
         );
       }
+      // The part after `|` lists the status conditions.
       await writeStatus(stack, changed, "| Ready=False");
       await commitOnly(stack, changed, ...keptConfigMaps);
       await passUntil(stack, "the rest is pruned", ({ orphans }) => orphans.length <= held.length);

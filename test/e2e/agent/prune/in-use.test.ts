@@ -48,7 +48,7 @@ async function untilHeld(stack: TestStack, text: string): Promise<StackStatus> {
 }
 
 describeReal("Pruning what pods use", () => {
-  test.concurrent("a CronJob's run keeps its ConfigMap until its pod has finished", async ({
+  test.concurrent("a ConfigMap that a CronJob's Job uses is not pruned until the Job's pod has finished", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
@@ -79,7 +79,7 @@ describeReal("Pruning what pods use", () => {
     expect(await admin().list(kind)).toHaveLength(1);
   });
 
-  test.concurrent("a pod from outside Git holds its ConfigMap, without further requests", async ({
+  test.concurrent("a pod from outside Git holds the prune of its ConfigMap, and later passes do not request pods again", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
@@ -164,7 +164,7 @@ describeReal("Pruning what is replaced", () => {
     expect(await findLive(stack, web("web"))).toBeUndefined();
   });
 
-  test.concurrent("a successor that needs the same host port gets it", async ({
+  test.concurrent("a renamed Deployment is pruned early if its successor needs the same host port", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });

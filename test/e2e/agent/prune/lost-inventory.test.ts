@@ -136,12 +136,12 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
     await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
     // Waits for the last status write, which would otherwise recreate the ConfigMap by itself.
-    const before = await eventually("all is written", async () => {
+    const before = await eventually("the status is stored", async () => {
       const live = await admin().get(targetOf(stateConfigMapOf(stack)));
       return textAt(live, "data", "status.json") === renderStatusText(stack.stack.status) && live;
     });
     await deleteStateConfigMap(stack);
-    const after = await eventually("it is there again", async () =>
+    const after = await eventually("the state ConfigMap is recreated", async () =>
       admin().find(targetOf(stateConfigMapOf(stack))),
     );
     expect(uidOf(after)).not.toBe(uidOf(before));
@@ -155,7 +155,9 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     await removeFromGit(stack, DROPPED, SECRET);
     const restartedStack = await openTestStack({ like: stack, user: await createRestrictedUser() });
     const status = await restartedStack.sync();
+    // `refusals` is the status field that lists failed requests.
     expect([status.inSync, status.refusals, status.orphans]).toEqual([true, [], []]);
+    // `lints` are the stack's warnings.
     expect(status.lints.map(({ what }) => what)).toEqual([
       expect.stringMatching(
         /, and \d+ more kinds cannot be listed \(permission denied\): |more kinds cannot be listed \(permission denied\): /,
@@ -202,7 +204,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
 });
 
 describeReal("Pruning while an aggregated API is down", () => {
-  test("its kinds stay in the inventory, and their possible dependencies are kept", async () => {
+  test("its kinds stay in the inventory, and orphans that their objects might depend on are not pruned", async () => {
     const stack = await openSyncedStack(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
     // Recreates the inventory of an earlier run, during which the group was served.
@@ -257,7 +259,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     expect(await readsOfPass(restartedStack)).toEqual([]);
     await admin().delete(targetOf(api));
     clock.move(MINUTE_MS);
-    await eventually("it is forgotten", async () => {
+    await eventually("the kind leaves the inventory", async () => {
       await restartedStack.pass();
       return (await inventoryKinds(restartedStack)).join() === "ConfigMap";
     });

@@ -41,8 +41,9 @@ async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditE
   return entries.filter(({ resource, code }) => resource !== "events" && code < 300);
 }
 
-describeReal("Pruning beside other stacks", () => {
+describeReal("Pruning with several stacks in one agent", () => {
   test("a sync or plan of one stack reads the other repositories to find moved objects", async () => {
+    // Stacks that share a `family` belong to one agent.
     const family = await makeStackPair();
     const shop = await openFirst(family);
     await shop.commit(manifestFiles(KEPT, ONE, TWO));

@@ -59,7 +59,7 @@ describeReal("Protections of other tools", () => {
     expect(await existenceOf(stack, [before])).toEqual([true]);
   });
 
-  test("marked objects are kept, and Prune=confirm waits without holding other prunes", async () => {
+  test("objects that Flux metadata protects are kept, and Prune=confirm waits without holding other prunes", async () => {
     const kept = [
       { labels: { [`${FLUX_PREFIX}/prune`]: "disabled" } },
       { annotations: { [`${FLUX_PREFIX}/prune`]: "Disabled" } },
@@ -115,7 +115,7 @@ describeReal("Protections of other tools", () => {
     expect(await existenceOf(stack, [key, options])).toEqual([true, true]);
   });
 
-  test("a takeover removes the other tool's tracking metadata, but not its prune protections", async () => {
+  test("a take-over removes the other tool's tracking metadata, but not its prune protections", async () => {
     const stack = await openTestStack();
     const annotations = {
       "configmanagement.gke.io/managed": "enabled",
@@ -199,7 +199,7 @@ describeReal("Progressive delivery", () => {
   });
 
   test.each(sampleRows([80, 9898], (port) => port === 9898))(
-    "Flagger may give its Service the Canary's port %i",
+    "Flagger's change of a Service's selector and ports is not reverted (port %i)",
     async (port) => {
       const object = await OperatedObject.open(
         {},

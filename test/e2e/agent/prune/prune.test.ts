@@ -74,7 +74,7 @@ describeReal("Prune", () => {
     expect(await admin().find(targetIn(stack.namespace, KEPT))).toBeDefined();
   });
 
-  test("an object with a finalizer holds later deletes, and their reason names it", async () => {
+  test("an object with a finalizer holds later deletes, and their hold reason names that object", async () => {
     const stack = await openSyncedStack();
     const web = targetIn(stack.namespace, WEB);
     await patchAsForeignManager(web, { metadata: { finalizers: ["example.com/hold"] } });
@@ -143,6 +143,7 @@ describeReal("Prune", () => {
   test("an object that moves to another stack of the agent is never deleted", async () => {
     const suffix = randomBytes(4).toString("hex");
     const names = [`from-${suffix}`, `to-${suffix}`];
+    // Stacks that share a `family` belong to one agent.
     const family = { names, registry: new StackRegistry() };
     const from = await openTestStack({ name: names[0] ?? "", family });
     const { namespace, agentNamespace } = from;

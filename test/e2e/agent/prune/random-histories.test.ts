@@ -95,14 +95,17 @@ function isReady(pod: JsonObject): boolean {
   );
 }
 
-/** What a delete would break, according to the pods that exist just before it. */
+/**
+ * Describes what deleting this object would break, judged by the pods that exist just before the
+ * delete.
+ */
 async function findUnsafeDeletes({ kind, namespace, name }: ObjectId): Promise<readonly string[]> {
   const all = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
   const pods = all.filter((pod) => !/Succeeded|Failed/.test(textAt(pod, "status", "phase") ?? ""));
   if (kind === "ConfigMap") {
     return pods
       .filter((pod) => textAt(pod, "spec", "volumes", 0, "configMap", "name") === name)
-      .map((pod) => `${name} is deleted under ${nameOf(pod)}`);
+      .map((pod) => `${name} is deleted while ${nameOf(pod)} uses it`);
   }
   const serving = pods
     .filter((pod) => isReady(pod) && textAt(pod, "metadata", "deletionTimestamp") === undefined)

@@ -186,7 +186,7 @@ describeReal("The drift report in the repository", () => {
     const patch = ["--type=merge", `--patch={"data":{"sky":"green"}}`];
     await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
 
-    const { messages } = await eventually("the report is closed", async () => {
+    const { messages } = await eventually("the report shows no drift", async () => {
       const reportBranch = await readBranch(folder, stack.name);
       return reportBranch.report["drift"] === "none" ? reportBranch : undefined;
     });

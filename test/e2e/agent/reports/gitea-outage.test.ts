@@ -23,8 +23,8 @@ const QUARTER_HOUR_MS = 900_000;
 const RETRY_MS = 30_000;
 
 /**
- * A fault that makes Gitea reject reports, and its repair. `errors` lists the errors expected in
- * the status.
+ * A fault that makes Gitea reject reports, and its repair. `errors` lists the expected errors as
+ * `<operation> <code>`; `request` is the pull request update.
  */
 interface Fault {
   readonly fault: string;
@@ -112,6 +112,7 @@ describeReal("Report outages on Gitea", () => {
       clock.move(RETRY_MS);
       const status = await passAndPublish(outage);
       expect(await dataOf(outage)).toEqual({ sky: "blue" });
+      // `refusals` is the status field that lists failed requests.
       expect(refusalsOf(status)).toEqual(errors);
       await end(outage);
       clock.move(QUARTER_HOUR_MS);
@@ -135,7 +136,7 @@ describeReal("Report outages on Gitea", () => {
 
   // Runs only in soak, because it waits 30 seconds of real time for the retry.
   test.runIf(IS_SOAK)(
-    "with a full disk the sync continues, and the same process reports once there is room",
+    "with a full disk drift is still reverted, and the same process pushes the report once there is space",
     async () => {
       const outage = await open();
       const { stack, config } = outage;
@@ -282,6 +283,8 @@ async function summarizePublished(outage: Outage): Promise<readonly string[]> {
   ];
 }
 
-/** The expected result: one report commit and one pull request, each with all changes. */
+/**
+ * Results of `summarizePublished`: one report commit, the drifted paths, and open pull request 1.
+ */
 const ONE_CHANGE_REPORTED = ["1 commit", "/data/sky", "1 open: Adopt 1 change"];
 const TWO_CHANGES_REPORTED = ["1 commit", "/data/sea", "/data/sky", "1 open: Adopt 2 changes"];

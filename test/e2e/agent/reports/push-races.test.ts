@@ -80,6 +80,7 @@ describeReal("Drift reports on Gitea", () => {
       ]);
       expect(summarizeEntries(await reportOf(fixture))).toContain(entryOf("raced"));
       await clone.git(["fsck", "--strict"]);
+      // `refusals` is the status field that lists failed requests.
       expect((await fixture.pass()).refusals).toEqual([]);
     },
   );
@@ -90,6 +91,7 @@ describeReal("Drift reports on Gitea", () => {
       const fixture = await openWithManifests();
       const { clone, reportBranch } = fixture;
       await causeReportedDrift(fixture, "first");
+      // `"none"` force-pushes a commit without a parent.
       const foreignCommit = await clone.push(reportBranch, { "README.md": "begun anew" }, "none");
 
       await causeReportedDrift(fixture, "second");
@@ -158,7 +160,7 @@ describeReal("Drift reports on Gitea", () => {
       expect(await linesOf(first.clone, ["rev-list", "--merges", ...reportBranches])).toEqual([]);
       for (const [index, each] of stacks.entries()) {
         const cluster = index === 0 ? "east" : "west";
-        const fixture = await each.clone.git([
+        const reportHistory = await each.clone.git([
           "log",
           "--reverse",
           "--format=",
@@ -167,7 +169,7 @@ describeReal("Drift reports on Gitea", () => {
           "--",
           reportPathsOf(each, cluster)[0] ?? "",
         ]);
-        const keys = fixture.matchAll(/^\+.*"\/data\/(drift-\d+)"/gm);
+        const keys = reportHistory.matchAll(/^\+.*"\/data\/(drift-\d+)"/gm);
         expect([...new Set([...keys].map(([, key]) => key))]).toEqual(
           Array.from({ length: ROUNDS }, (_, round) => `drift-${round}`),
         );

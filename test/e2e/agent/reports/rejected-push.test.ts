@@ -57,7 +57,7 @@ const FAULTS: readonly Fault[] = [
     errors: ["unreachable", "unreachable"],
   },
   {
-    fault: "a hook refuses the push",
+    fault: "a Git server hook rejects the push",
     host: "an https server",
     begin: async (repository) => repository.refusePushes("no reports on Fridays"),
     end: async (repository) => repository.refusePushes(undefined),
@@ -94,6 +94,8 @@ describeReal("A repository that rejects drift reports", () => {
       const status = await passAndPublish(stack);
 
       expect(await dataOf(stack)).toEqual({ sky: "blue" });
+      // `refusals` is the status field that lists failed requests.
+      // These errors concern no object, so their `id` is empty.
       expect(status.refusals.map(({ id, code }) => `${id}${code}`).toSorted()).toEqual(errors);
       expect(status.refusals.map(({ message }) => message)).toContainEqual(
         expect.stringMatching(/^the drift report is queued: /),

@@ -41,6 +41,7 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     }
     expect((await untilProposed(giteaStack)).title).toMatch(/^Adopt 3 changes/);
     expect(await editedFiles(giteaStack)).toEqual([
+      // Each file with its numbers of added and removed lines.
       "chart/values.yaml +1 -1",
       "plain.yaml +1 -1",
       "prod/kustomization.yaml +11 -0",

@@ -19,8 +19,8 @@ import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
 
 /**
- * Generates unique secret values and records them for the leak search. `live` values exist only in
- * the cluster, `inGit` values also on the source branch.
+ * Generates unique secret values and records them as search strings (needles) for the leak check.
+ * `live` values exist only in the cluster, `inGit` values also on the source branch.
  */
 class PlantedSecrets {
   readonly live: Needle[] = [];
@@ -78,19 +78,24 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
         log: agent.output(),
         ...(await readClusterOutputs(stack)),
         ...(await readForgeOutputs(giteaStack, clone)),
-        all: await objectsOf(clone, ["--all"]),
+        gitObjects: await objectsOf(clone, ["--all"]),
       };
-      const withoutMain = { ...outputs, all: await objectsOf(clone, ["--all", "--not", "main"]) };
+      const withoutMain = {
+        ...outputs,
+        gitObjects: await objectsOf(clone, ["--all", "--not", "main"]),
+      };
 
       expect(outputs.pulls).toContain("harmless");
       expect(outputs.Events.includes("DriftReverted")).toBe(mode === "enforce");
       expect(outputs.metrics).toContain("lockstep_");
       expect(outputs.page).toContain("links");
-      for (const kind of DRIFT_CLASSES) expect(withoutMain.all).toContain(`"class": "${kind}"`);
+      for (const kind of DRIFT_CLASSES) {
+        expect(withoutMain.gitObjects).toContain(`"class": "${kind}"`);
+      }
       expect(findLeaks(planted.live, outputs)).toEqual([]);
       expect(findLeaks(planted.inGit, withoutMain)).toEqual([]);
       // Shows that the search can find a leak.
-      expect(findLeaks(planted.inGit, { all: outputs.all })).not.toEqual([]);
+      expect(findLeaks(planted.inGit, { gitObjects: outputs.gitObjects })).not.toEqual([]);
     },
   );
 });
@@ -215,7 +220,7 @@ async function untilStatus(pagePort: number, pattern: RegExp): Promise<void> {
 async function readClusterOutputs({
   namespace,
   agentNamespace,
-}: TestStack): Promise<Record<"Events" | "parent ConfigMap", string>> {
+}: TestStack): Promise<Record<"Events" | "state ConfigMap", string>> {
   const events = await Promise.all(
     [namespace, agentNamespace, "default"].map(async (each) =>
       admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace: each }),
@@ -226,7 +231,7 @@ async function readClusterOutputs({
     kind: "ConfigMap",
     namespace: agentNamespace,
   });
-  return { Events: JSON.stringify(events), "parent ConfigMap": JSON.stringify(configMaps) };
+  return { Events: JSON.stringify(events), "state ConfigMap": JSON.stringify(configMaps) };
 }
 
 async function readForgeOutputs(

@@ -11,13 +11,14 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
+/** Secret values that must not appear in any output. */
 const PLANTED = {
   inGit: "planted-in-git",
   byHand: "planted-by-hand",
   added: "planted-as-new-key",
   wrongType: "planted-with-wrong-type",
   notBase64: "planted=not=base64",
-  ofUrl: "planted-in-a-url",
+  inUrl: "planted-in-a-url",
   bearer: "planted-as-bearer",
   inHook: "planted-in-a-hook",
   token: GIT_TOKEN,
@@ -53,7 +54,7 @@ async function changeSensitiveValues(stack: TestStack): Promise<void> {
   const added = { stringData: { added: PLANTED.added } };
   await kubectl(["patch", "secret", "login", namespaceFlag, `--patch=${JSON.stringify(added)}`]);
   const data = {
-    wiki: `https://bot:${PLANTED.ofUrl}@wiki.example/?q=1`,
+    wiki: `https://bot:${PLANTED.inUrl}@wiki.example/?q=1`,
     header: `Authorization: Bearer ${PLANTED.bearer}`,
   };
   await admin().patch(links, { merge: { data } }, { as: "linker" });
@@ -122,6 +123,7 @@ describeReal("The agent's output", () => {
         expect(output).toContain(what);
       }
       expect(output).toContain(server === undefined ? "Secret/" : "push-refused");
+      // `refusals` is the status field that lists failed requests.
       expect(stack.stack.status.refusals.map(({ id, code }) => `${id} ${code}`)).toEqual([
         expect.stringMatching(/not-base64 invalid$/),
         expect.stringMatching(/wrong-type invalid$/),

@@ -45,6 +45,7 @@ describeReal("A signed drift report", () => {
       await untilSeen(stack, target);
       const failedStatus = await passAndPublish(stack);
       expect((await admin().get(target))["data"]).toEqual({ sky: "blue" });
+      // `refusals` is the status field that lists failed requests.
       expect(failedStatus.refusals).toEqual([
         {
           id: "",
@@ -60,6 +61,7 @@ describeReal("A signed drift report", () => {
       const { commits } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
       const branch = stack.stack.setup.config.reports.branch;
+      // `G` is Git's code for a good signature.
       expect(await verifyCommit(repository, branch, key)).toBe(`G ${EMAIL}`);
       const format = "%an <%ae>|%cn <%ce>|%(trailers:key=Skip-CI)";
       expect((await git(repository, ["log", `--format=${format}`, branch])).trim()).toBe(

@@ -36,11 +36,12 @@ describeReal("Changes that restart nothing", () => {
   });
 });
 
-describeReal("Restart marks within the size limits of the API server", () => {
+describeReal("Restart annotations and labels within the API server's size limits", () => {
   test("only the first 200 of a workload's 250 Secrets are watched, with a warning", async () => {
     const names = Array.from({ length: 250 }, (_, index) => `db-${index}`);
     const web = secretConsumer("web", ...names);
     const stack = await openInSync([web], [secret("db-199", { a: "one" })]);
+    // `lints` are the stack's warnings.
     expect(stack.stack.status.lints?.map(({ what }) => what)).toEqual([
       `${idIn(stack.namespace, web)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last 50 that it references do not restart pods`,
     ]);

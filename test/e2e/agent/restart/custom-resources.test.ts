@@ -20,7 +20,8 @@ function portal(note: string): JsonObject {
 }
 
 describeReal("Secrets named by custom resources", () => {
-  test("an APIcast is applied after its Secret, is labelled with its uid, is not restarted, and holds its prune", async () => {
+  test("an APIcast is applied after its Secret, is labelled with the Secret's uid, is not restarted, and holds the Secret's prune", async () => {
+    // An APIcast is 3scale's API gateway. Its operator handles changes to the Secret.
     const apicast = await serveKind("APIcast", "apps.3scale.net", { hasStatus: true });
     const gateway = apicast("edge", { adminPortalCredentialsRef: { name: "portal" } });
     const stack = await openTestStack({ config: ["secrets: { window: 0s }"] });
@@ -29,6 +30,7 @@ describeReal("Secrets named by custom resources", () => {
     await commitOnly(stack, gateway, portal("one"));
     await stack.pass();
     expect(
+      // `commitOnly` always adds the ConfigMap `kept`.
       (await writesSince(stack, start)).map(({ name }) => name).filter((name) => name !== "kept"),
     ).toEqual(["portal", "edge"]);
     await reportReady(targetIn(namespace, gateway));

@@ -20,11 +20,11 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 const WEB = secretConsumer("web", "db");
 
 /**
- * Returns a function that blocks until a second caller arrives. After `meetings` pairs, it no longer
- * blocks.
+ * Returns a function that blocks until a second caller arrives. After `pairCount` pairs, it no
+ * longer blocks.
  */
-function barrier(meetings: number): () => Promise<void> {
-  let remainingCount = meetings;
+function barrier(pairCount: number): () => Promise<void> {
+  let remainingCount = pairCount;
   let resumeWaiter: (() => void) | undefined;
   return async () => {
     if (remainingCount === 0) return undefined;
@@ -75,17 +75,17 @@ describeReal("the digest keys that two agents share", () => {
     sampleRows(
       [
         // Both agents fail on the missing namespace, create it, and retry.
-        { what: "and their namespace", meetings: 2, hasNamespace: false },
-        { what: "in an existing namespace", meetings: 1, hasNamespace: true },
+        { what: "and their missing namespace", pairCount: 2, hasNamespace: false },
+        { what: "in an existing namespace", pairCount: 1, hasNamespace: true },
       ],
       ({ hasNamespace }) => !hasNamespace,
     ),
   )(
     "two agents that concurrently create the keys $what use the same keys",
-    async ({ meetings, hasNamespace }) => {
+    async ({ pairCount, hasNamespace }) => {
       const namespace = await freshNamespace("agent");
       const agentNamespace = hasNamespace ? namespace : `${namespace}-new`;
-      const stacks = await openTwoStacks(agentNamespace, barrier(meetings));
+      const stacks = await openTwoStacks(agentNamespace, barrier(pairCount));
 
       await Promise.all(stacks.map(async (stack) => stack.pass()));
 
@@ -97,9 +97,10 @@ describeReal("the digest keys that two agents share", () => {
       };
       const keys = objectAt(await admin().get(keysSecret), "data") ?? {};
       expect(Object.keys(keys)).toEqual(["k1"]);
-      const [resume, second] = await Promise.all(stacks.map(annotationsOf));
-      expect(Object.keys(resume ?? {})).toHaveLength(1);
-      expect(second).toEqual(resume);
+      const [first, second] = await Promise.all(stacks.map(annotationsOf));
+      expect(Object.keys(first ?? {})).toHaveLength(1);
+      expect(second).toEqual(first);
+      // `lints` are the stack's warnings.
       expect(stacks.flatMap(({ stack }) => stack.status.lints)).toEqual([]);
       for (const stack of stacks) {
         await passUntil(stack, "it is in sync", ({ inSync }) => inSync);

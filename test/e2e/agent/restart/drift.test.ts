@@ -23,7 +23,7 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const WEB = secretConsumer("web", "db");
 
-/** A workload that has been restarted once. */
+/** Opens a stack whose workload has been restarted once. */
 async function openRestarted(): Promise<TestStack> {
   const stack = await openInSync([WEB], [secret("db", { a: "one" })]);
   await setData(stack, "db", { a: "two" });
@@ -73,6 +73,7 @@ describeReal("Changes of ownership only", () => {
     await passUntil(renamed, "it is in sync", ({ inSync }) => inSync);
     await untilNoWrites(renamed);
     await templates.until(await admin().get(targetIn(stack.namespace, WEB)));
+    // Only the pod template that existed when the watch began, so no restart.
     expect(templates.count("web")).toBe(1);
     await setData(renamed, "db", { a: "three" });
     await passUntilRolled(renamed, [WEB], 3);
@@ -108,7 +109,7 @@ describeReal("Changes of ownership only", () => {
 });
 
 describeReal("A foreign change to a Secret in Git", () => {
-  test("a consumer that was deleted meanwhile is recreated for Git's content, and does not roll again", async () => {
+  test("a consumer that was deleted meanwhile is recreated with the digest of the Secret in Git, and does not roll again", async () => {
     const db = secret("db", { a: "one" });
     const stack = await openInSync([db, WEB], []);
     const templates = await watchTemplates(stack.namespace, onTestFinished);

@@ -39,8 +39,8 @@ const CONTENT_PREFIX = "lockstep.dev/content-";
 const REQUESTS_MAX = 60;
 
 /**
- * The distance between faulted requests. The default run starts at an offset that depends on the
- * fault.
+ * A fault is injected at every STRIDE-th request. The default run starts at an offset that depends
+ * on the fault.
  */
 const STRIDE = suiteSize({ sample: 6, soak: 1 });
 
@@ -66,7 +66,7 @@ const FAULTS: readonly Fault[] = [
   {
     what: "loses its response",
     sampledWith: LIVE_EDIT,
-    async inject(_stage, send) {
+    async inject(_state, send) {
       await send();
       throwClusterError("unreachable");
     },
@@ -88,14 +88,14 @@ const FAULTS: readonly Fault[] = [
     templatesMax: 1,
   },
   {
-    what: "comes just after the content changed once more",
+    what: "is preceded by another change of the Secret",
     inject: async (state) => state.change(),
     templatesMax: 2,
   },
 ];
 
 function throwClusterError(code: "unreachable" | "conflict"): never {
-  throw new ClusterError(code, "a fault of the test");
+  throw new ClusterError(code, "injected by the test");
 }
 
 function kill(requests: NumberedRequests): never {
@@ -152,32 +152,29 @@ const CHANGE_CASES: readonly ChangeCase[] = [
 ];
 
 const CASES = CHANGE_CASES.flatMap((changeCase) =>
-  FAULTS.map((fault) => [changeCase.what, fault.what, { fixture: changeCase, fault }] as const),
+  FAULTS.map((fault) => [changeCase.what, fault.what, { changeCase, fault }] as const),
 );
 
 describeReal("a fault at each request of a restart", () => {
   describe.concurrent("run concurrently", () => {
     test.for(
-      sampleRows(
-        CASES,
-        ([, , { fixture: changeCase, fault }]) => changeCase.what === fault.sampledWith,
-      ),
+      sampleRows(CASES, ([, , { changeCase, fault }]) => changeCase.what === fault.sampledWith),
     )(
       "%s, and a request %s: the pods restart once, with the latest content",
       { timeout: 240_000 },
-      async ([, , { fixture: changeCase, fault }], { onTestFinished }) => {
+      async ([, , { changeCase, fault }], { onTestFinished }) => {
         const state = await openTestState(changeCase, onTestFinished);
-        const faults: string[] = [];
+        const failures: string[] = [];
         for (
           let requestIndex = FAULTS.indexOf(fault) % STRIDE;
           requestIndex < REQUESTS_MAX;
           requestIndex += STRIDE
         ) {
           const outcome = await runWithFault(state, fault, requestIndex);
-          faults.push(...outcome.faults);
-          if (!outcome.hasCome) break;
+          failures.push(...outcome.failures);
+          if (!outcome.wasInjected) break;
         }
-        expect(faults).toEqual([]);
+        expect(failures).toEqual([]);
         expect(state.contentVersion).toBeGreaterThan(5 / STRIDE);
       },
     );
@@ -213,7 +210,7 @@ async function runWithFault(
   state: TestState,
   { inject, templatesMax }: Fault,
   requestIndex: number,
-): Promise<{ readonly hasCome: boolean; readonly faults: readonly string[] }> {
+): Promise<{ readonly wasInjected: boolean; readonly failures: readonly string[] }> {
   const before = await countTemplates(state);
   await state.change();
   const { requests } = state;
@@ -221,7 +218,7 @@ async function runWithFault(
   await untilSettled(state);
   const after = await countTemplates(state);
   const wanted = await expectedDigest(state.stack);
-  const faults = await Promise.all(
+  const failures = await Promise.all(
     ["web", "api"].map(async (name) => {
       const count = (after.get(name) ?? 0) - (before.get(name) ?? 0);
       const isCountInRange = count >= 1 && count <= templatesMax;
@@ -234,7 +231,7 @@ async function runWithFault(
       ];
     }),
   );
-  return { hasCome: requests.hasIntercepted(), faults: faults.flat() };
+  return { wasInjected: requests.hasIntercepted(), failures: failures.flat() };
 }
 
 /** Runs passes until the stack settles, and replaces the agent if it is killed. */
@@ -256,6 +253,7 @@ async function untilSettled(state: TestState): Promise<void> {
 }
 
 function isSettled({ stack: { stack } }: TestState): boolean {
+  // `refusals` is the status field that lists failed requests.
   const { inSync, objects, refusals } = stack.status;
   const isDue = objects.some(({ conditions }) =>
     conditions.some(({ type }) => type === "RestartDue"),
@@ -264,11 +262,17 @@ function isSettled({ stack: { stack } }: TestState): boolean {
 }
 
 async function replaceAgent(state: TestState): Promise<void> {
-  const { stack: like, clock, registerCleanup } = state;
-  await like.stack.close();
+  const { stack: killedStack, clock, registerCleanup } = state;
+  await killedStack.stack.close();
   state.requests = numberRequests();
   const wrapCluster = state.requests.wrap;
-  state.stack = await openTestStack({ like, clock, config: CONFIG, wrapCluster, registerCleanup });
+  state.stack = await openTestStack({
+    like: killedStack,
+    clock,
+    config: CONFIG,
+    wrapCluster,
+    registerCleanup,
+  });
 }
 
 async function countTemplates({

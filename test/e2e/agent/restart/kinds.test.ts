@@ -52,7 +52,7 @@ async function openWith(
   const stack = await openTestStack({ config });
   await create(stack, secret("db", { a: "one" }));
   await stack.commit(manifestFiles(...manifests));
-  await eventually("all are there and known", async () => {
+  await eventually("all objects exist", async () => {
     await stack.pass();
     const live = await Promise.all(
       manifests.map(async (each) => admin().find(targetIn(stack.namespace, each))),

@@ -28,7 +28,7 @@ import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 const WEB = secretConsumer("web", "db");
-/** A Secret that is not watched at first, so the workload has no baseline for it. */
+/** A Secret without the watch label, so the workload has no recorded digest (baseline) for it. */
 const DB = secret("db", { password: "one" }, {});
 
 /** A wait that is longer than `secrets.window` of these stacks. */
@@ -152,7 +152,7 @@ const ROWS: readonly Row[] = [
 
 describeReal("A Secret that changes while its consumer is not enforced", () => {
   test.each(sampleRows(ROWS, ({ what }) => what === "the stack is suspended"))(
-    "$what: nothing restarts, and the status reports that",
+    "$what: nothing restarts, and the status gives the reason",
     async ({ stopEnforcing, reason }) => {
       const stack = await stopEnforcing(await openInSync([WEB], [DB]));
       const { planned, reported, writes } = await watchAndChangeSecret(stack);

@@ -153,7 +153,7 @@ describeReal("restarts among other changes", () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
     await create(stack, secret("db", { a: "one" }));
     await stack.commit(manifestFiles(slowDb, app));
-    await eventually("db is there", async () => {
+    await eventually("db has a pod", async () => {
       await stack.pass();
       return (await podsOf(stack.namespace, "db")).length > 0 ? true : undefined;
     });

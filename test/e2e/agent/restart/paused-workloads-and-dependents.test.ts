@@ -74,6 +74,7 @@ async function templateAnnotations(stack: TestStack, workload: JsonObject): Prom
   return JSON.stringify(objectAt(live, "spec", "template", "metadata", "annotations") ?? {});
 }
 
+/** `secrets.rollAtOnce` limits how many workloads restart at the same time. */
 describeReal("Workloads that do not count toward rollAtOnce", () => {
   test.each(
     sampleRows(

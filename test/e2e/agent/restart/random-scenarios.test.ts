@@ -11,6 +11,7 @@ describeReal("Restarts happen exactly once, and only where needed", () => {
       "random changes in stack %i with seeds %j",
       { timeout: 240_000 },
       async ([group, seeds], { onTestFinished }) => {
+        // `faults` are the violated expectations.
         const { faults, trace } = await runScenario(generateScenario(group, seeds), onTestFinished);
         // The trace is long, so it is printed only on failure.
         if (faults.length > 0) throw new Error([...faults, ...trace].join("\n"));

@@ -36,7 +36,7 @@ async function countPatchesSince(stack: TestStack, mark: number): Promise<number
 }
 
 describeReal("a restart that the server refuses", () => {
-  test("a policy rejection is reported and retried with backoff, blocks no other restart, and ends with the policy", async () => {
+  test("a restart that a policy rejects is reported, retried with backoff, blocks no other restart, and succeeds once the policy is removed", async () => {
     const clock = movableClock();
     const stack = await openInSync([WEB, OTHER], [DB], {
       config: ["secrets: { window: 0s }"],
@@ -49,6 +49,7 @@ describeReal("a restart that the server refuses", () => {
     await passUntil(
       stack,
       "it is refused, and the other one has restarted",
+      // `refusals` is the status field that lists failed requests.
       ({ refusals }) =>
         refusals.some((each) => each.id === id) &&
         stack.object(other)?.phase === "Ready" &&

@@ -28,7 +28,10 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const WEB = secretConsumer("web", "db");
 const DB = secret("db", { a: "one" });
 
-/** The baseline labels and annotations on the workload, outside its pod template. */
+/**
+ * The prefixes of the workload's labels and annotations that record which Secret content its pods
+ * started with (the baseline).
+ */
 async function baselineKeyPrefixes(stack: TestStack): Promise<readonly string[]> {
   const live = await admin().get(targetIn(stack.namespace, WEB));
   return ["annotations", "labels"]
@@ -37,7 +40,7 @@ async function baselineKeyPrefixes(stack: TestStack): Promise<readonly string[]>
     .filter((key) => key !== "");
 }
 
-/** A workload that was restarted and then released. */
+/** Opens a stack whose workload was restarted and then released. */
 async function openReleased(): Promise<TestStack> {
   const stack = await openInSync([WEB], [DB], {
     config: ["secrets: { window: 0s }"],

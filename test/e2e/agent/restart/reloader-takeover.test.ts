@@ -21,7 +21,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const WEB = secretConsumer("web", "db");
 const RELOADER_ANNOTATIONS = { "reloader.stakater.com/auto": "true" };
 
-/** What Reloader does to a workload, by either of its strategies, as its field manager. */
+/** The patch with which Reloader restarts a workload. It combines both of Reloader's strategies. */
 const RELOADER_PATCH = {
   spec: {
     template: {

@@ -25,6 +25,7 @@ const WEB = deployment("web", {
   pod: podWithEnv(fromSecret("db"), fromSecret("own"), { configMapRef: { name: "colours" } }),
 });
 
+/** Reads the Secret and the ConfigMap that `web` uses and that are not in Git. */
 async function readSources({ namespace }: TestStack): Promise<readonly JsonObject[]> {
   const targets = [
     { apiVersion: "v1", kind: "Secret", namespace, name: "db" },
@@ -33,7 +34,7 @@ async function readSources({ namespace }: TestStack): Promise<readonly JsonObjec
   return Promise.all(targets.map(async (target) => admin().get(target)));
 }
 
-/** A Secret that belongs to something else, and a ConfigMap that a controller holds with a finalizer. */
+/** Creates a Secret with an owner reference, and a ConfigMap with a controller's finalizer. */
 async function createOwned(stack: TestStack): Promise<void> {
   await create(stack, settings("owner", {}));
   const owner: Target = {

@@ -30,10 +30,13 @@ import type { TestStack } from "../../../support/stack/test-stack.ts";
 const WEB = secretConsumer("web", "db");
 const asAdminBecause = "lockstep disown runs with the credentials of its user";
 
-const SECRETS = [secret("db", { a: "one" }), secret("left", { a: "one" })];
+const SECRETS = [secret("db", { a: "one" }), secret("still-owned", { a: "one" })];
 const DB_ID = { group: "", kind: "Secret", namespace: "", name: "db" };
 
-/** An owner reference as Wave writes it. */
+/**
+ * An owner reference as written by Wave, a controller that restarts workloads when their Secrets
+ * change.
+ */
 async function waveOwnerReference(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
   const live = await admin().get(targetIn(stack.namespace, workload));
   return {
@@ -77,13 +80,13 @@ async function createUnrelatedOwner(stack: TestStack): Promise<JsonObject> {
 }
 
 /**
- * Gives the Secret three owners: Wave's for the stack's workload, Wave's for another workload, and
- * an unrelated one.
+ * Gives the Secret three owner references: two from Wave (to the stack's workload and to another
+ * workload), and an unrelated one.
  */
 async function openOwned(): Promise<{ readonly stack: TestStack; readonly others: JsonObject[] }> {
   const stack = await openInSync([WEB], SECRETS, { asAdminBecause });
-  await create(stack, deployment("stranger"));
-  const unmanagedOwner = await waveOwnerReference(stack, deployment("stranger"));
+  await create(stack, deployment("unmanaged"));
+  const unmanagedOwner = await waveOwnerReference(stack, deployment("unmanaged"));
   const web = await waveOwnerReference(stack, WEB);
   const unrelatedOwner = await createUnrelatedOwner(stack);
   await setOwners(stack, "db", [unmanagedOwner, web, unrelatedOwner]);
@@ -105,11 +108,12 @@ describeReal("A Secret with Wave's owner references", () => {
     expect(result).toEqual({
       name: stack.name,
       id: `Secret/${namespace}/db`,
+      // `source`: whether the Secret exists. `kept`: Wave's owners that are not in the stack.
       source: "present",
       dryRun: false,
       disowned: [`Deployment.apps/${namespace}/web`],
       finalizers: [],
-      kept: [`Deployment.apps/${namespace}/stranger`],
+      kept: [`Deployment.apps/${namespace}/unmanaged`],
     });
     expect(dryRunResult).toEqual({ ...result, dryRun: true });
     expect(await writesSince(stack, mark)).toEqual(["patch secrets/db 200"]);
@@ -146,13 +150,13 @@ describeReal("A Secret with Wave's owner references", () => {
     const stack = await openInSync([WEB, deployment("other")], SECRETS, { asAdminBecause });
     const web = await waveOwnerReference(stack, WEB);
     await setOwners(stack, "db", [web]);
-    await setOwners(stack, "left", [web]);
+    await setOwners(stack, "still-owned", [web]);
     await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
     expect(await ownersOf(stack, "db")).toEqual([]);
     await stack.commit({ ...manifestFiles(deployment("other")), "deployment-web.yaml": null });
     await passUntil(stack, "it is gone", ({ inSync }) => inSync);
     await eventually("what it owned is gone", async () => {
-      const target = targetIn(stack.namespace, secret("left", {}));
+      const target = targetIn(stack.namespace, secret("still-owned", {}));
       return (await admin().find(target)) === undefined;
     });
     expect((await readSecret(stack, "db"))["data"]).toEqual(secret("db", { a: "one" })["data"]);

@@ -54,6 +54,7 @@ async function stateOf({ namespace }: TestStack) {
 async function install() {
   const stack = await openTestStack();
   await stack.commit(CHART);
+  // `refusals` is the status field that lists failed requests.
   expect(await stack.sync()).toMatchObject({ inSync: true, problems: [], refusals: [] });
   return { stack, installed: await stateOf(stack) };
 }
@@ -100,7 +101,7 @@ describeReal("a chart that generates values", () => {
     expect(await eventually("recreated", async () => stateOf(stack))).toEqual(installed);
   });
 
-  test("a renamed stack must name its release, and then keeps its objects", async () => {
+  test("a renamed stack must set helm.releaseName, and then keeps its objects", async () => {
     const { stack, installed } = await install();
     const like = { ...stack, name: `${stack.name}-new` };
     const renamed = `renamedFrom: [${stack.name}]`;

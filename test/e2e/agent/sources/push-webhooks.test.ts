@@ -9,7 +9,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { realClock } from "../../../support/time/real-clock.ts";
 import { githubHeaders, gitlabHeaders, sendWebhook } from "../../../support/web/webhook-request.ts";
 
-const SECRET = "a secret of hooks";
+const SECRET = "the webhook secret";
 
 /** A yearly schedule, so that only events trigger a pass. */
 const YEARLY_SCHEDULE = 'schedule: "0 0 1 1 *"';
@@ -71,8 +71,7 @@ describeReal("A push webhook", () => {
       await sendWebhook(port, { body: "{}", headers: gitlabHeaders("guessed") }),
     ];
     expect(responses.map(({ status }) => status)).toEqual([202, 401]);
-    // A valid request follows. A fetch triggered by the earlier requests would arrive before its
-    // fetch.
+    // Sends a valid request. Any fetch that the earlier requests triggered would arrive first.
     await sendWebhook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
     await eventually("the repository is fetched", () => fetchCount() > before);
     expect(fetchCount()).toBe(before + 1);

@@ -70,9 +70,11 @@ describeReal("a commit that cannot be rendered", () => {
       await admin().update({ ...(await admin().get(target)), data: { value: "edited" } });
 
       const status = await (await openTestStack({ like: stack, config })).sync();
+      // `refusals` is the status field that lists failed requests.
       const errors = [...status.problems, ...status.refusals].map((each) => JSON.stringify(each));
       expect(errors).toEqual([expect.stringMatching(message)]);
       expect(status).toMatchObject({ inSync: false, revision, orphans: [] });
+      // `x` is the value in Git, so the edit was reverted.
       expect(await admin().get(target)).toMatchObject({ data: { value: "x" } });
     },
   );

@@ -55,6 +55,7 @@ describeReal("a stack that requires signed commits", () => {
       ...manifestFiles(settings("colours", { sky: "red" })),
       "configmap-kept.yaml": null,
     });
+    // `refusals` is the status field that lists failed requests.
     const rejected = { revision, inSync: false, refusals: [{ code: "unverified-commit" }] };
     expect(await stack.pass()).toMatchObject(rejected);
 

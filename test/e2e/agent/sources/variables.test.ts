@@ -36,6 +36,7 @@ async function holdChange() {
       settings("address", { url: "https://shop.${DOMAIN}/" }, after),
     ),
   );
+  // `refusals` is the status field that lists failed requests.
   expect(await first.sync()).toMatchObject({ inSync: true, problems: [], refusals: [] });
   return openTestStack({
     like: first,
@@ -54,6 +55,7 @@ describeReal("variables", () => {
       "reverted",
       (status) => status.drift[0]?.action === "reverted",
     );
+    // `rendered`: the value comes from a variable, so it cannot be adopted into Git.
     expect(drift).toMatchObject([{ live: "edited", unadoptable: { reason: "rendered" } }]);
     expect(await urlOf(stack)).toBe("https://shop.old.example/");
   });
@@ -117,7 +119,7 @@ describeReal("variables", () => {
     expect(JSON.stringify([status, stack.logLines])).not.toContain("classified");
   });
 
-  test("a process that rendered before another process stored the digest key switches to the stored key", async () => {
+  test("a process that rendered the manifests before another process stored the digest key switches to the stored key", async () => {
     const late = await openTestStack({ config: SUBSTITUTE_CONFIG });
     await applyConfigMap(late, "vars", {});
     await admin().create({

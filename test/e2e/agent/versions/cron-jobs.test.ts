@@ -27,6 +27,7 @@ function db(version: string): JsonObject {
 }
 
 function cronJob(version: string): JsonObject {
+  // `@lockstep` waits until the target runs at least the dependent's version.
   const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
   const spec = { restartPolicy: "Never", containers: [{ name: "dump", image: `dump:${version}` }] };
   const manifest: JsonObject = {
@@ -62,10 +63,10 @@ describeReal("CronJobs and versions", () => {
     const { namespace } = stack;
     const [target, dependent] = [db("2.0.0"), cronJob("2.0.0")];
     await stack.commit(filesAt("2.0.0"));
-    await passUntil(stack, "both are there", ({ inSync }) => inSync);
+    await passUntil(stack, "both are applied", ({ inSync }) => inSync);
     const job = jobOf(await admin().get(targetIn(namespace, dependent)));
     await admin().create(job);
-    await eventually("its pod is there", async () => {
+    await eventually("its pod exists", async () => {
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
       return pods.some((pod) => labelOf(pod, "job-name") === JOB_NAME);
     });

@@ -18,14 +18,14 @@ describeReal("Version gates beyond Elastic", () => {
   test.concurrent.for(
     sampleRows(
       [
-        { via: "StatefulSet", field: "version", prefix: "" },
-        { via: "Deployment", field: "image", prefix: "registry:5000/team/db:" },
+        { workloadKind: "StatefulSet", field: "version", prefix: "" },
+        { workloadKind: "Deployment", field: "image", prefix: "registry:5000/team/db:" },
       ],
       ({ field }) => field === "image",
     ),
   )(
-    "a lower-case kind with spec.$field gets its running version from the pods of its $via",
-    async ({ via, field, prefix }, { onTestFinished }) => {
+    "a lower-case kind with spec.$field gets its running version from the pods of its $workloadKind",
+    async ({ workloadKind, field, prefix }, { onTestFinished }) => {
       const group = freshGroup();
       const database = await serveKind("database", group, { hasStatus: true });
       const config =
@@ -38,6 +38,7 @@ describeReal("Version gates beyond Elastic", () => {
         await commitOnly(
           stack,
           database("main", { [field]: prefix + version }),
+          // `@lockstep` waits until the target runs at least the dependent's version.
           deploymentAt("api", version, `database.${group}/main@lockstep`),
           deploymentAt("neighbour", "1.0"),
         );
@@ -50,7 +51,7 @@ describeReal("Version gates beyond Elastic", () => {
         "the version is unknown without pods",
         () => stack.object(id)?.blockers[0]?.reason === "VersionUnknown",
       );
-      await applyOwnedWorkload(owner, { ...deploymentAt("db", "16.3-alpine"), kind: via });
+      await applyOwnedWorkload(owner, { ...deploymentAt("db", "16.3-alpine"), kind: workloadKind });
       await passUntil(stack, "it is installed", ({ inSync }) => inSync);
       await commit("16.4");
       await runPasses(stack, 3);
@@ -58,13 +59,13 @@ describeReal("Version gates beyond Elastic", () => {
         "database/main VersionBehind wants 16.4 has 16.3-alpine",
       ]);
       stack.start();
-      await applyOwnedWorkload(owner, { ...deploymentAt("db", "16.4-alpine"), kind: via });
+      await applyOwnedWorkload(owner, { ...deploymentAt("db", "16.4-alpine"), kind: workloadKind });
       await stack.until("pod events open the gate", ({ inSync }) => inSync);
       expect(await findLive(stack, deployment("api"))).toMatchObject(deploymentAt("api", "16.4"));
     },
   );
 
-  test.concurrent("associations follow a label and a reference's kind", async ({
+  test.concurrent("associations resolve a target from a label, and from a reference that names its own kind", async ({
     onTestFinished,
   }) => {
     const group = freshGroup();

@@ -42,6 +42,7 @@ describeReal("Downgrades", () => {
     await runPasses(stack, 5);
     expect(await briefWrites(stack, mark)).toEqual([`traces ${OLD}`]);
     const esId = elasticId("Elasticsearch", stack.namespace, "logs");
+    // A blocker reads `<target> <reason> wants <required> has <observed>`.
     expect(blockersOf(stack, elasticId("Kibana", stack.namespace, "ui"))).toEqual([
       expect.stringMatching(/^ApmServer\/traces (VersionAhead|RollingOut) wants 8.19.2 has /),
     ]);
@@ -86,14 +87,20 @@ describeReal("Downgrades", () => {
   test.each(
     sampleRows(
       [
-        ["found by a dry run before anything is downgraded", { preflight: true, lowered: [] }],
-        ["found by its write", { preflight: false, lowered: [`traces ${OLD}`, `ui ${OLD}`] }],
+        [
+          "found by a dry run before anything is downgraded",
+          { preflight: true, downgradeWrites: [] },
+        ],
+        [
+          "found by its write",
+          { preflight: false, downgradeWrites: [`traces ${OLD}`, `ui ${OLD}`] },
+        ],
       ],
       ([, { preflight }]) => preflight,
     ),
   )(
     "a rejected downgrade, %s, is reported once and retried with backoff",
-    async (_, { preflight, lowered }) => {
+    async (_, { preflight, downgradeWrites }) => {
       const clock = movableClock();
       const config = [`apply: { preflight: ${preflight} }`];
       const stack = await openTestStack({ clock, config });
@@ -105,6 +112,7 @@ describeReal("Downgrades", () => {
       const mark = await auditMark();
       await stack.commit(elasticFiles(OLD));
       await eventually("it is refused", async () => {
+        // `refusals` is the status field that lists failed requests.
         if ((await stack.pass()).refusals.length > 0) return true;
         await rollOut(apm);
         await rollOut(kibana);
@@ -121,7 +129,7 @@ describeReal("Downgrades", () => {
       const attempted = await rejectedRequests(stack, mark);
       expect(attempted.every(({ isDryRun }) => isDryRun === preflight)).toBe(true);
       const others = (await briefWrites(stack, mark)).filter((line) => !line.startsWith("logs"));
-      expect(others).toEqual(lowered);
+      expect(others).toEqual(downgradeWrites);
 
       const { refusals } = stack.stack.status;
       const id = elasticId("Elasticsearch", stack.namespace, "logs");
@@ -149,11 +157,12 @@ function workloads(version: string): Files {
       },
     }),
   );
+  // `@lockstep` waits until the target runs at least the dependent's version.
   const annotations = { "lockstep.dev/after": "Deployment.apps/db@lockstep" };
   return manifestFiles(db ?? {}, withMetadata(api ?? {}, { annotations }));
 }
 
-/** The agent's writes since the mark: `ui 9.1.0`. */
+/** The agent's writes since the mark, each as name and version: `ui 9.1.0`. */
 async function briefWrites(stack: TestStack, mark: number): Promise<readonly string[]> {
   const written = await writesSince(stack, mark);
   return written.map(({ name, body }) => `${name} ${textAt(body, "spec", "version") ?? ""}`);

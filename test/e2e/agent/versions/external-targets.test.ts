@@ -37,21 +37,22 @@ describeReal("targets outside the cluster", () => {
     server.handle = respondWithVersion(OLD);
     await stack.commit(kibanaFiles(OLD));
     stack.start();
-    await stack.until("Kibana is there", () => isKibanaAppliedAt(stack, OLD));
+    await stack.until("Kibana is applied", () => isKibanaAppliedAt(stack, OLD));
     await stack.commit(kibanaFiles(NEW));
+    // A blocker reads `<target> <reason> wants <required> has <observed>`.
     await stack.until("Kibana is held", () =>
       kibanaBlockers(stack).includes(`Secret/outside VersionBehind wants ${NEW} has ${OLD}`),
     );
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
     // Waits until the hold is recorded, so that only the external server changes afterwards.
-    await eventually("all is quiet", async () => {
+    await eventually("a poll causes no write", async () => {
       const mark = await auditMark();
       const before = server.requests.length;
       await eventually("it was polled again", () => server.requests.length > before);
       return (await auditSince(mark, { user: stack.user.name, isWrite: true })).length === 0;
     });
     server.handle = respondWithVersion(NEW);
-    await eventually("Kibana is released", async () => {
+    await eventually("Kibana is upgraded", async () => {
       return textAt(await admin().get(kibana), "spec", "version") === NEW;
     });
     expect(server.requests.every((each) => each === `/ Basic ${basicCredentials()}`)).toBe(true);
@@ -77,23 +78,24 @@ describeReal("targets outside the cluster", () => {
     sampleRows(
       [
         {
-          fails: "401",
+          failure: "401",
           handle: respondWithStatus(401),
+          // `have` is the blocker's description of what was observed.
           have: "it rejected the credentials in its Secret (401)",
         },
-        { fails: "TLS", ca: "another", have: "its certificate is not trusted, or TLS failed" },
-        { fails: "time-out", handle: () => undefined, have: "the request to it timed out" },
+        { failure: "TLS", ca: "another", have: "its certificate is not trusted, or TLS failed" },
+        { failure: "time-out", handle: () => undefined, have: "the request to it timed out" },
         {
-          fails: "redirect",
+          failure: "redirect",
           handle: respondWithStatus(302, { location: "/elsewhere" }),
           have: "it returned a redirect, which Lockstep does not follow",
         },
-        { fails: "host", allow: "es.example", have: "its host is not in external.allow" },
+        { failure: "host", allow: "es.example", have: "its host is not in external.allow" },
       ],
-      ({ fails }) => fails === "401",
+      ({ failure }) => failure === "401",
     ),
   )(
-    "a failed query ($fails) holds with ExternalUnreachable, and no credential is leaked",
+    "a failed query ($failure) holds with ExternalUnreachable, and no credential is leaked",
     async ({ handle, ca, allow, have }) => {
       const { stack, server } = await openFixture({ ca, allow });
       server.handle = handle ?? respondWithVersion(NEW);
@@ -105,13 +107,17 @@ describeReal("targets outside the cluster", () => {
       );
       // Only drift causes a report, which then also lists the held objects.
       const person = { as: "kubectl-edit" };
-      await admin().patch(settingsTarget(stack), { merge: { data: { x: "theirs" } } }, person);
+      await admin().patch(
+        settingsTarget(stack),
+        { merge: { data: { x: "edited-by-hand" } } },
+        person,
+      );
       await passUntil(stack, "the edit is reverted", ({ drift }) => drift.length > 0);
       await runPasses(stack, 2);
       const { markdown, report, messages } = await readReportBranch(stack);
       expect([markdown, JSON.stringify(report)]).toEqual([
         expect.stringContaining("ExternalUnreachable"),
-        expect.stringContaining("theirs"),
+        expect.stringContaining("edited-by-hand"),
       ]);
       expect(kibanaBlockers(stack)).toEqual([expectedBlocker]);
       const written = await writesSince(stack, mark);
@@ -178,7 +184,7 @@ describeReal("targets outside the cluster", () => {
       data: { ...objectAt(secret, "data"), ...secretData({ url, "ca.crt": other.ca }) },
     };
     await stack.commit({ ...kibanaFiles(NEW), ...manifestFiles(moved) });
-    await passUntil(stack, "Kibana is released", () => isKibanaAppliedAt(stack, NEW));
+    await passUntil(stack, "Kibana is upgraded", () => isKibanaAppliedAt(stack, NEW));
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(NEW);
     expect(other.requests.length).toBeGreaterThan(0);
   });
@@ -250,7 +256,7 @@ function settings(): JsonObject {
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: { name: "settings" },
-    data: { x: "ours" },
+    data: { x: "from-git" },
   };
 }
 

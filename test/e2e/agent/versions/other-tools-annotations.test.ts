@@ -40,19 +40,19 @@ const ANNOTATIONS_BY_TOOL: Readonly<Record<string, OrderAnnotations>> = {
     mq: { "argocd.argoproj.io/sync-wave": "-1" },
     web: {},
   }),
-  "change rules, after": () => ({
+  "kapp change rules, after": () => ({
     db: { [KAPP_CHANGE_GROUP]: "example.org/base" },
     mq: { [`${KAPP_CHANGE_GROUP}.one`]: "example.org/base" },
     web: { [KAPP_CHANGE_RULE]: "upsert after upserting example.org/base" },
   }),
-  "change rules, before": () => ({
+  "kapp change rules, before": () => ({
     db: { [KAPP_CHANGE_RULE]: "upsert before upserting example.org/front" },
     mq: { [KAPP_CHANGE_RULE]: "upsert before upserting example.org/front" },
     web: { [KAPP_CHANGE_GROUP]: "example.org/front" },
   }),
 };
 
-describeReal("orders written for other tools", () => {
+describeReal("ordering annotations of other tools", () => {
   test.each(sampleRows(Object.entries(ANNOTATIONS_BY_TOOL), ([tool]) => tool === "sync waves"))(
     "%s: the last object is written after both others have replaced their pods",
     async (_, orderAnnotations) => {
@@ -76,7 +76,11 @@ describeReal("orders written for other tools", () => {
     sampleRows(
       [
         ["holds", {}, "hold"],
-        ["with @none does not hold", { "lockstep.dev/after": "Deployment.apps/one@none" }, "keep"],
+        [
+          "does not hold (ordering disabled by @none)",
+          { "lockstep.dev/after": "Deployment.apps/one@none" },
+          "keep",
+        ],
       ],
       ([outcome]) => outcome === "holds",
     ),
@@ -84,9 +88,9 @@ describeReal("orders written for other tools", () => {
     "a sync wave that is rolling out %s a later wave, with an unchanged wave between them",
     async (_, after, action) => {
       const stack = await openTestStack();
-      function files(version: string, first: JsonObject) {
+      function files(version: string, firstPodAnnotations: JsonObject) {
         const objects = [
-          workload("one", version, first),
+          workload("one", version, firstPodAnnotations),
           workload("two", "1.0.0"),
           withMetadata(workload("three", version), { annotations: after }),
         ];

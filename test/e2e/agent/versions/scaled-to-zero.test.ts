@@ -24,7 +24,7 @@ const NOTHING_RUNS = "NothingRuns: it is scaled to 0; gates use the version in i
 
 describeReal("Targets that are scaled to zero", () => {
   test.each(sampleRows(["Deployment", "StatefulSet"], (kind) => kind === "StatefulSet"))(
-    "a %s with no replicas gates by the version in its live spec, and the status reports that nothing runs",
+    "for a %s with no replicas, gates use the version in its live spec, and the status reports that nothing runs",
     async (kind) => {
       const stack = await openTestStack();
       const { namespace } = stack;
@@ -47,7 +47,7 @@ describeReal("Targets that are scaled to zero", () => {
     },
   );
 
-  test("when an upgrade also scales to zero, the old pods count until they are gone", async () => {
+  test("when an upgrade also scales to zero, the old pods hold the dependent until they are gone", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const [db, api] = databaseAndApi("Deployment", { version: "1.0.0", replicas: 2 });
@@ -86,6 +86,7 @@ interface DatabaseOptions {
 /** A database whose pods take 3 s to stop, and its dependent `api`. */
 function databaseAndApi(kind: string, options: DatabaseOptions): readonly [JsonObject, JsonObject] {
   const spec = { template: template("api", options.version) };
+  // `@lockstep` waits until the target runs at least the dependent's version.
   const after = { "lockstep.dev/after": `${kind}.apps/db@lockstep` };
   return [
     database(kind, options),
