@@ -81,6 +81,7 @@ describeReal("Applying", () => {
     expect(preconditions[1]?.[0]).toBe(uidOf(created));
     expect(Number(preconditions[1]?.[1])).toBeLessThan(Number(resourceVersionOf(changed)));
 
+    // A managedFields entry is named `<manager> <operation>`.
     expect(entriesOf(changed).filter((each) => each.startsWith("lockstep"))).toEqual([
       "lockstep Apply",
     ]);
@@ -114,6 +115,7 @@ describeReal("Applying", () => {
     const mark = await auditMark();
     expect((await stack.sync()).inSync).toBe(true);
     const writes = await writesSince(stack, mark);
+    // One write takes over the foreign fields, and the other applies the manifest.
     expect(writes.filter(({ code }) => code === 200).length).toBe(2);
 
     const live = await admin().get(web);

@@ -83,6 +83,7 @@ describeReal("Changes that could block a rollout forever", () => {
       RECREATE,
       withNull,
       onDelete,
+      // `syncOnly` adds the ConfigMap `kept` to every commit.
       withVolume({ configMap: { name: "kept" } }),
     );
     expect(await findLive(stack, RECREATE)).toMatchObject({
@@ -107,7 +108,7 @@ describeReal("Changes that could block a rollout forever", () => {
     });
   });
 
-  test.concurrent("a dropped serviceAccountName does not come back through its alias", async ({
+  test.concurrent("a dropped serviceAccountName is not restored from the deprecated serviceAccount field", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });

@@ -42,6 +42,7 @@ const FAILING: readonly {
     what: "with an invalid reference",
     before: undefined,
     after: elasticObject("Kibana", { name: "bad" }, { elasticsearchRef: { serviceName: "x" } }),
+    // `refused-component` is the error code for a manifest that Lockstep itself rejects.
     expectedState: /^refused refused-component: .*serviceName is set without name/,
   },
   {
@@ -140,6 +141,7 @@ async function dataByName(namespace: string): Promise<ReadonlyMap<string, string
 
 /** Summarizes how an object fails. */
 function describeFailure(stack: TestStack, id: string): string {
+  // `refusals` lists the errors of rejected manifests and requests.
   const refusal = stack.stack.status.refusals.find((each) => each.id === id);
   if (refusal !== undefined) return `refused ${refusal.code}: ${refusal.message}`;
   const object = stack.object(id);

@@ -137,6 +137,7 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
         const plan = await previewStack(planner.stack, { hasDiffs: true });
         expect(await stack.sync(60_000)).toMatchObject({
           inSync: true,
+          // `refusals` lists the errors of rejected manifests and requests.
           refusals: [],
           problems: [],
         });

@@ -15,7 +15,10 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** The API version of each kind in the stack. */
+/**
+ * The API version of each kind in the stack. Gadget's is empty, because its group is generated for
+ * each test.
+ */
 const KINDS: Readonly<Record<string, string>> = {
   Gadget: "",
   RoleBinding: "rbac.authorization.k8s.io/v1",
@@ -40,6 +43,7 @@ async function openNormalizedStack(): Promise<{
   const { name: suffix, namespace } = stack;
   const group = `${suffix}.test.lockstep.dev`;
   const crd = gadgetCrd(group);
+  // The server stores these objects, all named `odd`, in a different form than their manifests.
   await stack.commit({ ...manifestFiles(crd), "odd.yaml": normalizedManifests(suffix, group) });
   const targets = Object.entries(KINDS).map(([kind, apiVersion]) =>
     kind.startsWith("Cluster")
@@ -61,6 +65,7 @@ async function openNormalizedStack(): Promise<{
   const status = await stack.sync();
   const unready = status.objects.filter(({ phase }) => phase !== "Ready");
   expect(unready.map(({ id, phase, blockers }) => ({ id, phase, blockers }))).toEqual([]);
+  // `refusals` lists the errors of rejected manifests and requests.
   expect(status).toMatchObject({ inSync: true, problems: [], refusals: [], drift: [] });
   return { stack, targets };
 }

@@ -84,7 +84,7 @@ describeReal("Jobs", () => {
     expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeDefined();
 
     await untilGone(stack, job);
-    await passUntil(stack, "the agent has seen the change", () => phaseOf(stack, job) === "Done");
+    await passUntil(stack, "the Job is Done", () => phaseOf(stack, job) === "Done");
     await runPasses(stack, 3);
     expect([phaseOf(stack, job), stack.stack.status.inSync, stack.stack.status.drift]).toEqual([
       "Done",
@@ -139,7 +139,7 @@ describeReal("Jobs", () => {
       const live = await admin().get(targetIn(stack.namespace, job));
       return conditionStatus(live, "Failed") === "True";
     });
-    await passUntil(stack, "the agent has seen the change", () => hasRecordedJobEnd(stack));
+    await passUntil(stack, "the failure is recorded", () => hasRecordedJobEnd(stack));
     await admin().delete(targetIn(stack.namespace, job));
     await untilGone(stack, job);
     await stack.sync();
@@ -160,6 +160,7 @@ describeReal("Jobs", () => {
     await denyNewJobs(stack.namespace, { ...denied, metadata: { name: "trial" } });
     const mark = await auditMark();
     await stack.commit(manifestFiles(denied));
+    // `refusals` lists the errors of rejected manifests and requests.
     const { refusals } = await stack.sync();
     await runPasses(stack, 2);
     expect(refusals.map(({ message }) => message)).toEqual([

@@ -7,7 +7,7 @@ import {
 } from "../../../support/random-states/seed-ranges.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 
-/** The number of states that run concurrently, each with its own agent. */
+/** The number of random cluster states that are tested concurrently, each with its own agent. */
 const SLOTS = 6;
 
 describeReal("Preview", () => {
@@ -38,6 +38,7 @@ describeReal("Preview", () => {
     const coveredRequests = [...plannedCounts]
       .filter(([, count]) => count >= minCount)
       .map(([requests]) => requests);
+    // Each entry lists the requests for one object. `transfer` is a patch of field ownership.
     expect(coveredRequests.toSorted()).toEqual(["apply", "create", "delete", "transfer, apply"]);
   });
 });

@@ -25,13 +25,13 @@ describeReal("Immutable objects with foreign changes", () => {
       [
         {
           when: "when recreation is not allowed",
-          marks: {},
+          metadataOverrides: {},
           writes: ["patch 200", "patch 200"],
           inSync: false,
         },
         {
           when: "before the delete, when recreation is allowed",
-          marks: RECREATE_ALLOWED,
+          metadataOverrides: RECREATE_ALLOWED,
           writes: ["patch 200", "patch 200", "delete 200", "patch 201"],
           inSync: true,
         },
@@ -40,9 +40,9 @@ describeReal("Immutable objects with foreign changes", () => {
     ),
   )("a foreign addition is reverted and attributed $when", async (row) => {
     const stack = await openTestStack();
-    const before = withMetadata(twoPodDeployment("web", "1.0.0"), row.marks);
+    const before = withMetadata(twoPodDeployment("web", "1.0.0"), row.metadataOverrides);
     const labels = { app: "web", part: "front" };
-    const after = withMetadata(twoPodDeployment("web", "1.0.0", { labels }), row.marks);
+    const after = withMetadata(twoPodDeployment("web", "1.0.0", { labels }), row.metadataOverrides);
     await stack.commit(manifestFiles(before));
     await stack.sync();
     const target = targetIn(stack.namespace, before);
@@ -57,7 +57,7 @@ describeReal("Immutable objects with foreign changes", () => {
     expect(await listAgentWrites(stack, mark, after)).toEqual(row.writes);
   });
 
-  test("an object that this stack never applied is not recreated, and waits until a user deletes it", async () => {
+  test("an object that this stack never applied is not recreated until a user deletes it", async () => {
     const stack = await openTestStack();
     const existingManifest = twoPodDeployment("web", "1.0.0");
     const wanted = withMetadata(
@@ -70,6 +70,7 @@ describeReal("Immutable objects with foreign changes", () => {
     const mark = await auditMark();
     await stack.commit(manifestFiles(wanted));
     const [planned] = (await stack.preview()).objects;
+    // `refusals` lists the errors of rejected manifests and requests.
     const { inSync, refusals, timedOut } = await stack.sync();
     expect(timedOut).toBeUndefined();
     expect([planned?.action, inSync, refusals.map(({ code }) => code)]).toEqual([

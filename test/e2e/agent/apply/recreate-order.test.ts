@@ -31,6 +31,7 @@ function apiAfterDb(version: string, labels: JsonObject): JsonObject {
 describeReal("The order of recreation", () => {
   test("after a kill between the delete and the create, the next agent creates the object once", async () => {
     const stack = await openTestStack();
+    // Pod annotations for the fake kubelet.
     const pods = { "test.lockstep.dev/stops-after": "3s" };
     const before = withMetadata(twoPodDeployment("web", "1.0.0", { pods }), RECREATE_ALLOWED);
     const labels = { app: "web", part: "front" };

@@ -111,7 +111,7 @@ function container(name: string): JsonObject {
 
 describeReal("Immutable fields", () => {
   test.each(sampleRows(ROWS, ({ what }) => /becomes headless|other claims|Secret/.test(what)))(
-    "$what stalls at $field, and is recreated once that is allowed",
+    "$what stalls with an error that names $field, and is recreated once that is allowed",
     async ({ field, before, after }) => {
       const stack = await openTestStack();
       const target = targetIn(stack.namespace, before);
@@ -123,6 +123,7 @@ describeReal("Immutable fields", () => {
       await stack.commit(manifestFiles(after));
       const refused = await stack.sync();
       const status = stack.object(idIn(stack.namespace, after));
+      // `refusals` lists the errors of rejected manifests and requests.
       expect([status?.phase, status?.action, refused.refusals.map(({ code }) => code)]).toEqual([
         "Stalled",
         "hold",
@@ -161,6 +162,7 @@ describeReal("Immutable fields", () => {
 
   test("a dry run precedes the delete with preconditions, and the create waits until the old pods are gone", async () => {
     const stack = await openTestStack();
+    // Pod annotations for the fake kubelet.
     const pods = { "test.lockstep.dev/stops-after": "1s" };
     const before = withMetadata(twoPodDeployment("web", "1.0.0", { pods }), RECREATE_ALLOWED);
     const labels = { app: "web", part: "front" };

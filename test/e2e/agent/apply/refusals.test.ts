@@ -51,67 +51,75 @@ describeReal("Refused manifests", () => {
       [
         {
           what: "an unknown field",
-          bad: deployment("web", { spec: { replica: 3 } }),
-          says: ".spec.replica: field not declared in schema",
+          manifest: deployment("web", { spec: { replica: 3 } }),
+          expectedMessage: ".spec.replica: field not declared in schema",
         },
         {
           what: "a value of another type",
-          bad: deployment("web", { spec: { replicas: "three" } }),
-          says: ".spec.replicas: expected numeric",
+          manifest: deployment("web", { spec: { replicas: "three" } }),
+          expectedMessage: ".spec.replicas: expected numeric",
         },
         {
           what: "a Secret value that is not a string",
-          bad: {
+          manifest: {
             apiVersion: "v1",
             kind: "Secret",
             metadata: { name: "web" },
             data: { key: 987654321 },
           },
-          says: "at .data.key",
+          expectedMessage: "at .data.key",
         },
       ],
       ({ what }) => what !== "a value of another type",
     ),
-  )("$what is reported with its path before its tier is written", async ({ bad, says }) => {
-    const stack = await openTestStack();
-    const { namespace, user } = stack;
-    const next = withMetadata(settings("next", { a: "1" }), {
-      annotations: { "lockstep.dev/after": idIn("", bad) },
-    });
-    const mark = await auditMark();
-    await stack.commit(manifestFiles(bad, settings("beside", { a: "1" }), next));
-    const status = await stack.sync();
-    expect(status.refusals.map(({ id, code, message }) => `${id} ${code} ${message}`)).toEqual([
-      expect.stringContaining(`${idIn(namespace, bad)} invalid`),
-    ]);
-    expect(status.refusals[0]?.message).toContain(says);
-    expect(JSON.stringify([status, stack.logLines])).not.toContain("987654321");
-    const blockers = stack.object(idIn(namespace, next))?.blockers ?? [];
-    expect(blockers.map(({ to, reason }) => `${to} ${reason}`)).toEqual([
-      `${idIn(namespace, bad)} Refused`,
-    ]);
-    const sent = (await auditSince(mark, { user: user.name, namespace }))
-      .filter(({ verb }) => verb === "patch")
-      .map(summarizeEntry);
-    const refusedAt = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
-    const writtenAt = sent.findIndex((each) => !each.includes("dry-run"));
-    expect(refusedAt).toBeGreaterThanOrEqual(0);
-    expect(sent[writtenAt]).toBe("patch configmaps/beside 201");
-    expect(refusedAt).toBeLessThan(writtenAt);
-    expect(await admin().find(targetIn(namespace, next))).toBeUndefined();
-  });
+  )(
+    "$what is reported with its path before its tier is written",
+    async ({ manifest, expectedMessage }) => {
+      const stack = await openTestStack();
+      const { namespace, user } = stack;
+      const next = withMetadata(settings("next", { a: "1" }), {
+        annotations: { "lockstep.dev/after": idIn("", manifest) },
+      });
+      const mark = await auditMark();
+      await stack.commit(manifestFiles(manifest, settings("beside", { a: "1" }), next));
+      const status = await stack.sync();
+      // `refusals` lists the errors of rejected manifests and requests.
+      expect(status.refusals.map(({ id, code, message }) => `${id} ${code} ${message}`)).toEqual([
+        expect.stringContaining(`${idIn(namespace, manifest)} invalid`),
+      ]);
+      expect(status.refusals[0]?.message).toContain(expectedMessage);
+      expect(JSON.stringify([status, stack.logLines])).not.toContain("987654321");
+      const blockers = stack.object(idIn(namespace, next))?.blockers ?? [];
+      expect(blockers.map(({ to, reason }) => `${to} ${reason}`)).toEqual([
+        `${idIn(namespace, manifest)} Refused`,
+      ]);
+      const sent = (await auditSince(mark, { user: user.name, namespace }))
+        .filter(({ verb }) => verb === "patch")
+        .map(summarizeEntry);
+      const refusedAt = sent.findIndex((each) => /web dry-run (?:400|422|500)/.test(each));
+      const writtenAt = sent.findIndex((each) => !each.includes("dry-run"));
+      expect(refusedAt).toBeGreaterThanOrEqual(0);
+      expect(sent[writtenAt]).toBe("patch configmaps/beside 201");
+      expect(refusedAt).toBeLessThan(writtenAt);
+      expect(await admin().find(targetIn(namespace, next))).toBeUndefined();
+    },
+  );
 
   test.each(
     sampleRows(
       [
-        { who: "a policy", bad: settings("bad", { forbidden: "1" }), code: 422 },
-        { who: "the schema", bad: { ...settings("bad", {}), data: { a: { b: "c" } } }, code: 500 },
+        { rejectedBy: "a policy", manifest: settings("bad", { forbidden: "1" }), code: 422 },
+        {
+          rejectedBy: "the schema",
+          manifest: { ...settings("bad", {}), data: { a: { b: "c" } } },
+          code: 500,
+        },
       ],
-      ({ who }) => who === "a policy",
+      ({ rejectedBy }) => rejectedBy === "a policy",
     ),
   )(
-    "an apply that $who rejects holds only the object's dependents, and drift is still reverted",
-    async ({ bad, code }) => {
+    "an apply that $rejectedBy rejects holds only the object's dependents, and drift is still reverted",
+    async ({ manifest, code }) => {
       const stack = await openTestStack({ config: ["apply: { preflight: false }"] });
       const { namespace } = stack;
       const before = settings("steady", { a: "1" });
@@ -131,11 +139,13 @@ describeReal("Refused manifests", () => {
       const onBoth = withMetadata(settings("on-both", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/on-good, ConfigMap/on-bad" },
       });
-      await stack.commit(manifestFiles(bad, settings("good", { a: "1" }), onBad, onGood, onBoth));
+      await stack.commit(
+        manifestFiles(manifest, settings("good", { a: "1" }), onBad, onGood, onBoth),
+      );
       const mark = await auditMark();
       const status = await stack.sync();
 
-      expect(status.refusals.map(({ id }) => id)).toEqual([idIn(namespace, bad)]);
+      expect(status.refusals.map(({ id }) => id)).toEqual([idIn(namespace, manifest)]);
       expect((await writesSince(stack, mark)).map(summarizeEntry).toSorted()).toEqual([
         `patch configmaps/bad ${code}`,
         "patch configmaps/good 201",

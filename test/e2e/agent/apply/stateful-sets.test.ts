@@ -107,6 +107,7 @@ describeReal("StatefulSets that need a manual step", () => {
 
     await followAdvice(stack);
     stack.start();
+    // `refusals` lists the errors of rejected manifests and requests.
     const { inSync } = await stack.until("it is created again", ({ refusals, objects }) => {
       return refusals.length === 0 && objects.some(({ phase }) => phase === "Stalled");
     });

@@ -15,12 +15,15 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** Ways in which a commit fails, and how each shows in the status. */
+/**
+ * Ways in which a commit fails, and how each shows in the status. `deniedData` is ConfigMap data
+ * that an admission policy rejects.
+ */
 const BAD_COMMITS: readonly {
   readonly what: string;
   readonly tag: string;
   readonly isNeverReady?: boolean;
-  readonly forbidden?: JsonObject;
+  readonly deniedData?: JsonObject;
   readonly isReported: (stack: TestStack) => boolean;
 }[] = [
   {
@@ -40,25 +43,26 @@ const BAD_COMMITS: readonly {
   {
     what: "a rejected write that awaits its retry",
     tag: "1.0.0",
-    forbidden: { forbidden: "1" },
+    deniedData: { forbidden: "1" },
+    // `refusals` lists the errors of rejected manifests and requests.
     isReported: (stack) => stack.stack.status.refusals.length === 1,
   },
 ];
 
 describeReal("a push during a bad rollout", () => {
   test.each(
-    sampleRows(BAD_COMMITS, ({ forbidden }) => forbidden !== undefined).map(
+    sampleRows(BAD_COMMITS, ({ deniedData }) => deniedData !== undefined).map(
       (row) => [row.what, row] as const,
     ),
   )(
     "%s: the next commit is applied, and the bad one is not written after it",
-    async (_, { tag, isNeverReady = false, forbidden = {}, isReported }) => {
+    async (_, { tag, isNeverReady = false, deniedData = {}, isReported }) => {
       const stack = await openTestStack();
       await denyForbiddenSettings(stack.namespace);
       await stack.commit(files("1.0.0", { data: {} }));
       stack.start();
       await stack.until("the stack is in sync", ({ inSync }) => inSync);
-      await stack.commit(files("2.0.0", { tag, isNeverReady, data: forbidden }));
+      await stack.commit(files("2.0.0", { tag, isNeverReady, data: deniedData }));
       await stack.until("the failure is reported", () => isReported(stack));
       const waiting = idOf(stack, "api");
       await stack.until("api waits", () => blockersOf(stack, waiting).length > 0);
@@ -78,7 +82,7 @@ describeReal("a push during a bad rollout", () => {
     },
   );
 
-  test("a commit that restores the previous state is applied in the same way", async () => {
+  test("a commit that restores the previous manifests also supersedes a stalled rollout", async () => {
     const stack = await openTestStack();
     await stack.commit(files("1.0.0", { data: {} }));
     stack.start();

@@ -24,7 +24,10 @@ const MIGRATE = hookJob("migrate", PRE);
 const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
 const NOT_IN_SYNC = { inSync: false };
-/** The writes when the hook runs again. `+` is a create, `~` an update and `-` a delete. */
+/**
+ * The writes when the hook runs again. In this file, `+` is a create, `~` an update and `-` a
+ * delete.
+ */
 const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
 function app(version: number): JsonObject {

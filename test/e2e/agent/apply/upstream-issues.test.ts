@@ -46,6 +46,7 @@ describeReal("Problems reported against other tools", () => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     await admin().create(withEnv({ value: "a" }, { namespace: stack.namespace }), { as: "helm" });
     await syncOnly(stack, withEnv({ value: "a" }));
+    // `syncOnly` adds the ConfigMap `kept` to every commit.
     const changed = withEnv({ valueFrom: { configMapKeyRef: { name: "kept", key: "mode" } } });
     await syncOnly(stack, changed);
     expect(await findLive(stack, changed)).toMatchObject(changed);

@@ -28,6 +28,7 @@ async function sync(stack: TestStack, ...objects: readonly JsonObject[]): Promis
   await stack.commit(manifestFiles(...objects));
   const status = await stack.sync();
   expect(status.objects.flatMap(({ blockers }) => blockers)).toEqual([]);
+  // `refusals` lists the errors of rejected manifests and requests.
   expect(status).toMatchObject({ inSync: true, refusals: [] });
 }
 
@@ -62,6 +63,7 @@ describeReal("the generated roles", () => {
       name: family.names[1],
       agentNamespace: first.agentNamespace,
       repository: family.repositories.get(family.names[1]),
+      // A separate registry stands for another replica.
       family: { names: [], registry: new StackRegistry() },
     });
     const annotations = { "lockstep.dev/after": `Deployment.apps/${first.namespace}/db@lockstep` };
@@ -70,6 +72,7 @@ describeReal("the generated roles", () => {
 
     await first.commit(manifestFiles(versioned("db", "1.0.0")));
     await runPasses(first, 2);
+    // A blocker reads `<target> <reason> wants <required state> has <current state>`.
     expect(blockersOf(first, idIn(first.namespace, deployment("db")))).toEqual([
       "Deployment/api VersionAhead wants 1.0.0 has 2.0.0",
     ]);
@@ -89,7 +92,7 @@ describeReal("the generated roles", () => {
     expect(stack.stack.status.lints).toEqual([]);
   });
 
-  test("an orphan that the stored status omits is pruned, in the mode of its kind", async () => {
+  test("an orphan that the stored status omits is pruned if its kind is in enforce mode", async () => {
     const stack = await openTestStack({
       config: [
         "mode: observe",

@@ -42,6 +42,7 @@ describeReal("LeasePort on a real API server", () => {
     await second.lease.release("shop");
     expect((await second.lease.hold("shop")).kind).toBe("taken");
     await first.lease.release("shop");
+    // A released Lease has an empty holder and a duration of 1 s.
     expect(describeLease(await readLease(namespace))).toBe(" 1 s 0 transition(s)");
     expect((await second.lease.hold("shop")).kind).toBe("held");
     await first.lease.release("nothing");
@@ -96,6 +97,7 @@ describeReal("LeasePort on a real API server", () => {
       subjects: [{ kind: "User", name: user.name }],
     });
     const { lease } = await connectTestCluster({ namespace, holder: "first", user });
+    // `readable` counts stacks with a readable source, and `webhooks` the accepted webhooks.
     const heartbeat = { group: "shop", sequence: 1, readable: 2, webhooks: 3 };
     async function write(id: string, value?: typeof heartbeat): Promise<object> {
       return Object.fromEntries(await lease.writeHeartbeats(new Map([[id, value]])));

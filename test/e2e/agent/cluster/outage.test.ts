@@ -33,13 +33,13 @@ describeReal("ClusterPort across API server restarts", () => {
 
   test("an outage is reported with the address, and afterwards a watch relists past a compaction and misses no deletion", async () => {
     const cluster = connect(plane.address.kubeconfig);
-    await admin.create(configMap("default", "stays"));
-    await admin.create(configMap("default", "goes"));
+    await admin.create(configMap("default", "kept"));
+    await admin.create(configMap("default", "deleted"));
     const watch = cluster.watch({ ...CONFIG_MAPS, namespace: "default" }, () => {});
-    await eventually("synced", () => namesIn(watch).join() === "goes,stays");
+    await eventually("synced", () => namesIn(watch).join() === "deleted,kept");
 
     await plane.stopApiServer();
-    const refused = await errorOf(cluster.read(configMapRef("default", "stays")));
+    const refused = await errorOf(cluster.read(configMapRef("default", "kept")));
     expect(refused.code).toBe("unreachable");
     const lateCluster = connect(plane.address.kubeconfig);
     const discoveryError = await errorOf(lateCluster.findKind({ group: "", kind: "Pod" }));
@@ -48,13 +48,18 @@ describeReal("ClusterPort across API server restarts", () => {
     );
     await lateCluster.close();
     await eventually("the watch is unreadable", () => watch.state().kind === "unreadable");
-    expect(namesIn(watch)).toEqual(["goes", "stays"]);
+    expect(namesIn(watch)).toEqual(["deleted", "kept"]);
 
     await plane.startApiServer();
-    await admin.delete({ apiVersion: "v1", kind: "ConfigMap", namespace: "default", name: "goes" });
+    await admin.delete({
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      namespace: "default",
+      name: "deleted",
+    });
     await admin.create(configMap("default", "new"));
     await plane.compactEtcd();
-    await eventually("the watch has caught up", () => namesIn(watch).join() === "new,stays");
+    await eventually("the watch has caught up", () => namesIn(watch).join() === "kept,new");
     expect(watch.state()).toMatchObject({ kind: "synced", reason: "" });
     await cluster.close();
   });

@@ -14,20 +14,24 @@ import {
 describeReal("ClusterPort on a real API server", () => {
   describe("kinds", () => {
     test.each([
-      { kind: "Deployment.apps", found: "apps/v1 deployments namespaced status observed" },
-      { kind: "ConfigMap", found: "v1 configmaps namespaced" },
-      { kind: "Namespace", found: "v1 namespaces cluster status" },
-      { kind: "Job.batch", found: "batch/v1 jobs namespaced status" },
+      // API version, plural, scope, and whether it has a status subresource and observedGeneration.
+      {
+        kind: "Deployment.apps",
+        expected: "apps/v1 deployments namespaced status observedGeneration",
+      },
+      { kind: "ConfigMap", expected: "v1 configmaps namespaced" },
+      { kind: "Namespace", expected: "v1 namespaces cluster status" },
+      { kind: "Job.batch", expected: "batch/v1 jobs namespaced status" },
       {
         kind: "HorizontalPodAutoscaler.autoscaling",
-        found: "autoscaling/v2 horizontalpodautoscalers namespaced status observed",
+        expected: "autoscaling/v2 horizontalpodautoscalers namespaced status observedGeneration",
       },
       {
         kind: "Beat.beat.k8s.elastic.co",
-        found: "beat.k8s.elastic.co/v1beta1 beats namespaced status observed",
+        expected: "beat.k8s.elastic.co/v1beta1 beats namespaced status observedGeneration",
       },
-      { kind: "Deployment.nowhere.example", found: "none" },
-    ])("$kind → $found", async ({ kind, found }) => {
+      { kind: "Deployment.nowhere.example", expected: "none" },
+    ])("$kind → $expected", async ({ kind, expected }) => {
       const { cluster } = await connectTestCluster();
       const [name = "", ...group] = kind.split(".");
       const served = await cluster.findKind({ group: group.join("."), kind: name });
@@ -39,9 +43,9 @@ describeReal("ClusterPort on a real API server", () => {
               served.plural,
               served.isNamespaced ? "namespaced" : "cluster",
               ...(served.facts.hasStatusSubresource ? ["status"] : []),
-              ...(served.facts.declaresObservedGeneration ? ["observed"] : []),
+              ...(served.facts.declaresObservedGeneration ? ["observedGeneration"] : []),
             ].join(" ");
-      expect(text).toBe(found);
+      expect(text).toBe(expected);
     });
 
     test("discovery is cached, and repeated at most once a second for a missing kind", async () => {
@@ -62,11 +66,11 @@ describeReal("ClusterPort on a real API server", () => {
     test("distinguish an existing object, a missing object, a missing namespace and an unserved kind", async () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
-      await admin().create(configMap(namespace, "here"));
+      await admin().create(configMap(namespace, "existing"));
       const refs = [
-        configMapRef(namespace, "here"),
-        configMapRef(namespace, "gone"),
-        configMapRef("no-such-namespace", "here"),
+        configMapRef(namespace, "existing"),
+        configMapRef(namespace, "missing"),
+        configMapRef("no-such-namespace", "existing"),
         {
           id: { group: "nowhere.example", kind: "Thing", namespace, name: "a" },
           apiVersion: "nowhere.example/v1",
@@ -81,9 +85,9 @@ describeReal("ClusterPort on a real API server", () => {
       ]);
       const observationsByKey = await cluster.readMany(refs);
       expect([...observationsByKey].map(([key, each]) => `${key} ${each.kind}`)).toEqual([
-        `ConfigMap/${namespace}/here present`,
-        `ConfigMap/${namespace}/gone absent`,
-        "ConfigMap/no-such-namespace/here absent",
+        `ConfigMap/${namespace}/existing present`,
+        `ConfigMap/${namespace}/missing absent`,
+        "ConfigMap/no-such-namespace/existing absent",
         `Thing.nowhere.example/${namespace}/a not-served`,
       ]);
     });
@@ -104,7 +108,7 @@ describeReal("ClusterPort on a real API server", () => {
       );
     });
 
-    test("100 reads of which two exist cost one list of names and two reads", async () => {
+    test("reading 100 objects, of which two exist, takes one list request and two gets", async () => {
       const { cluster, user } = await connectTestCluster();
       const namespace = await freshNamespace();
       await admin().create(configMap(namespace, "a-7"));

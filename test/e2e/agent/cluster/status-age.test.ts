@@ -29,7 +29,7 @@ describeReal("The age of a status", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(settings("sea", { sky: "blue" })));
     expect((await stack.sync()).inSync).toBe(true);
-    // A sync releases the Lease.
+    // A one-shot sync releases the Lease when it finishes.
     expect(await statusLinesOf(stack)).toEqual([
       expect.stringMatching(/: in sync at [0-9a-f]{7} \(1 object\), as of \d+s ago$/),
       expect.stringMatching(/^ {2}unwatched: no agent holds the stack's Lease: /),

@@ -27,7 +27,7 @@ describeReal("ClusterPort on a real API server", () => {
       const version = watch.state().version;
 
       const second = await admin().create(configMap(namespace, "second"));
-      await eventually("second is there", () => namesIn(watch).length === 2);
+      await eventually("second exists", () => namesIn(watch).length === 2);
       expect(watch.state().version).toBeGreaterThan(version);
       expect(BigInt(watch.state().resourceVersion)).toBeGreaterThanOrEqual(
         BigInt(resourceVersionOf(second)),
@@ -48,6 +48,7 @@ describeReal("ClusterPort on a real API server", () => {
       const { cluster, errors } = await connectTestCluster();
       const namespace = await freshNamespace();
       const label = "applyset.kubernetes.io/part-of";
+      // Each entry is `<stack index>: <names of its members>`.
       const notifications: string[] = [];
       const stacks = Array.from({ length: 30 }, (_, index) =>
         cluster.watch(
@@ -96,7 +97,7 @@ describeReal("ClusterPort on a real API server", () => {
       await admin().create(lateCrd(group));
       await eventually("served", () => watch.state().kind === "synced", { timeoutMs: 15_000 });
       await admin().create({ apiVersion, kind: "Late", metadata: { name: "a", namespace } });
-      await eventually("a is there", () => namesIn(watch).join() === "a");
+      await eventually("a exists", () => namesIn(watch).join() === "a");
       expect((await cluster.findKind({ group, kind: "Late" }))?.facts).toEqual({
         hasStatusSubresource: false,
         declaresObservedGeneration: false,

@@ -130,6 +130,7 @@ describeReal("ClusterPort on a real API server", () => {
         (event) =>
           `${textAt(event, "reason")} ${numberAt(event, "count")} ${textAt(event, "message")?.length} ${textAt(event, "involvedObject", "name")}`,
       );
+      // Reason, count, message length and object name.
       expect(summaries.toSorted()).toEqual(["Held 1 511 web", "Held 3 12 web"]);
     });
   });

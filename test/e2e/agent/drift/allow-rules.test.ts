@@ -27,7 +27,7 @@ describeReal("Allow rules", () => {
     const stack = await openTestStack({ config: [`ownership: { allow: [${RULES.join(", ")}] }`] });
     const objects = [settings("a", { one: "1" }), service("a")];
     const [config, web] = objects.map((each) => targetIn(stack.namespace, each));
-    if (config === undefined || web === undefined) throw new Error("two objects");
+    if (config === undefined || web === undefined) throw new Error("expected two targets");
     await stack.commit(manifestFiles(...objects));
     await stack.pass();
     for (const as of UPDATERS) {

@@ -23,7 +23,7 @@ const RULES = [
 ];
 
 describeReal("Ignored and allowed differences", () => {
-  test("drift lists ignored and allowed differences with their rules, and none counts as open", async () => {
+  test("the drift command lists ignored and allowed differences with their rules, and none counts as unresolved", async () => {
     const sea = settings("sea", { sky: "blue", depth: "9" });
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(sea));
@@ -36,6 +36,7 @@ describeReal("Ignored and allowed differences", () => {
     const id = idIn(stack.namespace, sea);
     const expected = [
       `${id}: tuner changed data.depth from "9" to "11"`,
+      // The attribution: managedFields records the manager.
       "recorded",
       "not reverted: ignored by a rule (ownership.allow tuner on /data/depth)",
       `${id}: painter-1 changed data.sky from "blue" to "red"`,

@@ -49,6 +49,7 @@ describeReal("Attribution of removals", () => {
     await edit(stack, "sed -i '/^  sea: /d'");
     await untilSeen(stack, target);
 
+    // `recorded` means that managedFields shows which manager made the change.
     expect(await driftOf(stack)).toEqual([
       "added /data/moon by kubectl-edit Update (recorded)",
       "removed /data/sea by nobody (unknown)",
@@ -62,7 +63,7 @@ describeReal("Attribution of removals", () => {
     ]);
   });
 
-  test("forged manager names are reported unchanged, an Update named lockstep is foreign, and drift and blame write nothing", async () => {
+  test("forged manager names are reported unchanged, an Update named lockstep is foreign, and the drift and blame commands write nothing", async () => {
     const stack = await openObserving();
     const target = targetIn(stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "dark" } } }, { as: "lockstep" });
@@ -95,6 +96,7 @@ describeReal("Attribution of removals", () => {
       ),
     );
     const live = await admin().get(target);
+    // The last column classifies the manager: foreign, allowed by a rule, or Lockstep's own.
     for (const [where, who, standing] of [
       ["data.sky", "lockstep Update", "foreign"],
       ["data.moon", "kube-controller-manager Update", "allowed"],

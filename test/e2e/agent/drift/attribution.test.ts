@@ -27,7 +27,7 @@ function seeds(): readonly number[] {
 const HISTORIES = seeds().map(generateHistory);
 
 describeReal("Attribution", () => {
-  test(`no wrong manager is named in ${HISTORIES.length} random histories`, {
+  test(`drift is never attributed to the wrong manager in ${HISTORIES.length} random write histories`, {
     timeout: 120_000,
   }, async () => {
     const synced = await openTestStack();
@@ -57,6 +57,7 @@ describeReal("Attribution", () => {
       expect(attributionErrors(drift, records)).toEqual([]);
       // Most drift must be attributed, because attributing nothing would pass the check above.
       const counts = countsOf(drift);
+      // `recorded` means that managedFields shows which manager made the change.
       expect(counts.get("changed recorded")).toBeGreaterThan(counts.get("changed unknown") ?? 0);
       expect(counts.get("added recorded")).toBeGreaterThan(counts.get("added unknown") ?? 0);
       // Only a watch shows which manager removed a field.

@@ -101,7 +101,7 @@ describeReal("Drift on a held object", () => {
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
 
     await rollOut(logs);
-    await passUntil(stack, "Kibana is released", ({ objects }) =>
+    await passUntil(stack, "Kibana's gate is open", ({ objects }) =>
       objects.every(({ blockers }) => blockers.length === 0),
     );
     const after = await admin().get(ui);
@@ -130,7 +130,7 @@ describeReal("Drift on a held object", () => {
     // The running version is unknown until the operator has observed the new spec.
     await rollOut(logs, { version: OLD, phase: "ApplyingChanges" });
     await admin().delete(ui);
-    const after = await passUntil(stack, "it is back", () => isHeld(stack)).then(async () =>
+    const after = await passUntil(stack, "Kibana is restored", () => isHeld(stack)).then(async () =>
       admin().find(ui),
     );
     expect(after?.["spec"]).toEqual(before["spec"]);

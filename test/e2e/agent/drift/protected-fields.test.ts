@@ -129,7 +129,7 @@ describeReal("Protected fields", () => {
     },
   );
 
-  test("replicas that Git left to a scaler keep their value and owner when a label is reverted", async () => {
+  test("after Git drops spec.replicas, a scaler's value and ownership survive the revert of a label", async () => {
     const stack = await openTestStack();
     const manifest = deployment("web");
     const target: Target = { ...targetOf(manifest), namespace: stack.namespace };

@@ -59,7 +59,7 @@ describeReal("Protected fields of a Pod", () => {
       await admin().patch(target, { merge: reset }, { as: "resetter" });
       if (peer !== undefined) {
         const { apiVersion, kind } = target;
-        const metadata = { name: "web", namespace: stack.namespace, annotations: { theirs: "1" } };
+        const metadata = { name: "web", namespace: stack.namespace, annotations: { foreign: "1" } };
         await admin().apply({ apiVersion, kind, metadata }, { as: peer });
       }
       await untilSeen(stack, target);
@@ -71,8 +71,9 @@ describeReal("Protected fields of a Pod", () => {
 
       const after = await admin().get(target);
       expect(after["spec"]).toEqual(before["spec"]);
-      expect(valueAt(after, "metadata", "annotations", "theirs")).toBeUndefined();
+      expect(valueAt(after, "metadata", "annotations", "foreign")).toBeUndefined();
       const [object] = stack.stack.status.objects;
+      // `refusals` lists the errors of rejected manifests and requests.
       expect(stack.stack.status.refusals).toEqual([]);
       expect(object?.action).toBe("keep");
       const mark = await auditMark();

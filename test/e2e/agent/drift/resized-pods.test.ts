@@ -43,12 +43,14 @@ describeReal("A resized Pod", () => {
           `${kind} ${path} ${manager} ${operation} ${attribution} ${action}`,
       ),
     ).toEqual([
+      // The manager is recorded in managedFields, and the revert failed.
       "changed /spec/containers/[name=web]/resources/requests/cpu kubectl-patch Update recorded failed",
     ]);
     const mark = await auditMark();
     await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
     expect(
+      // `refusals` lists the errors of rejected manifests and requests.
       status.refusals.map(({ code, message }) => [code, message.includes("Forbidden")]),
     ).toEqual([["immutable", true]]);
     const live = await admin().get(target);

@@ -48,7 +48,10 @@ async function requestRevert(stack: TestStack, what: string): Promise<void> {
   await untilSeen(stack, target);
 }
 
-/** Runs passes until the annotation is removed. */
+/**
+ * Runs passes until the agent acknowledges the request by removing the annotation, and returns the
+ * live object.
+ */
 async function untilAcknowledged(stack: TestStack): Promise<JsonObject> {
   await passUntil(stack, "the request is acknowledged", ({ objects }) =>
     objects.every(({ conditions }) => conditions.every(({ type }) => type !== "RevertRequested")),
@@ -69,6 +72,7 @@ describeReal("A revert on demand", () => {
 
     expect(live["data"]).toEqual({ day: "blue", night: "black" });
     expect(entriesOf(live)).toEqual(["lockstep Apply"]);
+    // The ownership transfer, the revert, and the removal of the annotation.
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([
       "patch configmaps/sky 200",
       "patch configmaps/sky 200",
@@ -165,7 +169,8 @@ describeReal("A revert on demand", () => {
         }),
     });
     await stack.pass();
-    // A changed value needs no transfer, so the first patch removes the annotation.
+    // Reverting a changed value needs no ownership transfer, so the first patch removes the
+    // annotation.
     await editSky(stack, "anna", { day: "red" });
     writers.push(async () => editSky(stack, "ben", { night: "white" }));
     await requestRevert(stack, "all");

@@ -37,7 +37,7 @@ async function restartedAtOf(target: Target): Promise<string | undefined> {
 }
 
 describeReal("kubectl rollout restart", () => {
-  test("a manual restart survives syncs and a later commit, with one new ReplicaSet", async () => {
+  test("a manual restart survives further passes and a later commit, with one new ReplicaSet", async () => {
     const { stack, target } = await openRestarted([]);
     const written = await restartedAtOf(target);
     const mark = await auditMark();
@@ -51,7 +51,7 @@ describeReal("kubectl rollout restart", () => {
     expect(status.drift).toEqual([]);
   });
 
-  test("with ownership.revert, it is reverted, and the status and report mention the rollout", async () => {
+  test("with ownership.revert, a manual restart is reverted, and the status and report mention the rollout", async () => {
     const { stack, target } = await openRestarted([`ownership: { revert: ["${PATH}"] }`]);
     const status = await passUntil(
       stack,

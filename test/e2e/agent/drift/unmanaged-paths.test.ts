@@ -80,7 +80,7 @@ describeReal("Unmanaged paths", () => {
     await runKubectl(["autoscale", "deployment/web", "--min=1", "--max=9", where]);
     await passUntil(
       stack,
-      "the path is released",
+      "the path is unmanaged",
       ({ lints, inSync }) => inSync && lints.length > 0,
     );
     const released = await admin().get(target);
@@ -105,6 +105,7 @@ describeReal("Unmanaged paths", () => {
       "the path is enforced again",
       ({ drift, inSync }) => inSync && drift.length > 0,
     );
+    // The manager is empty, because the scaled field has no owner.
     expect(status.drift.map(briefDrift)).toEqual(["changed /spec/replicas = 5 by : reverted"]);
     const after = await admin().get(target);
     expect(valueAt(after, "spec", "replicas")).toBe(2);
@@ -138,7 +139,7 @@ describeReal("Unmanaged paths", () => {
     const target = targetIn(stack.namespace, web());
     await passUntil(
       stack,
-      "the path is released",
+      "the path is unmanaged",
       ({ objects, lints }) =>
         lints.length > 0 && objects.every(({ appliedRevision }) => appliedRevision !== ""),
     );

@@ -80,7 +80,7 @@ describeReal("Not a fight", () => {
   );
 
   test.each(sampleRows(REWRITES, ({ data }) => "interval" in data))(
-    "a webhook that is installed after the sync and $what causes no fight or loop",
+    "a webhook that is installed after the first apply and $what causes no fight or loop",
     async ({ data, stored }) => {
       const manifest = settings("web", data);
       const fixture = await openFight([manifest], { config: CONFIG });
@@ -102,6 +102,7 @@ describeReal("Not a fight", () => {
       await changeAndReconcile(fixture, target, { as: "rival", patch });
     }
     expect(fixture.stack.stack.status.fights).toMatchObject([
+      // `contested` means that the revert budget is used up.
       { path: "/data/mode", managers: ["rival"], count: 2, contested: true },
     ]);
   });

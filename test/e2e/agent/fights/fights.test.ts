@@ -102,6 +102,7 @@ describeReal("Fights", () => {
     for (const [index, minutes] of [1, 2, 5, 5].entries()) {
       await expectDelayedRevert(sky, { colour: `grey-${index}`, minutes });
     }
+    // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
     expect(briefFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
     expect(await eventsOf(sky, "Contested")).toEqual([
       "5 painter changed data.sky 9 times: further reverts are rate-limited",

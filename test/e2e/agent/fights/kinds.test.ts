@@ -89,6 +89,8 @@ describeReal("Fights over any kind", () => {
       expect(counts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
       // A removal leaves no entry in `managedFields`.
       const isRemoval = row.what === "a removed label";
+      // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert
+      // budget.
       expect(briefFights(fixture.stack.stack.status.fights)).toEqual([
         `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
       ]);
@@ -109,7 +111,7 @@ describeReal("Fights over any kind", () => {
   );
 
   test("fights over same-named kinds of different groups are counted separately", async () => {
-    const group = `w5-${Date.now().toString(36)}.test.lockstep.dev`;
+    const group = `fight-${Date.now().toString(36)}.test.lockstep.dev`;
     const crd = serviceCrd(group);
     onTestFinished(async () => admin().delete(targetOf(crd)));
     const other: JsonObject = {

@@ -76,6 +76,7 @@ describeReal("Fights and restarts", () => {
     );
     await runPasses(after.stack, 5);
     expect(await objectWrites(after.stack, mark)).toEqual([]);
+    // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
     expect(briefFights(after.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 5, contested",
     ]);

@@ -147,7 +147,7 @@ function phaseOf(stack: TestStack, kind: string): string | undefined {
 /** Checks that the cause is also recorded as an Event. */
 async function expectEvent(stack: TestStack, kind: string, reason: string): Promise<void> {
   const { namespace } = stack;
-  await eventually("the event is there", async () => {
+  await eventually("the event exists", async () => {
     const events = await admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace });
     return events.some((each) => {
       const text = JSON.stringify(each);

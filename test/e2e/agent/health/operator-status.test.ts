@@ -143,12 +143,13 @@ describeReal("the status that operators write", () => {
     const clock = movableClock();
     const stack = await openTestStack({ clock });
     const cases = CASES.map(([kind, unhealthy, blockerText, healthy], index) => {
+      // `label` is the expected verdict: "waiting" or "failed".
       const { label, object } = parseState(kind, unhealthy);
       const target = customResource(kind, `case-${index}`, object["spec"] ?? {});
       return {
         label,
         unhealthy,
-        quote: blockerText,
+        blockerText,
         healthy,
         target,
         dependent: dependentConfigMap(`case-${index}`, `${kind}/case-${index}`),
@@ -164,9 +165,9 @@ describeReal("the status that operators write", () => {
     );
     await eventually("every status is assessed", async () => {
       await stack.pass();
-      // A reported failure counts after ten seconds.
+      // A reported failure stalls the object only after ten seconds.
       clock.move(2_000);
-      for (const { label, quote: blockerText, target, dependent } of cases) {
+      for (const { label, blockerText, target, dependent } of cases) {
         expect(blockersOf(stack, idIn(stack.namespace, dependent))).toEqual([
           expect.stringContaining(blockerText),
         ]);
@@ -186,7 +187,7 @@ describeReal("the status that operators write", () => {
     expect(await findLive(stack, dependents)).toHaveLength(cases.length);
   });
 
-  test("a declared version is awaited only if the CRD has status.version, but a version range always is", async () => {
+  test("a gate waits for spec.version only if the CRD has status.version, but always waits for an explicit version range", async () => {
     const [unversionedKind, versionedKind] = [
       "Monitor.health.test.lockstep.dev",
       "Reporter.health.test.lockstep.dev",
@@ -239,7 +240,7 @@ describeReal("the status that operators write", () => {
     expect(await findLive(stack, [dependent])).toHaveLength(1);
   });
 
-  test("the spec.version of an APIService is not awaited", async () => {
+  test("a gate does not wait for the spec.version of an APIService", async () => {
     const stack = await openTestStack();
     // The API server serves the group of a CRD itself, so this APIService calls no other server.
     const group = "local.health.test.lockstep.dev";

@@ -35,7 +35,7 @@ const ROLLOUT = "Rollout.argoproj.io";
 const RABBITMQ = "RabbitmqCluster.rabbitmq.com";
 const READY = { conditions: [{ type: "Ready", status: "True" }] };
 
-/** A clock that only the test advances, so that a slow machine cannot use up a limit. */
+/** A clock that only the test advances, so that no deadline expires on a slow machine. */
 function stoppedClock(): ClockPort & { advance(durationMs: number): void } {
   let nowMs = realClock.now();
   return {
@@ -47,6 +47,7 @@ function stoppedClock(): ClockPort & { advance(durationMs: number): void } {
   };
 }
 
+/** A ConfigMap that waits for `target`. Its `step` shows which commit was applied. */
 function dependent(target: string, step: string): JsonObject {
   return withMetadata(settings("follower", { step }), {
     annotations: { "lockstep.dev/after": target },
@@ -143,6 +144,7 @@ function kibanaDeployment(config: string, image: string): JsonObject {
   return deployment("solo-kb", { pod: { volumes, containers: [{ name: "kibana", image }] } });
 }
 
+/** The Deployment that a Rollout's workloadRef uses as its pod template. */
 function templateDeployment(version: string): JsonObject {
   const containers = [{ name: "api", image: `api:${version}` }];
   return deployment("api", { spec: { replicas: 0 }, pod: { containers } });
@@ -391,6 +393,7 @@ describeReal("a custom resource that runs pods", () => {
     const silo = customResource(kind, "grain", {});
     await commitAndApply(stack, [silo, dependent(`${kind}/grain`, "one")]);
     await writeOperatorStatus(stack, silo, READY);
+    // `refusals` lists the errors of rejected manifests and requests.
     const { lints, refusals } = await passUntil(stack, "in sync", ({ inSync }) => inSync);
     expect(refusals).toEqual([]);
     expect(lints.map(({ what }) => what)).toContainEqual(

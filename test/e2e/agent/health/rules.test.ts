@@ -19,7 +19,7 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 import { realClock } from "../../../support/time/real-clock.ts";
 
 describeReal("health rules of the config", () => {
-  test("a failed rule stalls the object and holds its dependents until it recovers", async () => {
+  test("a health rule's `failed` expression stalls the object and holds its dependents until it recovers", async () => {
     const clock = movableClock();
     const { stack, database, object } = await openDatabase(
       [`ready: status.phase == "Ready"`, `failed: status.phase == "Broken"`],
@@ -29,12 +29,12 @@ describeReal("health rules of the config", () => {
       annotations: { "lockstep.dev/after": `Database.${groupOf(database)}/db` },
     });
     await stack.commit(manifestFiles(object({}), app));
-    await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
+    await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Broken" });
     const id = idIn(stack.namespace, object({}));
     await untilSeen(stack, database);
     await stack.pass();
-    // A reported failure counts after ten seconds.
+    // A reported failure stalls the object only after ten seconds.
     clock.move(10_000);
     await passUntil(stack, "it is stalled", () => stack.object(id)?.phase === "Stalled");
     expect(stack.object(id)?.cause).toEqual({
@@ -43,13 +43,14 @@ describeReal("health rules of the config", () => {
       message: `the health rule reports a failure: status.phase is "Broken"`,
     });
     await runPasses(stack, 2);
+    // A blocker reads `<target> <reason> wants <required state> has <current state>`.
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([
       `Database/db Stalled wants ready has the health rule reports a failure: status.phase is "Broken"`,
     ]);
     expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
 
     await writeStatus(database, { phase: "Ready" });
-    await passUntil(stack, "the app is there", ({ writes }) => writes === 2);
+    await passUntil(stack, "the app exists", ({ writes }) => writes === 2);
   });
 
   test("without a rule or a status, a kind opens no gate and its health is unknown after a minute", async () => {
@@ -60,7 +61,7 @@ describeReal("health rules of the config", () => {
     });
     const id = idIn(stack.namespace, object({}));
     await stack.commit(manifestFiles(object({}), app));
-    await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
+    await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await runPasses(stack, 3);
     const expectedBlocker = "Database/db NotReady wants ready has it has no status yet";
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([expectedBlocker]);
@@ -74,11 +75,11 @@ describeReal("health rules of the config", () => {
     expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
 
     await writeStatus(database, { conditions: [{ type: "Ready", status: "True" }] });
-    await passUntil(stack, "the app is there", ({ writes }) => writes === 2);
+    await passUntil(stack, "the app exists", ({ writes }) => writes === 2);
     expect(stack.object(id)?.conditions).toEqual([]);
   });
 
-  test("a kind with custom version paths gates by that version", async () => {
+  test("gates read the versions from the paths that a health rule configures", async () => {
     const { stack, database, object } = await openDatabase([
       `ready: status.phase == "Ready"`,
       "version: { declared: spec.image.tag, running: status.image }",
@@ -90,7 +91,7 @@ describeReal("health rules of the config", () => {
       });
     }
     await stack.commit(manifestFiles(object({ image: { tag: "1.4.0" } }), app("1.4.0")));
-    await passUntil(stack, "the database is there", ({ writes }) => writes === 1);
+    await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Ready", image: "1.4.0" });
     await passUntil(stack, "in sync", (status) => status.inSync);
 

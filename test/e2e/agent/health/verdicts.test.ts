@@ -14,7 +14,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 
 /** Checks health against the status that the real API server and controllers write. */
 describeReal("Health of objects with real controllers", () => {
-  test("a volume is healthy until it is released, and a claim once it is bound", async () => {
+  test("a PersistentVolume is healthy until its phase is Released, and a claim once it is Bound", async () => {
     const fixture = await openHealthFixture();
     const volume = clusterScopedObject("v1", "PersistentVolume", {
       capacity: { storage: "1Gi" },

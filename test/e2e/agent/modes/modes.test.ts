@@ -81,7 +81,7 @@ describeReal("Modes", () => {
     ]);
     expect((await writesSince(observer, mark)).map(summarizeEntry)).toEqual([]);
 
-    // Switching to enforce handles the earlier differences.
+    // Switching to enforce mode applies the pending changes and prunes the orphan.
     const enforcer = await openTestStack({ like: stack });
     expect((await enforcer.sync()).inSync).toBe(true);
     expect(await colourOf(enforcer, SKY)).toBe("grey");
@@ -125,7 +125,7 @@ describeReal("Modes", () => {
     expect((await restarted.sync()).orphans).toMatchObject([
       { id, action: "keep", reason: "mode create-only (set by annotation) disables pruning" },
     ]);
-    // This also holds for an agent that never saw the object in Git.
+    // An agent that never saw the object in Git keeps it too.
     const later = await openTestStack({ like: stack });
     expect((await later.sync()).orphans).toMatchObject([{ id, action: "keep" }]);
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);

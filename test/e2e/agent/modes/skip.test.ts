@@ -95,7 +95,8 @@ describeReal("Skip", () => {
     );
   });
 
-  test("removing the label resumes enforcement through the watch alone", async () => {
+  test("removing the label resumes enforcement without waiting for a scheduled pass", async () => {
+    // A yearly schedule, so that no scheduled pass runs during the test.
     const stack = await openSkyStack({ config: ['schedule: "0 0 1 1 *"'] });
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);

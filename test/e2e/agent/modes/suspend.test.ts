@@ -23,7 +23,7 @@ async function colourOf({ namespace }: TestStack): Promise<string | undefined> {
 }
 
 describeReal("A suspended stack", () => {
-  test("the pass that reverts a hot-fix is not in sync while the hot-fix's pods still run", async () => {
+  test("after a hot-fix is reverted, the stack is not in sync while the hot-fix's pods still run", async () => {
     const stack = await openTestStack();
     const web = targetIn(stack.namespace, deployment("web"));
     await stack.commit(manifestFiles(deployment("web")));
@@ -37,6 +37,7 @@ describeReal("A suspended stack", () => {
       "the hot-fix has rolled out",
       ({ drift, objects }) => drift.length > 0 && objects[0]?.phase === "Ready",
     );
+    // `undefined` resumes the stack.
     await suspendStack(stack.stack, undefined);
     const status = await passUntil(stack, "it is reverted", ({ drift }) =>
       drift.some(({ action }) => action === "reverted"),
@@ -61,7 +62,7 @@ describeReal("A suspended stack", () => {
     const commit = await stack.commit(manifestFiles(GREY));
     await patchAsForeignManager(targetIn(stack.namespace, SKY), { data: { cloud: "white" } });
     const held = await stack.until(
-      "both are seen",
+      "the commit and the drift are seen",
       ({ revision, drift }) => revision === commit && drift.length > 0,
     );
     expect([held.inSync, await writesSince(stack, mark)]).toEqual([false, []]);

@@ -107,7 +107,7 @@ describeReal("What operators add", () => {
       ([data]) => data === "empty TLS keys",
     ),
   )(
-    "a program's keys stay in a Secret with %s, and a person's do not",
+    "keys that a controller adds to a Secret with %s stay, and keys added with kubectl are reverted",
     async ([, manifest], { onTestFinished: registerCleanup }) => {
       const object = await OperatedObject.open({ registerCleanup }, manifest);
       const data = { "tls.crt": "Yw==", "tls.key": "aw==", "ca.crt": "YQ==" };
@@ -133,7 +133,7 @@ describeReal("What operators add", () => {
       ([what]) => what === "a Secret that drops its placeholder",
     ),
   )(
-    "a program's keys survive when Git adds its first key to %s",
+    "a controller's keys survive when Git adds its first key to %s",
     async ([, manifest, placeholders], { onTestFinished: registerCleanup }) => {
       const object = await OperatedObject.open({ registerCleanup }, manifest);
       const programData = { key: "aw==", ca: "YQ==" };

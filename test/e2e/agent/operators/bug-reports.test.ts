@@ -15,11 +15,14 @@ const WEBHOOK = {
   clientConfig: { url: "https://127.0.0.1:1/", caBundle: "" },
 };
 
-/** Public bug reports in which a sync undid what a program wrote. `next` is a later commit. */
+/**
+ * Public bug reports in which a GitOps tool undid a controller's write. `laterChange` is merged
+ * into the manifest in a later commit.
+ */
 const REPORTS = [
   {
     url: "https://github.com/projectcalico/calico/issues/7228",
-    git: {
+    manifest: {
       apiVersion: "reports.example/v1",
       kind: "Installation",
       metadata: { name: "default" },
@@ -36,7 +39,7 @@ const REPORTS = [
   },
   {
     url: "https://github.com/mittwald/kubernetes-replicator/issues/240",
-    git: { ...SECRET, type: "kubernetes.io/tls", data: { "tls.crt": "", "tls.key": "" } },
+    manifest: { ...SECRET, type: "kubernetes.io/tls", data: { "tls.crt": "", "tls.key": "" } },
     manager: "kubernetes-replicator",
     written: {
       metadata: { annotations: { "replicator.v1.mittwald.de/replicated-from-version": "7" } },
@@ -45,14 +48,14 @@ const REPORTS = [
   },
   {
     url: "https://github.com/argoproj/argo-helm/issues/200",
-    git: SECRET,
+    manifest: SECRET,
     manager: "argocd-server",
     written: { data: { "server.secretkey": "aw==" } },
-    next: { data: { "webhook.github.secret": "cw==" } },
+    laterChange: { data: { "webhook.github.secret": "cw==" } },
   },
   {
     url: "https://github.com/argoproj/argo-cd/issues/1487",
-    git: {
+    manifest: {
       apiVersion: "admissionregistration.k8s.io/v1",
       kind: "MutatingWebhookConfiguration",
       metadata: { name: "empty-bundle" },
@@ -65,7 +68,7 @@ const REPORTS = [
   },
   {
     url: "https://github.com/argoproj/argo-cd/issues/4038",
-    git: deployment("web"),
+    manifest: deployment("web"),
     manager: "pykube-ng",
     written: {
       metadata: { annotations: { "downscaler/original-replicas": "1" } },
@@ -75,16 +78,16 @@ const REPORTS = [
 ];
 
 describeReal("Harmful reverts from public bug reports", () => {
-  test.concurrent.for(sampleRows(REPORTS, ({ git }) => git.kind !== "Secret"))(
+  test.concurrent.for(sampleRows(REPORTS, ({ manifest }) => manifest.kind !== "Secret"))(
     "what $manager wrote survives a pass and a commit",
     async (report, { onTestFinished: registerCleanup }) => {
-      const { git, manager, written, next } = report;
-      if (git.kind === "Installation") await serveKind(git.kind, "reports.example");
-      const object = await OperatedObject.open({ registerCleanup }, git);
+      const { manifest, manager, written, laterChange } = report;
+      if (manifest.kind === "Installation") await serveKind(manifest.kind, "reports.example");
+      const object = await OperatedObject.open({ registerCleanup }, manifest);
       registerCleanup(async () => admin().delete(object.target));
       await object.patch(manager, written);
       await object.reconcile();
-      await object.commit(withMetadata({ ...git, ...next }, { labels: { tier: "b" } }));
+      await object.commit(withMetadata({ ...manifest, ...laterChange }, { labels: { tier: "b" } }));
       expect(await object.live()).toMatchObject(written);
     },
   );

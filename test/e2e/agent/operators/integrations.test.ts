@@ -4,7 +4,7 @@ import { admin, describeReal, freshNamespace } from "../../../support/cluster/re
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
 
 describeReal("Integrations", () => {
-  test.concurrent("a configured autoscaler outside Git keeps only the fields that it scales", async ({
+  test.concurrent("a configured autoscaler outside Git may change only the fields that it scales", async ({
     onTestFinished: registerCleanup,
   }) => {
     await Promise.all(["Pool", "PoolScaler"].map(async (kind) => serveKind(kind, "pools.example")));
@@ -39,6 +39,7 @@ describeReal("Integrations", () => {
     expect(objectAt(await object.live(), "spec")).toEqual({ size: 5, memory: 1 });
     await object.commit({ ...pool, spec: { size: 1, memory: 2 } });
     expect(objectAt(await object.live(), "spec")).toEqual({ size: 5, memory: 2 });
+    // "released" means that Lockstep leaves the field to the autoscaler.
     expect(await object.explainOwners("/spec/size")).toMatch(/^released: PoolScaler/);
   });
 

@@ -80,7 +80,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
   test.concurrent.for(
     sampleRows(["in Git", "only in the cluster"], (where) => where === "only in the cluster"),
   )(
-    "an ElasticsearchAutoscaler %s keeps the fields that it scales, and Git controls the rest of nodeSets",
+    "an ElasticsearchAutoscaler %s controls the fields that it scales, and Git controls the rest of nodeSets",
     async (where, { onTestFinished: registerCleanup }) => {
       const namespace = await freshNamespace();
       const otherManifests = where === "in Git" ? [elasticAutoscaler(namespace)] : [];
@@ -95,6 +95,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
       const scaled = await object.live();
       expect((await object.reconcile()).drift).toEqual([]);
       expect(await object.live()).toEqual(scaled);
+      // "released" means that Lockstep leaves a field to the autoscaler.
       expect(await object.explainOwners("/spec/nodeSets")).toMatch(
         /^partly released: ElasticsearchAutoscaler/,
       );
@@ -116,7 +117,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     },
   );
 
-  test.concurrent("strict ownership warns about autoscaled node sets, and the rules that it names keep them", async ({
+  test.concurrent("strict ownership reverts autoscaled node sets with a warning, and the ignore rules that it suggests stop the reverts", async ({
     onTestFinished: registerCleanup,
   }) => {
     const namespace = await freshNamespace();
@@ -173,7 +174,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     expect(await nodeSetsOf(object)).toEqual([hot, MASTERS]);
   });
 
-  test.concurrent("an HPA outside Git keeps the count at the CRD's own scale path", async ({
+  test.concurrent("an HPA outside Git controls the field at the CRD's specReplicasPath", async ({
     onTestFinished: registerCleanup,
   }) => {
     const namespace = await freshNamespace();

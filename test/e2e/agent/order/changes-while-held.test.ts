@@ -63,6 +63,7 @@ describeReal("Changes while a gate is closed", () => {
     stack.start();
     await stack.until("in sync", (status) => status.inSync && status.revision === second);
     const written = await writesSince(stack, mark);
+    // Each write as the object's name and the number of its commit.
     const order = written.map((each) => `${each.name} ${revisionOf(each) === first ? 1 : 2}`);
     expect(order.slice(0, 3)).toEqual(["a0 1", "a1 1", "a2 1"]);
     expect(order.slice(3)).toEqual(["a0 2", "a1 2", "a2 2", "a3 2", "a4 2", "a5 2"]);

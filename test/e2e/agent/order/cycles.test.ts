@@ -42,11 +42,13 @@ describeReal("cycles of references", () => {
     expect(inSync).toBe(false);
     expect(cycles).toEqual([[a, b]]);
     const message = `agent-fleet-a.yaml:1:1: ${a} is in a dependency cycle: ${a} → ${b} (association:spec.fleetServerRef) → ${a} (association:spec.fleetServerRef)`;
+    // `refusals` lists errors. `refused-component` means that Lockstep itself rejects the manifest.
     expect(refusals.map((each) => [each.id, each.code])).toEqual([
       [a, "refused-component"],
       [b, "refused-component"],
     ]);
     expect(refusals[0]?.message).toContain(message);
+    // A blocker reads `<target> <reason> wants <required state> has <current state>`.
     expect(blockersOf(stack, agentId(stack, "managed"))).toEqual([
       expect.stringMatching(/^Agent\/fleet-b Refused wants applied has .*is in a dependency cycle/),
     ]);
@@ -81,7 +83,7 @@ async function rollOutElastic(stack: TestStack): Promise<void> {
   const kibana = elasticTarget("Kibana", stack.namespace, "ui");
   await runPasses(stack, 2);
   await rollOut(es);
-  await passUntil(stack, "Kibana is there", (status) => status.writes === 2);
+  await passUntil(stack, "Kibana exists", (status) => status.writes === 2);
   await rollOut(kibana);
   await runPasses(stack, 2);
 }

@@ -27,7 +27,7 @@ import {
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
 describeReal("gates of a reference", () => {
-  test("a target without a valid version holds with VersionUnknown, in the Event and the status", async () => {
+  test("a target without a valid version holds its dependent, and the Event and the status show VersionUnknown", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     await stack.commit(elasticFiles(NEW));
@@ -41,6 +41,7 @@ describeReal("gates of a reference", () => {
     const missingBlocker = await fixture.untilKibanaHeld("the missing version is seen", (line) =>
       line.includes("VersionUnknown"),
     );
+    // A blocker reads `<target> <reason> wants <required state> has <current state>`.
     expect(missingBlocker).toBe(
       `Elasticsearch/logs VersionUnknown wants ${NEW} has status reports no version`,
     );
@@ -70,14 +71,14 @@ describeReal("gates of a reference", () => {
     const es = elasticTarget("Elasticsearch", stack.namespace, "logs");
     const kibana = elasticTarget("Kibana", stack.namespace, "ui");
     await stack.commit(elasticFiles(OLD));
-    await passUntil(stack, "Elasticsearch is there", (status) => status.writes >= 1);
+    await passUntil(stack, "Elasticsearch exists", (status) => status.writes >= 1);
     expect(await admin().find(kibana)).toBeUndefined();
     await setElasticStatus(admin(), es, {
       health: "green",
       phase: "Ready",
       observedGeneration: 1,
     });
-    await eventually("Kibana is there", async () => {
+    await eventually("Kibana exists", async () => {
       await stack.pass();
       return admin().find(kibana);
     });
@@ -96,20 +97,20 @@ describeReal("gates of a reference", () => {
   test.each(
     sampleRows(
       [
-        { silent: "a", lagging: "b", refs: ["a", "b"] },
-        { silent: "a", lagging: "b", refs: ["b", "a"] },
-        { silent: "b", lagging: "a", refs: ["a", "b"] },
-        { silent: "b", lagging: "a", refs: ["b", "a"] },
+        { unversioned: "a", lagging: "b", refs: ["a", "b"] },
+        { unversioned: "a", lagging: "b", refs: ["b", "a"] },
+        { unversioned: "b", lagging: "a", refs: ["a", "b"] },
+        { unversioned: "b", lagging: "a", refs: ["b", "a"] },
       ],
-      ({ silent, refs }) => silent === "a" && refs[0] === "a",
+      ({ unversioned, refs }) => unversioned === "a" && refs[0] === "a",
     ),
   )(
-    "with targets $refs, allowing the unknown version of $silent does not hide that $lagging is behind",
+    "with targets $refs, allowing the unknown version of $unversioned does not hide that $lagging is behind",
     async (row) => {
       const stack = await openTestStack({ config: ["gates: { unknownVersion: allow }"] });
-      const silent = elasticTarget("Elasticsearch", stack.namespace, row.silent);
+      const silent = elasticTarget("Elasticsearch", stack.namespace, row.unversioned);
       const lagging = elasticTarget("Elasticsearch", stack.namespace, row.lagging);
-      await admin().create(elasticsearch(stack.namespace, row.silent, NEW));
+      await admin().create(elasticsearch(stack.namespace, row.unversioned, NEW));
       await admin().create(elasticsearch(stack.namespace, row.lagging, NEW));
       await setElasticStatus(admin(), silent, { health: "green", observedGeneration: 1 });
       await rollOut(lagging, { version: OLD });
@@ -130,23 +131,23 @@ describeReal("gates of a reference", () => {
 
   test("by default, both the target without a version and the lagging one are listed", async () => {
     const stack = await openTestStack();
-    await admin().create(elasticsearch(stack.namespace, "silent", NEW));
+    await admin().create(elasticsearch(stack.namespace, "unversioned", NEW));
     await admin().create(elasticsearch(stack.namespace, "lagging", NEW));
-    const silent = elasticTarget("Elasticsearch", stack.namespace, "silent");
+    const silent = elasticTarget("Elasticsearch", stack.namespace, "unversioned");
     await setElasticStatus(admin(), silent, { health: "green", observedGeneration: 1 });
     const lagging = elasticTarget("Elasticsearch", stack.namespace, "lagging");
     await rollOut(lagging, { version: OLD });
-    const refs = [{ name: "lagging" }, { name: "silent" }];
+    const refs = [{ name: "lagging" }, { name: "unversioned" }];
     const logstash = { version: NEW, elasticsearchRefs: refs };
     await stack.commit(manifestFiles(elasticObject("Logstash", { name: "pipe" }, logstash)));
     await runPasses(stack, 3);
     expect(blockersOf(stack, elasticId("Logstash", stack.namespace, "pipe"))).toEqual([
       `Elasticsearch/lagging VersionBehind wants ${NEW} has ${OLD}`,
-      `Elasticsearch/silent VersionUnknown wants ${NEW} has status reports no version`,
+      `Elasticsearch/unversioned VersionUnknown wants ${NEW} has status reports no version`,
     ]);
   });
 
-  test("a missing target holds with TargetNotFound, until the running agent sees it appear", async () => {
+  test("a missing target holds its dependent with TargetNotFound, until the running agent sees it appear", async () => {
     const stack = await openTestStack();
     const mark = await auditMark();
     const kibana = { version: NEW, elasticsearchRef: { name: "logs" } };
@@ -165,12 +166,12 @@ describeReal("gates of a reference", () => {
     expect(await writesSince(stack, mark)).toEqual([]);
 
     await rollOut(elasticTarget("Elasticsearch", stack.namespace, "logs"));
-    await eventually("Kibana is there", async () =>
+    await eventually("Kibana exists", async () =>
       admin().find(elasticTarget("Kibana", stack.namespace, "ui")),
     );
   });
 
-  test("a target outside Git gates by its status, and is never written", async () => {
+  test("the status of a target outside Git opens the gate, and the target is never written", async () => {
     const otherNamespace = await freshNamespace();
     const stack = await openTestStack();
     const es = elasticTarget("Elasticsearch", otherNamespace, "logs");
@@ -183,7 +184,7 @@ describeReal("gates of a reference", () => {
     await stack.commit(
       manifestFiles(elasticObject("Kibana", { name: "ui" }, { version: OLD, ...ref })),
     );
-    await passUntil(stack, "Kibana is there", (status) => status.writes === 1);
+    await passUntil(stack, "Kibana exists", (status) => status.writes === 1);
     await rollOut(kibana);
     await passUntil(stack, "in sync", (status) => status.inSync);
 
@@ -215,7 +216,7 @@ function elasticsearch(namespace: string, name: string, version: string): JsonOb
   return elasticObject("Elasticsearch", { name, namespace }, { version });
 }
 
-/** The notes of events about objects of this kind. */
+/** The messages of the Events about objects of this kind. */
 async function eventNotes(stack: TestStack, kind: string): Promise<readonly string[]> {
   const { namespace } = stack;
   const events = await admin().list({ apiVersion: "events.k8s.io/v1", kind: "Event", namespace });

@@ -19,7 +19,11 @@ describeReal("the first install", () => {
     const { database, app, es, kibana } = product;
     const mark = await auditMark();
     await stack.commit(product.files);
-    await passUntil(stack, "all that waits for no version is there", ({ writes }) => writes === 6);
+    await passUntil(
+      stack,
+      "the objects without a version gate exist",
+      ({ writes }) => writes === 6,
+    );
     await runPasses(stack, 5);
     expect(await pairsWrittenInOrder(mark, product)).toEqual([
       "namespace, settings",
@@ -36,10 +40,10 @@ describeReal("the first install", () => {
     expect([await exists(app), await exists(kibana)]).toEqual([false, false]);
 
     await rollOut(database);
-    await passUntil(stack, "one more is there", ({ writes }) => writes === 7);
+    await passUntil(stack, "the app exists", ({ writes }) => writes === 7);
     expect([await exists(app), await exists(kibana)]).toEqual([true, false]);
     await rollOut(es);
-    await passUntil(stack, "all are there", ({ writes }) => writes === 8);
+    await passUntil(stack, "Kibana exists", ({ writes }) => writes === 8);
     await rollOut(app);
     await rollOut(kibana);
     await passUntil(stack, "in sync", (status) => status.inSync);
@@ -52,7 +56,7 @@ describeReal("the first install", () => {
     await stack.commit(product.files);
     stack.start();
     for (const target of [product.database, product.es, product.app, product.kibana]) {
-      await eventually(`${target.kind} is there`, async () => exists(target));
+      await eventually(`${target.kind} exists`, async () => exists(target));
       await rollOut(target);
     }
     await stack.until("in sync", (status) => status.inSync);
@@ -92,6 +96,10 @@ async function pairsWrittenInOrder(mark: number, product: NewProduct): Promise<r
   }).map((pair) => pair.join(", "));
 }
 
+/**
+ * Writes that must happen in this order, by object name. `databases` and `apps` are the CRDs, and
+ * `db status` is a status update of `db`.
+ */
 const ORDERED_PAIRS = [
   ["namespace", "settings"],
   ["namespace", "logs"],

@@ -46,6 +46,7 @@ describeReal("an agent that is killed", () => {
       namespace: stack.agentNamespace,
       name: `lockstep-${stack.name}`,
     };
+    // `receipts` holds digests of the applied objects. Without them, the agent needs dry runs.
     await admin().patch(state, { merge: { data: { receipts: null } } }, { as: "kubectl-edit" });
     const restartMark = await auditMark();
     const third = await startAgent(stack);
@@ -72,14 +73,17 @@ describeReal("an agent that is killed", () => {
     await stack.commit(settingsInOrder(names, "first"));
     const mark = await auditMark();
     const first = await startAgent(stack);
-    await eventually("some are there", async () => (await writesSince(stack, mark)).length >= 5);
+    await eventually(
+      "some objects are written",
+      async () => (await writesSince(stack, mark)).length >= 5,
+    );
     await killAndExpireLease(stack, first);
     const writtenCount = (await writesSince(stack, mark)).length;
     expect(writtenCount).toBeLessThan(names.length);
 
     const second = await startAgent(stack);
     await eventually(
-      `all are there; agent output: ${second.output()}`,
+      `all objects are written; agent output: ${second.output()}`,
       async () => (await writesSince(stack, mark)).length >= names.length,
     );
     const written = await writesSince(stack, mark);
@@ -103,14 +107,14 @@ async function killAndExpireLease(stack: TestStack, agent: KillableAgent): Promi
 
 async function untilVersion(target: Target, version: string, agent: KillableAgent): Promise<void> {
   await eventually(
-    `${target.kind} wants ${version}; agent output: ${agent.output()}`,
+    `${target.kind} has spec.version ${version}; agent output: ${agent.output()}`,
     async () => textAt(await admin().find(target), "spec", "version") === version,
   );
 }
 
 /**
- * Waits until the agent has sent a dry run for each object, as a restarted agent without receipts
- * does.
+ * Waits until the agent has sent a dry run for each object, as a restarted agent does when it has
+ * no stored digests.
  */
 async function untilDryRunsSent(
   { namespace, user }: TestStack,

@@ -13,16 +13,16 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const VERSION = { version: "9.1.0" };
 
-describeReal("references that contradict themselves", () => {
+describeReal("references with mutually exclusive fields", () => {
   test("a running object is left unchanged until its reference is fixed", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
     const es = elasticObject("Elasticsearch", { name: "logs" }, VERSION);
     const kibana = { ...VERSION, elasticsearchRef: { name: "logs" } };
     await stack.commit(manifestFiles(es, elasticObject("Kibana", { name: "ui" }, kibana)));
-    await passUntil(stack, "Elasticsearch is there", ({ writes }) => writes === 1);
+    await passUntil(stack, "Elasticsearch exists", ({ writes }) => writes === 1);
     await rollOut(elasticTarget("Elasticsearch", namespace, "logs"));
-    await passUntil(stack, "Kibana is there", ({ writes }) => writes === 2);
+    await passUntil(stack, "Kibana exists", ({ writes }) => writes === 2);
     await rollOut(elasticTarget("Kibana", namespace, "ui"));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
 
@@ -30,6 +30,7 @@ describeReal("references that contradict themselves", () => {
     const broken = { ...kibana, count: 3, elasticsearchRef: { name: "logs", secretName: "x" } };
     await stack.commit(manifestFiles(es, elasticObject("Kibana", { name: "ui" }, broken)));
     await runPasses(stack, 5);
+    // `refusals` lists the errors of rejected manifests and requests.
     expect(stack.stack.status.refusals.map(({ id }) => id)).toEqual([
       elasticId("Kibana", namespace, "ui"),
     ]);

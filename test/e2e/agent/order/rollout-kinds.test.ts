@@ -16,21 +16,21 @@ const STRATEGIES: readonly {
   readonly what: string;
   readonly kind: Kind;
   readonly spec: JsonObject;
-  readonly pods: number;
+  readonly oldPodCount: number;
 }[] = [
-  { what: "a StatefulSet, pod by pod", kind: "StatefulSet", spec: { replicas: 2 }, pods: 2 },
-  { what: "a DaemonSet", kind: "DaemonSet", spec: {}, pods: 1 },
+  { what: "a StatefulSet, pod by pod", kind: "StatefulSet", spec: { replicas: 2 }, oldPodCount: 2 },
+  { what: "a DaemonSet", kind: "DaemonSet", spec: {}, oldPodCount: 1 },
   {
     what: "a Deployment with maxSurge 100%",
     kind: "Deployment",
     spec: { replicas: 3, strategy: { rollingUpdate: { maxSurge: "100%", maxUnavailable: 0 } } },
-    pods: 3,
+    oldPodCount: 3,
   },
   {
     what: "a Deployment that recreates its pods",
     kind: "Deployment",
     spec: { replicas: 2, strategy: { type: "Recreate" } },
-    pods: 2,
+    oldPodCount: 2,
   },
 ];
 
@@ -45,7 +45,7 @@ describeReal("the order of workloads of each kind", () => {
     ),
   )(
     "%s: its dependent is written after the last old pod is gone",
-    async (_, { kind, spec, pods }) => {
+    async (_, { kind, spec, oldPodCount }) => {
       const stack = await openTestStack();
       await stack.commit(manifestFiles(db(kind, "1.0.0", spec), api(kind, "1.0.0")));
       stack.start();
@@ -59,9 +59,9 @@ describeReal("the order of workloads of each kind", () => {
         (status) => status.inSync && status.revision === revision,
       );
       const events = await rolloutEvents(stack, mark);
-      expect(events.slice(0, pods + 2)).toEqual([
+      expect(events.slice(0, oldPodCount + 2)).toEqual([
         "db written",
-        ...Array.from({ length: pods }, () => "a pod of db gone"),
+        ...Array.from({ length: oldPodCount }, () => "a pod of db gone"),
         "api written",
       ]);
     },

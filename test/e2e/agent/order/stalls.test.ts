@@ -54,6 +54,7 @@ describeReal("A stalled upgrade", () => {
     expect([...phases]).toEqual(["DelayingChanges"]);
     expect(stack.object(db)?.phase).toBe("Stalled");
     expect(stack.object(db)?.cause?.reason).toBe("ImagePullBackOff");
+    // A blocker reads `<target> <reason> wants <required state> has <current state>`.
     expect(blockersOf(stack, api)).toEqual([
       expect.stringMatching(/^Deployment\/db Stalled wants .*ImagePullBackOff/),
     ]);
