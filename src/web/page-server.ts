@@ -49,6 +49,7 @@ export async function startPageServer(
   options: PageOptions,
 ): Promise<RunningServer> {
   const { view, now, timing = {} } = options;
+  // A frame is one version of the page. The hub sends each new one to the open browsers.
   const series = openFrameSeries(() => view.read(), now());
   const hub = new EventHub({
     series,

@@ -42,7 +42,7 @@ interface ObjectsContext {
   readonly protobuf: ProtobufDecoder;
 }
 
-/** @throws {StatusError} */
+/** Handles any request for objects, except a watch. @throws {StatusError} */
 export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsContext): Reply {
   const { request, target, verb } = objectsRequest;
   const { cluster } = context;

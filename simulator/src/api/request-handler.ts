@@ -91,6 +91,7 @@ function handleDocument(
   const resources = cluster.catalogue.resources();
   switch (target.kind) {
     case "nothing":
+      // The path is unknown.
       if (target.format === "text") return textReply(404, NOT_FOUND_BODY);
       throw noSuchResource();
     case "discovery":

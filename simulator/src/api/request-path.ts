@@ -2,6 +2,7 @@ import type { Catalogue, Resource } from "../kinds/model/resource.ts";
 import type { DiscoveryDocument, ObjectsTarget, RequestTarget } from "./http/target.ts";
 import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./server-info.ts";
 
+// An unknown path has the kind `nothing`, and `format` is the form of its 404.
 const NOT_FOUND_TEXT: RequestTarget = { kind: "nothing", format: "text" };
 const VERSION_TARGET: RequestTarget = { kind: "about", document: { kind: "version" } };
 const NOT_FOUND_STATUS: RequestTarget = { kind: "nothing", format: "status" };
@@ -131,7 +132,10 @@ function isNamespaceSubresource(findResource: FindResource, part: string): boole
   return findResource("namespaces")?.subresources.some((each) => each.name === part) ?? false;
 }
 
-/** Only the whole collection of a namespaced kind can be named without a namespace. */
+/**
+ * Whether the path fits the kind's scope. For a namespaced kind, only the list may omit the
+ * namespace.
+ */
 function isInScope(
   { resource, name }: Omit<ObjectsPath, "namespace">,
   hasNamespacePrefix: boolean,

@@ -36,7 +36,9 @@ const LIMITS = {
   requestMs: 60_000,
   /** Clients keep idle connections for 90 s, and the server must not close them first. */
   idleMs: 120_000,
+  /** How often Node checks the timeouts. */
   checkMs: 5000,
+  /** Connections that are still open this long after `close` are destroyed. */
   closeMs: 500,
 } as const;
 

@@ -1,6 +1,6 @@
 /** Quotes a string like Go's `%q`. */
 export function goQuote(text: string): string {
-  // oxlint-disable-next-line no-control-regex -- control characters are what is written otherwise than in JSON
+  // oxlint-disable-next-line no-control-regex -- Go and JSON escape control characters differently
   return JSON.stringify(text).replaceAll(/\\u00([01][0-9a-f])|\u007f/g, (match, hex?: string) =>
     hex === undefined ? "\\x7f" : (GO_ESCAPES.get(match) ?? `\\x${hex}`),
   );

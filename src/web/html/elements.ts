@@ -38,7 +38,10 @@ export function statusLink(): PageNode {
   return element("a", { href: "/status.json" }, "status.json");
 }
 
-/** An item of a list of findings or passes: an icon, and paragraphs beside it. */
+/**
+ * An item of a list, such as a drift or a pass: an icon, and paragraphs beside it. `tone` selects
+ * the colour.
+ */
 export function entryElement(
   {
     id,

@@ -2,7 +2,7 @@ import { visibleText } from "../../core/model/base/text.ts";
 
 /**
  * A virtual DOM element. The server renders it as HTML, and the browser patches its DOM to match.
- * Elements are matched between frames by `id`, or else by position.
+ * Elements are matched between frames (versions of the page) by `id`, or else by position.
  */
 export interface PageNode {
   readonly tag: string;
@@ -12,7 +12,7 @@ export interface PageNode {
 
 /** A reference to an element that is unchanged since the previous frame. */
 export interface UnchangedNode {
-  /** The element's `id`. */
+  /** The `id` of the element that the browser keeps as it is. */
   readonly kept: string;
 }
 

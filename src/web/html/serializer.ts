@@ -25,6 +25,7 @@ function contentOf(node: PageNode, nowMs: number): string {
 
 function renderChild(child: PageChild, nowMs: number): string {
   if (typeof child === "string") return escapeHtml(child);
+  // A `kept` child refers to an unchanged element. It occurs only in live updates.
   return "kept" in child ? "" : renderHtml(child, nowMs);
 }
 

@@ -1,5 +1,6 @@
 /**
- * Filters each stack's objects by the words in its search box.
+ * Filters each stack's objects by the words in its search box. The style sheet hides the cards that
+ * are marked `data-script-out`.
  * @returns A function that filters again after the objects have changed.
  */
 export function startFilters(main: Element): () => void {

@@ -1,6 +1,6 @@
 import type { PageNode } from "../html/node.ts";
 
-/** What the server sends when the page has changed. */
+/** A frame: the new version of the page, which the server sends after each change. */
 interface FrameMessage {
   readonly title: string;
   /** The server's clock, epoch milliseconds. */
@@ -9,7 +9,7 @@ interface FrameMessage {
 }
 
 export interface EventOptions {
-  /** The frame that the page was loaded with. */
+  /** The id of the frame that the page was loaded with. */
   readonly initialFrameId: string;
   /** The element that shows the connection state. */
   readonly connection: HTMLElement;
@@ -55,6 +55,7 @@ export function watchEvents({
       onFrame(frame);
       markAlive(frame.nowMs);
     });
+    // The server's heartbeat.
     source.addEventListener("beat", (event) => {
       markAlive(readMessage(event).nowMs);
     });
@@ -103,6 +104,6 @@ function formatTime(atMs: number): string {
 }
 
 function readMessage(event: MessageEvent<unknown>): FrameMessage {
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- our own server wrote it; the texts in it stay texts
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it comes from our own server, and is never parsed as HTML
   return JSON.parse(String(event.data)) as FrameMessage;
 }

@@ -11,6 +11,7 @@ function start(): void {
   const ages = startAgeUpdates(Number(document.body.dataset["now"]));
   const redrawEdges = startEdgeHighlighting(main);
   const applyFilters = startFilters(main);
+  // A frame is one version of the page. The server sends a new one after each change.
   watchEvents({
     initialFrameId: document.body.dataset["frame"] ?? "",
     connection,

@@ -8,8 +8,8 @@ const USER_ATTRIBUTES: ReadonlySet<string> = new Set(["open", "checked"]);
 const SCRIPT_ATTRIBUTE = "data-script";
 
 /**
- * Patches the main element to match a frame. Existing elements are reused, so focus, scroll
- * positions, selections and open details survive. Text is never parsed as HTML.
+ * Patches the main element to match a frame (a version of the page). Existing elements are reused,
+ * so focus, scroll positions, selections and open details survive. Text is never parsed as HTML.
  */
 export function patchMain(main: HTMLElement, node: PageNode): void {
   const focused = document.activeElement;
@@ -67,6 +67,7 @@ function removeObsoleteChildren(target: Element, children: readonly PageChild[])
 
 function idOf(child: PageChild): string | undefined {
   if (typeof child === "string") return undefined;
+  // `kept` is the id of an element that has not changed since the previous frame.
   return "kept" in child ? child.kept : child.attributes["id"];
 }
 

@@ -1,9 +1,8 @@
 const SVG = "http://www.w3.org/2000/svg";
 
 /**
- * Shows the edges of the object under the pointer, or else of the one with the focus.
- *
- * @returns a function that draws them again, after objects moved.
+ * Draws the dependencies of the object under the pointer, or else of the focused one.
+ * @returns a function that redraws them after objects have moved.
  */
 export function startEdgeHighlighting(main: Element): () => void {
   let hoveredCard: Element | null = null;
@@ -83,6 +82,7 @@ function pathBetween(board: Element, from: Element, to: Element): Element | unde
   if (start.height === 0 || end.height === 0) return undefined;
   const left = board.scrollLeft - origin.left - board.clientLeft;
   const top = board.scrollTop - origin.top - board.clientTop;
+  // Lines attach 22 pixels below the top of each card.
   const [x1, y1] = [start.right + left, start.top + top + 22];
   const [x2, y2] = [end.left + left, end.top + top + 22];
   const bend = Math.max(18, (x2 - x1) / 2);

@@ -2,7 +2,9 @@ import type { ObjectStatus, Phase } from "../../core/report/documents/status-doc
 import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
 import type { IconName } from "../html/icon.ts";
 
-/** The groups of phases by which the page colours and filters objects. */
+/**
+ * The groups of phases by which the page colours and filters objects. `moving` means in progress.
+ */
 export type ObjectGroup = "stalled" | "held" | "moving" | "ready";
 
 export interface Appearance {

@@ -72,6 +72,7 @@ function renderGroupToggles(name: string, objects: readonly ObjectStatus[]): Pag
   return element(
     "fieldset",
     { id: elementId("switches", name), class: "switches" },
+    // The class `unseen` shows text to screen readers only.
     element("legend", { class: "unseen" }, "Show objects that are"),
     GROUPS.map(({ group, word, icon: iconName }) =>
       element(

@@ -15,7 +15,7 @@ import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "
 import { appearanceOf } from "./appearance.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
-/** The most edges of one object that are listed, and the most that are drawn. */
+/** The most edges of one object that are listed as text, and the most that are drawn as lines. */
 const LISTED_EDGES_MAX = 12;
 const DRAWN_EDGES_MAX = 150;
 const BLOCKERS_MAX = 8;
@@ -33,6 +33,7 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
       id: context.cardOf(object.id),
       class: "card",
       "data-group": appearance.group,
+      // The text that the search box matches against.
       "data-text": `${object.id} ${appearance.label} ${object.phase} ${version}`.toLowerCase(),
       "data-targets": targetsText(object, context),
     },
@@ -122,6 +123,7 @@ function ageOf(since: string): readonly Content[] {
   return since === "" ? [] : [timeElement(since)];
 }
 
+/** One line of a card's notes. `tone` selects the colour, where `quiet` is neutral. */
 function note(name: IconName, tone: string, ...content: readonly Content[]): PageNode {
   return element(
     "li",

@@ -6,8 +6,8 @@ import { renderHtml } from "../html/serializer.ts";
 import { summarizePage } from "./page.ts";
 
 /**
- * Renders the whole page as HTML. It works without JavaScript; the script only keeps the main
- * element current.
+ * Renders a frame (a version of the page) as a whole HTML document. It works without JavaScript;
+ * the script only keeps the main element current.
  */
 export function renderDocument(
   document: PageDocument,
@@ -63,6 +63,7 @@ function renderBanner({ cluster }: PageDocument, nowMs: number): PageNode {
     ),
     element(
       "p",
+      // `still` means not updating. The script changes it to `live` once it has connected.
       { id: "connection", class: "connection", role: "status", "data-connection": "still" },
       `As of ${utcText(nowMs)}; reload to update`,
     ),

@@ -41,7 +41,8 @@ const RESTARTS_MAX = 5;
 const CONSUMERS_MAX = 5;
 
 /**
- * The lists below the objects: promotion, drift, fights, restarts, proposals, orphans and warnings.
+ * The lists below the objects: promotion, drift, fights, restarts, proposed and declined changes,
+ * orphans and warnings (`lints`).
  */
 export function renderFindings(context: StackContext): readonly PageNode[] {
   const {
@@ -251,6 +252,7 @@ function renderOrphan(orphan: OrphanStatus, context: StackContext): PageNode {
   return entry("trash", "quiet", [objectLink(context, orphan.id), `: ${explainOrphan(orphan)}`]);
 }
 
+/** A list item with one paragraph. `tone` selects the colour, where `quiet` is neutral. */
 function entry(iconName: IconName, tone: string, content: Content): PageNode {
   return entryElement({ iconName, tone }, element("p", {}, content));
 }

@@ -13,7 +13,7 @@ export function renderPage(document: PageDocument): PageNode {
   return element(
     "main",
     { id: "main", tabindex: "-1" },
-    // Screen readers announce changes to this element.
+    // This element is invisible (`unseen`). Screen readers announce its changes.
     element("p", { class: "unseen", role: "status" }, summarizePage(document)),
     stacks.length === 0 ? renderNoStacks() : renderOverview(document),
     stacks.map(renderStack),

@@ -14,7 +14,7 @@ import { objectLink, type StackContext } from "./stack-context.ts";
 /** The most steps that are listed for one pass. */
 const STEPS_MAX = 20;
 
-/** The history of passes, newest first. */
+/** Renders the history of passes, newest first. */
 export function renderPasses(context: StackContext): PageNode | undefined {
   const { passes, status } = context.stack;
   if (passes.length === 0) return undefined;
@@ -59,6 +59,7 @@ function renderPass(pass: PassRecord, context: StackContext): PageNode {
   );
 }
 
+/** The colour of a pass: failed (`bad`), in sync (`good`), held or in progress (`moving`). */
 type PassTone = "bad" | "good" | "held" | "moving";
 
 const ICONS: Readonly<Record<PassTone, IconName>> = {
@@ -103,6 +104,7 @@ function renderSteps(steps: readonly PassStepRecord[], context: StackContext): C
   );
 }
 
+/** The text for each action that a pass can record for an object. */
 const STEP_TEXTS: Readonly<Record<PassStepRecord["done"], string>> = {
   created: "created",
   changed: "changed",

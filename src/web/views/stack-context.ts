@@ -5,7 +5,7 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type Content, element, joinWith } from "../html/node.ts";
 
-/** An edge as seen from one of its ends. */
+/** A dependency, as seen from one of its two objects. `id` is the other object. */
 export interface EdgeView {
   readonly id: string;
   readonly gate: string;
@@ -15,6 +15,7 @@ export interface EdgeView {
 /** A stack with the lookups that its views share. */
 export interface StackContext {
   readonly stack: PageStack;
+  /** Returns the display name for an object id. */
   readonly name: ObjectNamer;
   /** The `id` of the object's card; `undefined` when it has none. */
   readonly cardOf: (id: string) => string | undefined;

@@ -75,6 +75,7 @@ function renderObjects(context: StackContext): PageNode {
 }
 
 function renderFacts({ status, source, mode, lastPassAt }: PageStack): PageNode {
+  // `revision` is the active commit, and `tip` the newest one, which may be invalid.
   const { revision, tip, writes } = status;
   return element(
     "dl",
@@ -136,7 +137,7 @@ function emptyNote(title: string, text: string): PageNode {
 /** The most errors that the page shows. `/status.json` has all of them. */
 const ERRORS_MAX = 50;
 
-/** Lists API errors, validation errors and cycles. */
+/** Lists API and Git errors (`refusals`), validation errors (`problems`) and cycles. */
 function renderErrors(context: StackContext): PageNode | undefined {
   const { name, refusals, problems, cycles } = context.stack.status;
   const errors: readonly (readonly [string, Content])[] = [

@@ -85,7 +85,10 @@ export async function startWebhookServer(
   return server;
 }
 
-/** The response for each outcome. None reveals why a signature was rejected. */
+/**
+ * The response for each outcome. None reveals why a signature was rejected. The keys are public
+ * metric labels: `rung` means accepted, and `cut` means an incomplete body.
+ */
 const RESPONSES: Readonly<Record<WebhookOutcome, HttpResponse>> = {
   rung: textResponse(202, "Sync triggered for the stacks that use this repository."),
   "no-stack": textResponse(202, "No stack uses this repository."),

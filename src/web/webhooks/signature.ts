@@ -18,9 +18,9 @@ export type WebhookSignature =
  * @see https://forgejo.org/docs/latest/user/webhooks/
  */
 const HMAC_HEADERS = [
-  { name: "x-hub-signature-256", form: /^sha256=([0-9a-f]{64})$/i },
-  { name: "x-gitea-signature", form: /^([0-9a-f]{64})$/i },
-  { name: "x-forgejo-signature", form: /^([0-9a-f]{64})$/i },
+  { name: "x-hub-signature-256", pattern: /^sha256=([0-9a-f]{64})$/i },
+  { name: "x-gitea-signature", pattern: /^([0-9a-f]{64})$/i },
+  { name: "x-forgejo-signature", pattern: /^([0-9a-f]{64})$/i },
 ] as const;
 
 /** @see https://docs.gitlab.com/user/project/integrations/webhooks/ */
@@ -28,7 +28,7 @@ const TOKEN_HEADER = "x-gitlab-token";
 
 /** Extracts the well-formed signatures, without verifying them. */
 export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly WebhookSignature[] {
-  const signatures: WebhookSignature[] = HMAC_HEADERS.flatMap(({ name, form: pattern }) => {
+  const signatures: WebhookSignature[] = HMAC_HEADERS.flatMap(({ name, pattern }) => {
     const [, hex] = pattern.exec(textOf(headers[name])) ?? [];
     return hex === undefined ? [] : [{ kind: "hmac", digest: Buffer.from(hex, "hex") }];
   });

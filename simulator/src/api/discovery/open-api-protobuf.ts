@@ -10,7 +10,11 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 
-/** Field numbers of the messages. @see https://github.com/google/gnostic-models/blob/main/openapiv2/OpenAPIv2.proto */
+/**
+ * Field numbers of the messages. The literal 1, 2 and 3 in the code below are field numbers too, of
+ * messages that only wrap another value.
+ * @see https://github.com/google/gnostic-models/blob/main/openapiv2/OpenAPIv2.proto
+ */
 const DOCUMENT = { swagger: 1, info: 2, paths: 8, definitions: 9 } as const;
 const INFO = { title: 1, version: 2 } as const;
 const NAMED = { name: 1, value: 2 } as const;
@@ -25,6 +29,7 @@ const SCHEMA = {
   description: 4,
   default: 5,
   required: 19,
+  /** `additionalProperties`. */
   values: 21,
   type: 22,
   items: 23,

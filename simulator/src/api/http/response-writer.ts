@@ -145,7 +145,7 @@ export interface SlowResponse {
   readonly unreadBytes: number;
   /** Whether it may be disconnected to free memory. */
   readonly isEvictable: boolean;
-  /** Disconnects the client, and removes the response from the backlog at once. */
+  /** Disconnects the client, and frees the response's share of the memory budget at once. */
   disconnect(): void;
 }
 
@@ -161,17 +161,13 @@ export interface MemoryBudget {
   /** Counts bytes of an incomplete request body. A negative number releases them. */
   countRequestBytes(bytes: number): void;
   /**
-   * Disconnects the largest evictable responses until the backlog is within its limit.
-   *
+   * Disconnects the largest evictable responses until memory use is within the limit.
    * @returns whether there is room. If not, new requests should be rejected.
    */
   evictToFit(): boolean;
 }
 
-/**
- * The limit for the whole backlog. A single response may exceed it, if there was room when it
- * started.
- */
+/** The memory budget. A single response may exceed it, if there was room when it started. */
 const BYTES_MAX = 128 * 1024 * 1024;
 
 export function createMemoryBudget(): MemoryBudget {

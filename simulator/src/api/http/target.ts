@@ -6,7 +6,7 @@ export type RequestTarget =
   | { readonly kind: "discovery"; readonly document: DiscoveryDocument }
   | { readonly kind: "openapi"; readonly document: OpenApiDocument }
   | { readonly kind: "about"; readonly document: ServerInfo }
-  /** A 404: plain text for an unknown group, or a `Status` from a known one. */
+  /** An unknown path. Its 404 is plain text for an unknown group, or a `Status` for a known one. */
   | { readonly kind: "nothing"; readonly format: "text" | "status" };
 
 /** A collection, object or subresource. The fields are those of `ObjectCall`. */

@@ -64,14 +64,18 @@ function builtInVerb(method: string, target: ObjectsTarget): Verb {
 }
 
 /**
- * Without a namespace, a namespaced kind can only be listed. The `/watch/` paths allow only GET.
+ * Whether the path does not allow the verb. Without a namespace, a namespaced kind can only be
+ * listed. The `/watch/` paths allow only GET.
  */
 function isWrongScope(verb: Verb, { resource, namespace, isWatch }: ObjectsTarget): boolean {
   const lacksNamespace = resource.isNamespaced && namespace === "" && verb !== "list";
   return lacksNamespace || (isWatch && verb !== "list" && verb !== "get");
 }
 
-/** Review kinds are never stored, so they have no object paths. */
+/**
+ * Whether the kind has stored objects. Kinds such as TokenReview do not, so they have no object
+ * paths.
+ */
 function isStored(resource: Resource): boolean {
   return resource.verbs.includes("get");
 }
@@ -118,7 +122,7 @@ function methodNotSupported(verb: string, resource: Resource): StatusError {
   });
 }
 
-/** A single object can be watched only through `/watch/`. */
+/** Whether the request starts a watch. A single object can be watched only through `/watch/`. */
 function isWatchRequest(target: ObjectsTarget, verb: Verb, query: URLSearchParams): boolean {
   if (target.isWatch) return true;
   return verb === "list" && target.subresource === "" && parseBooleanParameter(query.get("watch"));

@@ -12,12 +12,13 @@ import type { Schema } from "../../schema/schema.ts";
 
 const WIRE_FIELDS_URL = new URL("./wire-fields.json", import.meta.url);
 
+/** The prefix of every Kubernetes protobuf body: "k8s" and a zero byte. */
 const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
 const DEPTH_MAX = 100;
 
 /**
- * Field names by number, for each type. A name that starts with `>` is the type of an inlined
- * struct.
+ * Field names by number, for each type. The file has rows such as `1:key 2:value`. A name that
+ * starts with `>` is the type of an inlined struct.
  * @see test/support/real/make-wire-table.ts
  */
 type WireTable = ReadonlyMap<string, ReadonlyMap<number, string>>;
@@ -45,6 +46,7 @@ export class ProtobufDecoder {
         `provided data does not appear to be a protobuf message, expected prefix [${[...MAGIC].join(" ")}]`,
       );
     }
+    // The envelope is a `runtime.Unknown`: field 1 is the TypeMeta, and field 2 the object.
     const envelope = fieldsByNumber(body.subarray(MAGIC.length));
     const typeMeta = fieldsByNumber(bytesOf(envelope.get(1)));
     const apiVersion = bytesOf(typeMeta.get(1)).toString("utf8");
@@ -151,8 +153,8 @@ function decodeScalar(field: WireField, schema: Schema): Json | undefined {
 }
 
 /**
- * Decodes a JSON string. Quantities and times are messages on the wire, and an unset time is an
- * empty message.
+ * Decodes a field that is a string in JSON. Quantities and times are messages on the wire, and an
+ * unset time is an empty message.
  */
 function decodeString(bytes: Buffer, format: string): string | undefined {
   switch (format) {

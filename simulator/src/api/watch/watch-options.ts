@@ -25,6 +25,7 @@ const NOT_OLDER_THAN = "NotOlderThan";
  */
 export function readWatchOptions(query: URLSearchParams): WatchOptions {
   const timeout = readInteger(query.get("timeoutSeconds"));
+  // A watch ignores `limit`, but rejects an invalid value.
   readInteger(query.get("limit"));
   const raw = query.get("resourceVersion") ?? "";
   const initialEvents = initialEventsMode(query);
@@ -34,20 +35,20 @@ export function readWatchOptions(query: URLSearchParams): WatchOptions {
   return {
     afterRevision,
     sendsInitialEvents:
-      initialEvents === "asked" || (initialEvents !== "declined" && afterRevision === 0),
-    marksInitialEnd: initialEvents === "asked" && sendsBookmarks,
+      initialEvents === "enabled" || (initialEvents !== "disabled" && afterRevision === 0),
+    marksInitialEnd: initialEvents === "enabled" && sendsBookmarks,
     sendsBookmarks,
     timeoutSeconds: timeout === 0 ? undefined : timeout,
   };
 }
 
-type InitialEventsMode = "asked" | "declined" | "unsaid";
+type InitialEventsMode = "enabled" | "disabled" | "unset";
 
-/** A legacy watch without a resource version, or from 0, implies initial events. */
+/** Reads `sendInitialEvents`. It defaults to true if the resource version is missing or 0. */
 function initialEventsMode(query: URLSearchParams): InitialEventsMode {
   const raw = query.get("sendInitialEvents");
-  if (raw !== null) return parseBooleanParameter(raw) ? "asked" : "declined";
-  return hasNoStartVersion(query) ? "asked" : "unsaid";
+  if (raw !== null) return parseBooleanParameter(raw) ? "enabled" : "disabled";
+  return hasNoStartVersion(query) ? "enabled" : "unset";
 }
 
 function hasNoStartVersion(query: URLSearchParams): boolean {
@@ -67,8 +68,8 @@ function checkResourceVersionMatch(
   const hasContinueToken = (query.get("continue") ?? "") !== "";
   const isUnsupportedMatch = match !== NOT_OLDER_THAN;
   const errors = [
-    ...(initialEvents === "unsaid" ? errorsWithoutInitialEvents(match) : []),
-    ...(initialEvents !== "unsaid" && isUnsupportedMatch
+    ...(initialEvents === "unset" ? errorsWithoutInitialEvents(match) : []),
+    ...(initialEvents !== "unset" && isUnsupportedMatch
       ? [
           forbidden(
             MATCH_PARAMETER,

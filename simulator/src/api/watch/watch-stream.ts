@@ -42,9 +42,9 @@ const LIMITS = {
   /** A client with more unread bytes is disconnected. */
   unreadBytes: 16 * 1024 * 1024,
   bookmarkMs: 60_000,
-  /** A last bookmark comes this long before the end. */
+  /** The last bookmark is sent this long before the timeout. */
   lastBookmarkMs: 2000,
-  /** A watch without `timeoutSeconds` ends after one to two times this. */
+  /** A watch without `timeoutSeconds` lasts between this long and twice as long. */
   timeoutMs: 30 * 60_000,
 } as const;
 

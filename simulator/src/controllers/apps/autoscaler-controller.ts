@@ -159,6 +159,7 @@ function writeAutoscalerStatus(
     view,
   }: {
     readonly currentReplicas: number;
+    /** The new size, or `undefined` if the target is not being rescaled. */
     readonly desiredReplicas: number | undefined;
     readonly view: ClusterView;
   },

@@ -252,7 +252,7 @@ function scaleReplicaSet(
   ];
 }
 
-/** Removes the oldest ReplicaSets without pods beyond the history limit. */
+/** Deletes the oldest ReplicaSets beyond `revisionHistoryLimit`, if they have no pods. */
 function cleanUpHistory({ spec, replicaSets }: DeploymentState): readonly Write[] {
   if (spec.historyLimit === undefined) return [];
   const liveReplicaSets = replicaSets.old.filter((each) => !isTerminating(each));

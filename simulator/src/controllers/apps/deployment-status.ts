@@ -95,6 +95,7 @@ export function msUntilDeadline(state: DeploymentState): number | undefined {
   if (reason === "NewReplicaSetAvailable" || reason === "ProgressDeadlineExceeded") {
     return undefined;
   }
+  // The extra second ensures that the deadline has passed at the next reconcile.
   return Math.max(0, deadlineStartMs + spec.deadlineSeconds * 1000 - now) + 1_000;
 }
 

@@ -140,7 +140,7 @@ interface StatefulSetState {
   readonly startOrdinal: number;
   readonly isParallel: boolean;
   readonly isOnDelete: boolean;
-  /** Pods with an ordinal below `start + partition` are not updated. */
+  /** Pods with an ordinal below `startOrdinal + partition` are not updated. */
   readonly partition: number;
   readonly minReadySeconds: number;
   /** The StatefulSet's pods, by ordinal. */
@@ -205,6 +205,7 @@ function nextPodWrites(state: StatefulSetState, view: ClusterView): readonly Wri
   const scaleUpResult = scaleUp(state, view);
   if (!scaleUpResult.mayContinue) return scaleUpResult.writes;
   const scaleDownResult = scaleDown(state);
+  // The limit allows four writes per pod: the pod, a claim, and an Event for each.
   const writes = [...scaleUpResult.writes, ...scaleDownResult.writes].slice(0, BURST_MAX * 4);
   if (!scaleDownResult.mayContinue || writes.length > 0 || state.isOnDelete) return writes;
   return rollingUpdate(state);

@@ -71,7 +71,9 @@ function reconcile(
   };
 }
 
-/** The last scheduled minute that has passed and was not started yet. */
+/**
+ * The latest scheduled minute that has passed without a Job being started, in epoch milliseconds.
+ */
 function mostRecentScheduleTime(
   cronJob: JsonObject,
   schedule: CronSchedule,
@@ -101,9 +103,13 @@ function startJob(
 ): readonly Write[] {
   const policy = textAt(cronJob, "spec", "concurrencyPolicy");
   if (policy === "Forbid" && active.length > 0) {
-    const expression =
-      "Not starting job because prior execution is running and concurrency policy is Forbid";
-    return [normalEvent(cronJob, "JobAlreadyActive", expression)];
+    return [
+      normalEvent(
+        cronJob,
+        "JobAlreadyActive",
+        "Not starting job because prior execution is running and concurrency policy is Forbid",
+      ),
+    ];
   }
   const job = newJob(cronJob, scheduledMs);
   const { namespace, name } = idOf(job);
@@ -305,6 +311,7 @@ function dateParts(ms: number, timeZone: string): DateParts {
       date.getUTCDay(),
     ];
   }
+  // The Swedish locale formats dates almost as ISO 8601: `2026-01-31 12:00:00`.
   const local = new Date(`${date.toLocaleString("sv-SE", { timeZone }).replace(" ", "T")}Z`);
   return dateParts(local.getTime(), "UTC");
 }

@@ -23,7 +23,9 @@ export interface JobState {
   readonly job: JsonObject;
   readonly pods: readonly JsonObject[];
   readonly active: readonly JsonObject[];
-  /** If it is `undefined`, the first successful pod completes the Job. */
+  /**
+   * The required number of successful pods. If it is `undefined`, the first one completes the Job.
+   */
   readonly completions: number | undefined;
   readonly parallelism: number;
   readonly backoffLimit: number;

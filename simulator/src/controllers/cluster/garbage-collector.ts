@@ -106,7 +106,7 @@ function collectDependent(object: JsonObject, view: ClusterView): readonly Write
   }));
   const invalidOwner = owners.find(({ state }) => state === "other-namespace");
   if (invalidOwner !== undefined) return [warnOfInvalidNamespace(object, invalidOwner.reference)];
-  const departedOwners = owners.filter(({ state }) => state !== "there");
+  const departedOwners = owners.filter(({ state }) => state !== "exists");
   if (departedOwners.length === 0 || departedOwners.some(({ state }) => state === "unknown")) {
     return [];
   }
@@ -158,7 +158,7 @@ function propagationPolicyFor(
 }
 
 /** `waiting`: the owner is being deleted in the foreground. `unknown`: its kind is not served. */
-type OwnerState = "there" | "gone" | "waiting" | "unknown" | "other-namespace";
+type OwnerState = "exists" | "gone" | "waiting" | "unknown" | "other-namespace";
 
 function stateOfOwner(reference: Json, object: JsonObject, view: ClusterView): OwnerState {
   const { namespace } = idOf(object);
@@ -169,7 +169,7 @@ function stateOfOwner(reference: Json, object: JsonObject, view: ClusterView): O
   }
   const owner = view.get(location);
   if (owner === undefined || uidOf(owner) !== textAt(reference, "uid")) return "gone";
-  return waitsForDependents(owner) ? "waiting" : "there";
+  return waitsForDependents(owner) ? "waiting" : "exists";
 }
 
 function waitsForDependents(object: JsonObject): boolean {

@@ -195,6 +195,7 @@ function elasticWorkload(object: JsonObject, product: ElasticProduct, set: PodSe
   };
 }
 
+/** The HTTP Service, and a headless Service for each StatefulSet. */
 function elasticServices(
   object: JsonObject,
   product: ElasticProduct,
