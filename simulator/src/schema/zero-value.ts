@@ -7,12 +7,14 @@ import type { GoField, Schema } from "./schema.ts";
  * @param value `undefined` for null or a missing field.
  */
 export function serializeField(value: Json | undefined, field: Schema): Json | undefined {
+  // `kept` writes a zero value only if it was sent, `dropped` never, and `shown` always.
   const zero = field.go?.zero ?? "kept";
   if (value === undefined) return WHEN_ABSENT[zero](field);
   if (zero === "dropped" && isZero(value, field)) return undefined;
   return zero === "null" && isEmpty(value, field) ? null : value;
 }
 
+/** What Go writes for a missing field. The keys are its zero-value modes: see `GoField.zero`. */
 const WHEN_ABSENT: Readonly<Record<GoField["zero"], (field: Schema) => Json | undefined>> = {
   kept: () => undefined,
   dropped: () => undefined,
@@ -58,7 +60,7 @@ function isZero(value: Json, schema: Schema): boolean {
   return value === "" || value === 0 || value === false || isEmpty(value, schema);
 }
 
-/** Whether it is an empty list or map. Go never treats a struct as empty. */
+/** Whether the value is an empty list or map. Go never treats a struct as empty. */
 function isEmpty(value: Json, schema: Schema): boolean {
   if (isJsonList(value)) return value.length === 0;
   return schema.values !== undefined && isJsonObject(value) && Object.keys(value).length === 0;

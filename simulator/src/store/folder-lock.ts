@@ -11,7 +11,8 @@ const TRIES_MAX = 5;
 
 /**
  * How long an empty lock file counts as being written. After that, its writer is assumed to have
- * been killed. A file from the future ages too, because the clock may be set back.
+ * been killed. The limit also applies to a timestamp in the future, because the clock may have been
+ * set back.
  */
 const WRITING_MS_MAX = 5000;
 
@@ -151,6 +152,7 @@ function linuxStartTime(pid: number): string | undefined {
   const [state, ...fields] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   if (state === "Z" || state === "X") return undefined;
   const boot = tryReadFile("/proc/sys/kernel/random/boot_id") ?? "";
+  // `fields` begins at field 4 of the file, so index 18 is field 22, `starttime`.
   return `${boot.trim()} ${fields[18] ?? ""}`;
 }
 

@@ -32,7 +32,7 @@ export interface StoreOptions {
   readonly limits?: Partial<StoreLimits>;
   /** The size that the change log may reach before it is compacted. The default is 8 MiB. */
   readonly logBytesMin?: number;
-  /** Receives one sentence for each repair made at startup. */
+  /** Receives a log message for each repair of the state file at startup. */
   readonly report?: (message: string) => void;
 }
 

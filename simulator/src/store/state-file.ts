@@ -36,7 +36,7 @@ interface StateFileOptions {
   readonly firstRevision: number;
   /** The size that the change log may reach before it is compacted. The default is 8 MiB. */
   readonly logBytesMin?: number;
-  /** Receives one sentence for each repair. */
+  /** Receives a log message for each repair of the file. */
   readonly report: (message: string) => void;
 }
 

@@ -18,14 +18,14 @@ const STATE_FORMAT = "lockstep-embedded-state";
 const STATE_VERSION = 1;
 
 /**
- * The first line of a state file. It is followed by one line for each object at `revision`, and
- * then by the change log.
+ * Encodes the first line of a state file. It is followed by one line for each object at `revision`,
+ * and then by the change log. `objects` is their count.
  */
 export function encodeHeader(state: { revision: number; objects: number }): Buffer {
   return encodeStateLine({ format: STATE_FORMAT, version: STATE_VERSION, ...state });
 }
 
-/** One object of the snapshot. */
+/** Encodes one object of the snapshot. `place` is the stored key for the object's location. */
 export function encodeSnapshotObject(location: ObjectLocation, object: JsonObject): Buffer {
   return encodeStateLine({ place: locationRecord(location), object });
 }
@@ -36,8 +36,8 @@ export function encodeChange(
   location: ObjectLocation,
   object: JsonObject | undefined,
 ): Buffer {
-  const unfiltered = { revision, place: locationRecord(location) };
-  return encodeStateLine(object === undefined ? unfiltered : { ...unfiltered, object });
+  const place = locationRecord(location);
+  return encodeStateLine(object === undefined ? { revision, place } : { revision, place, object });
 }
 
 function locationRecord({ group, plural, namespace, name }: ObjectLocation): Json {
@@ -146,11 +146,13 @@ function endOffset(lines: readonly Line[]): number {
   return last === undefined ? 0 : last.start + last.bytes.length + 1;
 }
 
+const NEWLINE = 0x0a;
+
 /** Splits into lines. Bytes after the last line break are ignored. */
 function linesOf(bytes: Buffer): Line[] {
   const lines: Line[] = [];
   let start = 0;
-  for (let end = bytes.indexOf(10); end !== -1; end = bytes.indexOf(10, start)) {
+  for (let end = bytes.indexOf(NEWLINE); end !== -1; end = bytes.indexOf(NEWLINE, start)) {
     lines.push({ bytes: bytes.subarray(start, end), start });
     start = end + 1;
   }

@@ -39,7 +39,7 @@ export class StoredCollection {
   }
 }
 
-/** One object and the bytes of its record in the state file. */
+/** One object and the size of its record in the state file. */
 interface Entry {
   readonly location: ObjectLocation;
   readonly object: JsonObject;

@@ -80,8 +80,8 @@ function formatAge(text: string, now: number): string {
 /** One step of a JSON path. */
 type PathStep =
   | { readonly kind: "field"; readonly name: string }
-  | { readonly kind: "all" }
-  /** As in Python: negative from the end; `to` is not included. */
+  | { readonly kind: "wildcard" }
+  /** As in Python: a negative bound counts from the end, and `to` is excluded. */
   | { readonly kind: "slice"; readonly from: number | undefined; readonly to: number | undefined }
   | { readonly kind: "index"; readonly index: number }
   | { readonly kind: "filter"; readonly filter: PathFilter };
@@ -96,8 +96,9 @@ interface PathFilter {
 /** A path relative to the item, or a literal. */
 type Operand =
   | { readonly kind: "path"; readonly steps: readonly PathStep[] }
-  | { readonly kind: "value"; readonly value: Json };
+  | { readonly kind: "literal"; readonly value: Json };
 
+// The syntax of each kind of path step.
 const FIELD = /^\.((?:[^.[\]\\ ]|\\.)+)/;
 const ALL = /^(?:\.\*|\[\*\])/;
 const QUOTED = /^\[(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)")\]/;
@@ -131,7 +132,7 @@ interface ParsedStep {
 
 function readStep(text: string): ParsedStep | undefined {
   const all = ALL.exec(text);
-  if (all !== null) return { step: { kind: "all" }, length: all[0].length };
+  if (all !== null) return { step: { kind: "wildcard" }, length: all[0].length };
   const field = FIELD.exec(text);
   if (field !== null) return fieldStep(field[0], field[1] ?? "");
   const quoted = QUOTED.exec(text);
@@ -198,7 +199,7 @@ function readOperand(rawText: string): Operand | undefined {
     return pathSteps === undefined ? undefined : { kind: "path", steps: pathSteps };
   }
   const value = readValue(text);
-  return value === undefined ? undefined : { kind: "value", value };
+  return value === undefined ? undefined : { kind: "literal", value };
 }
 
 function readValue(text: string): Json | undefined {
@@ -224,7 +225,7 @@ function applyStep(value: Json, step: PathStep): readonly Json[] {
     const child = valueAt(value, step.name);
     return child === null || child === undefined ? [] : [child];
   }
-  if (step.kind === "all" && isJsonObject(value)) return Object.values(value);
+  if (step.kind === "wildcard" && isJsonObject(value)) return Object.values(value);
   return isJsonList(value) ? selectItems(value, step) : [];
 }
 
@@ -233,7 +234,7 @@ function selectItems(
   step: Exclude<PathStep, { kind: "field" }>,
 ): readonly Json[] {
   switch (step.kind) {
-    case "all":
+    case "wildcard":
       return list;
     case "index": {
       const item = list.at(step.index);

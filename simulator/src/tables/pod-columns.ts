@@ -47,7 +47,7 @@ function orNone(text: string | undefined): string {
   return text === undefined || text === "" ? "<none>" : text;
 }
 
-/** One pod's values in `kubectl get pods`. */
+/** One pod's values in `kubectl get pods`. `ready` and `containers` are counts of containers. */
 interface PodSummary {
   readonly ready: number;
   readonly containers: number;

@@ -36,6 +36,7 @@ async function start(
   return startEmbeddedCluster({
     folder: undefined,
     listen: LISTEN,
+    // Run only kube-apiserver's built-in controllers.
     controllers: "api-server",
     onInternalError: (error) => internalErrors.push(error),
     ...options,
@@ -72,9 +73,9 @@ async function create(name: string, labels: JsonObject = {}): Promise<void> {
 test.each([
   ["no token", ""],
   ["a wrong token", "0".repeat(64)],
-  ["half of the token", "half"],
+  ["half of the token", "<first half>"],
 ])("%s is rejected, even for /version", async (_, token) => {
-  const sent = token === "half" ? cluster.token.slice(0, 32) : token;
+  const sent = token === "<first half>" ? cluster.token.slice(0, 32) : token;
   expect(await summarizeResponse({ path: "/version", token: sent })).toBe(
     "401 application/json Unauthorized",
   );
@@ -165,10 +166,11 @@ test("a watch sends existing objects, then changes, and ends at its timeout", as
   await watch.untilCount(2);
   await create("watched-b", { watch: "me" });
   await create("other");
+  // `BOOKMARK end` is the bookmark that follows the initial events.
   expect(await watch.ended).toBe("ADDED watched-a, BOOKMARK end, ADDED watched-b");
 });
 
-test("the server closes although a client watches and another is idle", async () => {
+test("the server shuts down despite an open watch and an idle connection", async () => {
   const server = await start();
   const { hostname, port } = new URL(server.url);
   const idle = connect({ host: hostname, port: Number(port), ca: server.ca });
@@ -226,7 +228,7 @@ test("input that is neither TLS nor HTTP does not affect the server", async () =
   expect(await summarizeResponse({ path: "/readyz" })).toBe("200 text/plain ok");
 });
 
-test("a port in use and a non-local address fail with an error code", async () => {
+test("startup fails with an error code if the port is in use or the host is not loopback", async () => {
   const blocker = createServer();
   await new Promise<void>((resolve) => {
     blocker.listen(0, "127.0.0.1", resolve);

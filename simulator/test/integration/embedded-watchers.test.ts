@@ -6,13 +6,17 @@ import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-c
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/default/configmaps";
 
-/** With 200, a copy of each event per watch would exceed the server's limit for unread responses. */
+/**
+ * The number of watches. With 200, copying each event per watch would exceed the server's limit for
+ * unread responses.
+ */
 const WATCHERS = suiteSize({ sample: 10, soak: 200 });
 
 test("clients that do not read their watches do not block other requests", async () => {
   const cluster = await startEmbeddedCluster({
     folder: undefined,
     listen: { host: "127.0.0.1", port: 0 },
+    // Run only kube-apiserver's built-in controllers.
     controllers: "api-server",
   });
   await applyLargeConfigMap(cluster);

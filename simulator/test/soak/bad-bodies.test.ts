@@ -4,6 +4,8 @@ import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
 import { configMap, container, deployment, deploymentWithContainer } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace.
+
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const DEPLOYMENTS = "/apis/apps/v1/namespaces/$ns/deployments";
 
@@ -82,12 +84,16 @@ compareScenarios("bad bodies", [
     });
   }),
   scenario("unknown fields", async (actor) => {
-    const withUnknownFields = { ...configMap({}), surprise: 1, metadata: { name: "x", odd: 2 } };
+    const withUnknownFields = {
+      ...configMap({}),
+      surprise: 1,
+      metadata: { name: "x", notAField: 2 },
+    };
     await actor.create(withUnknownFields, { fieldValidation: "Strict" });
-    await actor.create(withUnknownFields, { fieldValidation: "Odd" });
+    await actor.create(withUnknownFields, { fieldValidation: "Bogus" });
     await actor.create(withUnknownFields, { fieldValidation: "Warn" });
     await actor.create(
-      deployment([container("web", { imag: "x", ports: [{ containerPort: 1, odd: true }] })]),
+      deployment([container("web", { imag: "x", ports: [{ containerPort: 1, notAField: true }] })]),
       { fieldValidation: "Strict" },
     );
   }),

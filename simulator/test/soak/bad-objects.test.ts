@@ -12,6 +12,8 @@ import {
   service,
 } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace.
+
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 
 async function createNamed(actor: Actor, ...names: readonly string[]): Promise<void> {
@@ -105,7 +107,7 @@ compareScenarios("objects that are not valid", [
     await actor.create(
       deployment([container("web")], { spec: { replicas: -1, minReadySeconds: -1 } }),
     );
-    await actor.create(deployment([container("web")], { spec: { strategy: { type: "Odd" } } }));
+    await actor.create(deployment([container("web")], { spec: { strategy: { type: "Bogus" } } }));
     await actor.create(
       deployment([container("web")], {
         spec: { strategy: { type: "Recreate", rollingUpdate: {} } },
@@ -116,7 +118,7 @@ compareScenarios("objects that are not valid", [
   scenario("containers that are not valid", async (actor) => {
     await actor.create(deploymentWithContainer({ ports: [{ containerPort: 0 }] }));
     await actor.create(
-      deploymentWithContainer({ ports: [{ containerPort: 80, protocol: "ODD" }] }),
+      deploymentWithContainer({ ports: [{ containerPort: 80, protocol: "BOGUS" }] }),
     );
     await actor.create(
       deploymentWithContainer({ ports: [{ containerPort: 80, name: "Bad Name" }] }),
@@ -125,11 +127,11 @@ compareScenarios("objects that are not valid", [
       deploymentWithContainer({ volumeMounts: [{ name: "none", mountPath: "/x" }] }),
     );
     await actor.create(deploymentWithContainer({ env: [{ name: "" }] }));
-    await actor.create(deploymentWithContainer({ imagePullPolicy: "Odd" }));
+    await actor.create(deploymentWithContainer({ imagePullPolicy: "Bogus" }));
     await actor.create(deploymentWithContainer({ livenessProbe: {} }));
     await actor.create(deploymentWithContainer({ readinessProbe: { httpGet: { port: 0 } } }));
     await actor.create(pod([container("a")], { volumes: [{ name: "v" }] }));
-    await actor.create(pod([container("a")], { restartPolicy: "Odd", dnsPolicy: "Odd" }));
+    await actor.create(pod([container("a")], { restartPolicy: "Bogus", dnsPolicy: "Bogus" }));
   }),
   scenario("a Service that is not valid", async (actor) => {
     await actor.create(service([]));
@@ -141,8 +143,8 @@ compareScenarios("objects that are not valid", [
         { port: 80, name: "b" },
       ]),
     );
-    await actor.create(service([{ port: 80, protocol: "ODD" }]));
-    await actor.create(service([{ port: 80 }], { type: "Odd" }));
+    await actor.create(service([{ port: 80, protocol: "BOGUS" }]));
+    await actor.create(service([{ port: 80 }], { type: "Bogus" }));
     await actor.create(service([{ port: 80 }], { clusterIP: "nonsense" }));
     await actor.create(service([{ port: 80 }], { type: "ExternalName" }));
   }),

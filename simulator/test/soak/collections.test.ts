@@ -5,6 +5,8 @@ import { scenario } from "./harness/scenario.ts";
 import { forEachInOrder } from "./harness/sequential.ts";
 import { configMap, container, pod } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace.
+
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 
 async function createFive(actor: Actor): Promise<void> {
@@ -101,10 +103,10 @@ compareScenarios("collections", [
   scenario("deleting with invalid options", async (actor) => {
     await createFive(actor);
     await forEachInOrder(
-      ["labelSelector=%3D", "fieldSelector=data.a%3D1", "propagationPolicy=Odd", "limit=x"],
+      ["labelSelector=%3D", "fieldSelector=data.a%3D1", "propagationPolicy=Bogus", "limit=x"],
       async (query) => remove(actor, query),
     );
-    await remove(actor, "", { propagationPolicy: "Odd" });
+    await remove(actor, "", { propagationPolicy: "Bogus" });
     await remove(actor, "labelSelector=app%3Dx", {
       preconditions: { uid: "01234567-89ab-cdef-0123-456789abcdef" },
     });

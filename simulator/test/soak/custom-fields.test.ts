@@ -4,6 +4,10 @@ import { serveWidgets } from "./harness/serve-widgets.ts";
 import { container, identityOf, widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, RICH_SPEC, STRING } from "./objects/widget-schema.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
+// In RICH_SPEC, `keyed`, `set`, `atomic` and `plain` are lists of type map, set, atomic and unset.
+// `whole` is an atomic map, `open` has no schema, and `nothing` is nullable.
 compareScenarios("fields of custom resources", [
   scenario("unknown fields are pruned", async (actor) => {
     await serveWidgets(actor, widgetCrd(objectOf({ a: STRING })));
@@ -26,7 +30,7 @@ compareScenarios("fields of custom resources", [
   scenario("values that the schema forbids", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
     await actor.create(widget({ size: 0 }));
-    await actor.create(widget({ size: 10, mode: "Odd", name: "UPPER" }));
+    await actor.create(widget({ size: 10, mode: "Bogus", name: "UPPER" }));
     await actor.create(widget({ name: "toolongname" }));
     await actor.create(widget({ size: "3" }));
     await actor.create(widget({ ratio: "x", isOn: "yes" }));
@@ -117,7 +121,7 @@ compareScenarios("fields of custom resources", [
         template: {
           apiVersion: "v1",
           kind: "Pod",
-          metadata: { name: "a", odd: 1 },
+          metadata: { name: "a", notAField: 1 },
           spec: { containers: [container("a")] },
         },
       }),

@@ -7,6 +7,8 @@ import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const CONDITIONS = {
   type: "array",
   items: objectOf({ type: STRING, status: STRING }, { required: ["type", "status"] }),
@@ -74,7 +76,7 @@ compareScenarios("status and scale of custom objects", [
     await actor.create(widget({ a: "1" }));
     await actor.patch(
       widget({}),
-      { merge: { status: { phase: "Odd" } } },
+      { merge: { status: { phase: "Bogus" } } },
       { subresource: "status" },
     );
     await actor.patch(
@@ -86,15 +88,15 @@ compareScenarios("status and scale of custom objects", [
   scenario("conditions of two operators", async (actor) => {
     await serveWithStatus(actor);
     await actor.create(widget({ a: "1" }));
-    await actor.apply(withCondition("A", "True"), { as: "one" }, "status");
-    await actor.apply(withCondition("B", "True"), { as: "two" }, "status");
-    await actor.apply(withCondition("A", "False"), { as: "two" }, "status");
-    await actor.apply(withCondition("A", "False"), { as: "two", force: "true" }, "status");
-    await actor.apply(widget({}, { status: {} }), { as: "one" }, "status");
+    await actor.apply(withCondition("A", "True"), { as: "operator-a" }, "status");
+    await actor.apply(withCondition("B", "True"), { as: "operator-b" }, "status");
+    await actor.apply(withCondition("A", "False"), { as: "operator-b" }, "status");
+    await actor.apply(withCondition("A", "False"), { as: "operator-b", force: "true" }, "status");
+    await actor.apply(widget({}, { status: {} }), { as: "operator-a" }, "status");
   }),
   scenario("a status apply to a missing object", async (actor) => {
     await serveWithStatus(actor);
-    await actor.apply(widget({}, { status: { phase: "Ready" } }), { as: "one" }, "status");
+    await actor.apply(widget({}, { status: { phase: "Ready" } }), { as: "operator-a" }, "status");
   }),
   scenario("a strategic patch of the status", async (actor) => {
     await serveWithStatus(actor);

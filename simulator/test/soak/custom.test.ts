@@ -5,6 +5,8 @@ import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, RICH_SPEC, STRING } from "./objects/widget-schema.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 compareScenarios("custom resources", [
   scenario("a CRD gets its names and defaults", async (actor) => {
     await actor.create(widgetCrd(RICH_SPEC), { dryRun: "All" });
@@ -90,7 +92,7 @@ compareScenarios("custom resources", [
     await actor.create(widget({}, { metadata: { name: "Upper_Case" } }));
     await actor.create(widget({}, { metadata: { name: "x", labels: { "bad key!": "1" } } }));
     await actor.create(widget({}, { metadata: { name: "x", namespace: "elsewhere" } }));
-    await actor.create(widget({}, { metadata: { name: "x", odd: "field" } }));
+    await actor.create(widget({}, { metadata: { name: "x", notAField: "field" } }));
     await actor.create(widget({}, { metadata: { name: "x", labels: { a: 1 } } }));
   }),
   scenario("invalid CRDs", async (actor) => {

@@ -10,6 +10,8 @@ import {
   template,
 } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace.
+
 compareScenarios("defaults", [
   defaultsScenario("a ConfigMap", configMap({ a: "1" })),
   defaultsScenario("a Secret", secret({ a: "YQ==" })),

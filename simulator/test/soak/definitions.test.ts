@@ -7,6 +7,8 @@ import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const CRD_PATH = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.$ns.example.com";
 const SIMPLE_CRD = widgetCrd(objectOf({ a: STRING }));
 
@@ -80,7 +82,7 @@ compareScenarios("custom resource definitions", [
     await actor.create(widget({ a: "1" }));
     await actor.delete(SIMPLE_CRD);
     await actor.untilGone(CRD_PATH);
-    // The real server drops the handler a moment after the definition.
+    // The real server stops serving the kind a moment after the CRD is deleted.
     await actor.untilGone(WIDGETS);
     await actor.send({ method: "GET", path: WIDGETS });
     await actor.create(SIMPLE_CRD);
@@ -133,7 +135,7 @@ compareScenarios("custom resource definitions", [
         withNames({ shortNames: ["Bad Name"] }),
         withNames({ categories: ["Bad Name"] }),
         withNames({ listKind: "Widget" }),
-        { ...SIMPLE_CRD, spec: { ...objectAt(SIMPLE_CRD, "spec"), scope: "Odd" } },
+        { ...SIMPLE_CRD, spec: { ...objectAt(SIMPLE_CRD, "spec"), scope: "Bogus" } },
         { ...SIMPLE_CRD, spec: { ...objectAt(SIMPLE_CRD, "spec"), group: "x" } },
         { ...SIMPLE_CRD, spec: { versions: [] } },
       ],
@@ -184,7 +186,7 @@ compareScenarios("custom resource definitions", [
         { name: "", type: "string", jsonPath: ".spec.a" },
         { name: "A", type: "string", jsonPath: "spec.a" },
         { name: "A", type: "string", jsonPath: "" },
-        { name: "A", type: "string", format: "odd", jsonPath: ".a" },
+        { name: "A", type: "string", format: "bogus", jsonPath: ".a" },
       ],
       async (column) =>
         actor.create(
@@ -196,7 +198,7 @@ compareScenarios("custom resource definitions", [
     await forEachInOrder<JsonObject>(
       [
         { type: "object", properties: { a: {} } },
-        { type: "object", properties: { a: { type: "odd" } } },
+        { type: "object", properties: { a: { type: "bogus" } } },
         { type: "object", properties: { a: { type: "array" } } },
         { type: "object", properties: { a: { type: "array", items: [STRING] } } },
         { type: "object", additionalProperties: false, properties: { a: STRING } },
@@ -216,7 +218,7 @@ compareScenarios("custom resource definitions", [
     await forEachInOrder<JsonObject>(
       [
         { type: "array", items, "x-kubernetes-list-type": "map" },
-        { type: "array", items, "x-kubernetes-list-type": "odd" },
+        { type: "array", items, "x-kubernetes-list-type": "bogus" },
         { type: "array", items, "x-kubernetes-list-map-keys": ["k"] },
         {
           type: "array",
@@ -232,7 +234,7 @@ compareScenarios("custom resource definitions", [
         },
         { type: "array", items, "x-kubernetes-list-type": "set" },
         { type: "string", "x-kubernetes-list-type": "set" },
-        { type: "object", "x-kubernetes-map-type": "odd" },
+        { type: "object", "x-kubernetes-map-type": "bogus" },
       ],
       async (a) => actor.create(widgetCrd(objectOf({ a })), { dryRun: "All" }),
     );

@@ -14,8 +14,10 @@ import {
 } from "./objects/objects.ts";
 import { RICH_SPEC } from "./objects/widget-schema.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
-const WITH_UNKNOWN_FIELD = configMap({ a: "1" }, { odd: 1, labels: { a: "1" } });
+const WITH_UNKNOWN_FIELD = configMap({ a: "1" }, { notAField: 1, labels: { a: "1" } });
 const VALIDATION_MODES = ["Strict", "Warn", "Ignore"];
 
 async function forEachValidationMode(
@@ -44,7 +46,7 @@ compareScenarios("field validation", [
     await forEachValidationMode(async (fieldValidation) =>
       actor.patch(
         configMap({}),
-        { merge: { metadata: { odd: 1 }, more: {} } },
+        { merge: { metadata: { notAField: 1 }, more: {} } },
         { fieldValidation },
       ),
     );
@@ -64,7 +66,7 @@ compareScenarios("field validation", [
   }),
   scenario("more than a hundred unknown fields", async (actor) => {
     const unknownFields = Object.fromEntries(
-      Array.from({ length: 120 }, (_, index) => [`odd${index}`, 1]),
+      Array.from({ length: 120 }, (_, index) => [`notAField${index}`, 1]),
     );
     await actor.create({ ...configMap({}), ...unknownFields }, { fieldValidation: "Strict" });
   }),
@@ -108,10 +110,14 @@ compareScenarios("field validation", [
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
     await forEachValidationMode(async (mode) => {
       await postWidget(actor, widgetJson('{"size":1,"size":2}'), mode);
-      await postWidget(actor, widgetJson('{"odd":1,"keyed":[{"name":"a","odd":1}]}'), mode);
       await postWidget(
         actor,
-        widgetJson('{"template":{"apiVersion":"v1","kind":"Pod","metadata":{"odd":1}}}'),
+        widgetJson('{"notAField":1,"keyed":[{"name":"a","notAField":1}]}'),
+        mode,
+      );
+      await postWidget(
+        actor,
+        widgetJson('{"template":{"apiVersion":"v1","kind":"Pod","metadata":{"notAField":1}}}'),
         mode,
       );
     });
@@ -120,13 +126,17 @@ compareScenarios("field validation", [
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
     await actor.create(widget({}));
     await forEachValidationMode(async (fieldValidation) => {
-      await actor.patch(widget({}), { merge: { spec: { odd: 1 }, odd: 2 } }, { fieldValidation });
       await actor.patch(
         widget({}),
-        { json: [{ op: "add", path: "/spec/odd", value: 1 }] },
+        { merge: { spec: { notAField: 1 }, notAField: 2 } },
         { fieldValidation },
       );
-      await actor.apply(widget({ odd: 1 }), { as: "alice", fieldValidation });
+      await actor.patch(
+        widget({}),
+        { json: [{ op: "add", path: "/spec/notAField", value: 1 }] },
+        { fieldValidation },
+      );
+      await actor.apply(widget({ notAField: 1 }), { as: "alice", fieldValidation });
     });
   }),
 ]);

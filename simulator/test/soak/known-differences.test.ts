@@ -16,6 +16,8 @@ import {
 } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const DOCS_PAGE = join(import.meta.dirname, "../../../docs/development/embedded-cluster.md");
 const EVENT = {
   involvedObject: { kind: "Pod", name: "p", namespace: "$ns" },
@@ -66,7 +68,7 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
     await actor.apply(applied, { as: "alice" });
     await actor.patch(widget({}), { merge: {} });
   }),
-  scenario("kinds: events of the two groups are two kinds", async (actor) => {
+  scenario("kinds: core and events.k8s.io Events are stored separately", async (actor) => {
     await actor.create(namespacedObject("v1", "Event", EVENT));
     await actor.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/x" });
   }),
@@ -87,14 +89,14 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
       namespacedObject("v1", "Event", { ...EVENT, eventTime: "2024-01-01T00:00:00.000000Z" }),
     );
   }),
-  scenario("validation: fields of features that are off are kept", async (actor) => {
+  scenario("validation: fields of disabled feature gates are kept", async (actor) => {
     const spec = { strategy: "OldestEmulationVersion" };
     await actor.create(namespacedObject("coordination.k8s.io/v1", "Lease", { spec }));
   }),
   scenario("validation: addresses with leading zeros are refused", async (actor) => {
     await actor.create(service([{ port: 80 }], { externalIPs: ["010.0.0.1"] }));
   }),
-  scenario("numbers and texts: a key that is written twice has its last value", async (actor) => {
+  scenario("numbers and texts: a duplicate JSON key takes its last value", async (actor) => {
     await actor.send({
       method: "POST",
       path: "/api/v1/namespaces/$ns/configmaps",
@@ -102,6 +104,7 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
     });
   }),
   scenario("numbers and texts: whole numbers may be written as 2.0", async (actor) => {
+    // 77 is a placeholder, because JSON.stringify cannot write `2.0`.
     const text = JSON.stringify(deployment([container("a")], { spec: { replicas: 77 } }));
     const path = "/apis/apps/v1/namespaces/$ns/deployments";
     await actor.send({ method: "POST", path, text: text.replace("77", "2.0") });
@@ -126,7 +129,7 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
   scenario("tables and OpenAPI: documents have less detail", async (actor) => {
     await actor.send({ method: "GET", path: "/openapi/v3/apis/apps/v1" });
   }),
-  scenario("tables and OpenAPI: cells of paths with two dots are empty", async (actor) => {
+  scenario("tables and OpenAPI: cells are empty for a JSONPath with `..`", async (actor) => {
     const additionalPrinterColumns = [{ name: "A", type: "string", jsonPath: ".spec..a" }];
     const version = { additionalPrinterColumns };
     await serveWidgets(actor, widgetCrd(objectOf({ a: STRING }), { version }));
@@ -150,6 +153,7 @@ describeBoth("known differences", (servers) => {
   test.concurrent.each(KNOWN_DIFFERENCES)("$title", async ({ title, run }) => {
     const { real, embedded } = await runOnBoth({ title: `known: ${title}`, run }, servers());
     expect(embedded).not.toEqual(real);
+    // The prefix of the title names a row in the table of differences.
     const [part = ""] = title.split(":");
     expect(await readFile(DOCS_PAGE, "utf8")).toMatch(new RegExp(`^\\| ${part} +\\|`, "m"));
   });

@@ -5,6 +5,8 @@ import { scenario } from "./harness/scenario.ts";
 import { forEachInOrder } from "./harness/sequential.ts";
 import { namespacedObject } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const EVENTS = "/api/v1/namespaces/$ns/events";
 
 function lease(spec: JsonObject): JsonObject {
@@ -104,7 +106,7 @@ compareScenarios("leases and events", [
         { involvedObject: { kind: "Pod", name: "p", namespace: "elsewhere" } },
         { involvedObject: {} },
         { involvedObject: { kind: "Node", name: "n" } },
-        { type: "Odd", reason: "" },
+        { type: "Bogus", reason: "" },
       ],
       async (extraFields) => actor.create(event(extraFields), { dryRun: "All" }),
     );

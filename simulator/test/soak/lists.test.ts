@@ -3,6 +3,8 @@ import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
 import { container, deployment, identityOf, pod, service } from "./objects/objects.ts";
 
+// `as` is the field manager of a write.
+
 const HTTP = { name: "http", port: 80 };
 const HTTPS = { name: "https", port: 443 };
 
@@ -83,7 +85,7 @@ compareScenarios("lists", [
     );
     await actor.apply(withEnv("A"), { as: "alice" });
   }),
-  scenario("an item added inside by an update stays", async (actor) => {
+  scenario("an item that another manager added by a patch survives applies", async (actor) => {
     await actor.apply(withEnv("A"), { as: "alice" });
     await actor.patch(
       withEnv(),
@@ -143,7 +145,7 @@ compareScenarios("lists", [
     await actor.apply(withArgs("a"), { as: "bob", force: "true" });
     await actor.apply(withArgs(), { as: "alice" });
   }),
-  scenario("an update inside an atomic list takes all of it", async (actor) => {
+  scenario("updating one item of an atomic list takes over the whole list", async (actor) => {
     await actor.apply(deployment([container("web", { command: ["a", "b"] })]), { as: "alice" });
     await actor.patch(
       deployment(),

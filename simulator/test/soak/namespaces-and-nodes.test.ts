@@ -11,6 +11,9 @@ import {
   pod,
 } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
+// `as` is the field manager of a write.
+
 const NODE = clusterScopedObject("v1", "Node", {});
 const NAMESPACE = clusterScopedObject("v1", "Namespace", {});
 
@@ -63,7 +66,7 @@ compareScenarios("namespaces, nodes and reviews", [
       [
         { unschedulable: true },
         { taints: [{ key: "a", effect: "NoSchedule" }] },
-        { taints: [{ key: "a", effect: "Odd" }] },
+        { taints: [{ key: "a", effect: "Bogus" }] },
         {
           taints: [
             { key: "a", effect: "NoExecute" },

@@ -10,6 +10,9 @@ import {
   pod,
 } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
+// `as` is the field manager of a write.
+
 const PRIORITY = "scheduling.k8s.io/v1";
 
 function classOf(value: number, extraFields: JsonObject = {}): JsonObject {
@@ -29,7 +32,7 @@ compareScenarios("admission of pods", [
     );
     await forEachInOrder<JsonObject>(
       [
-        { priorityClassName: "none" },
+        { priorityClassName: "missing" },
         { priorityClassName: "$ns-wide", priority: 5 },
         { priority: 5 },
         { priority: 0 },
@@ -42,7 +45,7 @@ compareScenarios("admission of pods", [
     await forEachInOrder(
       [
         classOf(1_000_000_001),
-        classOf(5, { preemptionPolicy: "Odd" }),
+        classOf(5, { preemptionPolicy: "Bogus" }),
         { ...classOf(5), metadata: { name: "system-mine" } },
         clusterScopedObject(PRIORITY, "PriorityClass", {}),
       ],
@@ -60,21 +63,24 @@ compareScenarios("admission of pods", [
     );
   }),
   scenario("service accounts", async (actor) => {
-    await actor.create(pod([container("a")], { serviceAccountName: "none" }));
+    await actor.create(pod([container("a")], { serviceAccountName: "missing" }));
     await actor.create(
       namespacedObject("v1", "ServiceAccount", {
-        metadata: { name: "quiet" },
+        metadata: { name: "no-token" },
         automountServiceAccountToken: false,
         imagePullSecrets: [{ name: "pull" }],
       }),
     );
-    await actor.create(pod([container("a")], { serviceAccountName: "quiet" }));
+    await actor.create(pod([container("a")], { serviceAccountName: "no-token" }));
     await actor.create({
-      ...pod([container("a")], { serviceAccountName: "quiet", automountServiceAccountToken: true }),
+      ...pod([container("a")], {
+        serviceAccountName: "no-token",
+        automountServiceAccountToken: true,
+      }),
       metadata: { name: "y" },
     });
     await actor.create({
-      ...pod([container("a")], { serviceAccount: "quiet" }),
+      ...pod([container("a")], { serviceAccount: "no-token" }),
       metadata: { name: "z" },
     });
   }),
@@ -91,7 +97,7 @@ compareScenarios("admission of pods", [
     );
   }),
   scenario("runtime classes", async (actor) => {
-    await actor.create(pod([container("a")], { runtimeClassName: "none" }));
+    await actor.create(pod([container("a")], { runtimeClassName: "missing" }));
     await actor.create(clusterScopedObject("node.k8s.io/v1", "RuntimeClass", { handler: "runc" }));
     await actor.create(pod([container("a")], { runtimeClassName: "$ns-wide" }));
   }),
@@ -167,7 +173,7 @@ compareScenarios("admission of pods", [
     );
     await actor.apply(
       identityOf(pod([]), { status: { conditions: [{ type: "Mine", status: "True" }] } }),
-      { as: "gate" },
+      { as: "readiness-controller" },
       "status",
     );
   }),

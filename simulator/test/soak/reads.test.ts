@@ -5,6 +5,8 @@ import { scenario } from "./harness/scenario.ts";
 import { forEachInOrder } from "./harness/sequential.ts";
 import { configMap, container, deployment, pod, secret } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
 const PARTIAL_LIST = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
@@ -150,7 +152,7 @@ compareScenarios("reads", [
     await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=x`);
     await get(actor, `${CONFIG_MAPS_PATH}?resourceVersionMatch=Exact`);
     await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=0&resourceVersionMatch=Exact`);
-    await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=1&resourceVersionMatch=Odd`);
+    await get(actor, `${CONFIG_MAPS_PATH}?resourceVersion=1&resourceVersionMatch=Bogus`);
   }),
   scenario("only metadata", async (actor) => {
     await createThree(actor);
@@ -161,7 +163,7 @@ compareScenarios("reads", [
     await createThree(actor);
     await get(actor, `${CONFIG_MAPS_PATH}?includeObject=None`, TABLE);
     await get(actor, `${CONFIG_MAPS_PATH}/a?includeObject=Metadata`, TABLE);
-    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=Odd`, TABLE);
+    await get(actor, `${CONFIG_MAPS_PATH}?includeObject=Bogus`, TABLE);
   }),
   scenario("unsupported Accept headers", async (actor) => {
     await actor.create(configMap({}));

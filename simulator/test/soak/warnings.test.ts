@@ -14,10 +14,12 @@ import {
   workload,
 } from "./objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
+
 const DUPLICATE_ENV = { env: [{ name: "A" }, { name: "B" }, { name: "A" }, { name: "A" }] };
 
 compareScenarios("warnings", [
-  scenario("of a pod", async (actor) => {
+  scenario("about a pod", async (actor) => {
     await forEachInOrder<JsonObject>(
       [
         { nodeSelector: { "beta.kubernetes.io/os": "linux", a: "b" } },
@@ -49,7 +51,7 @@ compareScenarios("warnings", [
       async (spec) => actor.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("of containers", async (actor) => {
+  scenario("about containers", async (actor) => {
     await forEachInOrder<JsonObject>(
       [
         DUPLICATE_ENV,
@@ -75,14 +77,14 @@ compareScenarios("warnings", [
       dryRun: "All",
     });
   }),
-  scenario("of a Deployment's template, on each update", async (actor) => {
+  scenario("about a Deployment's template, on each update", async (actor) => {
     await actor.create(deployment([container("a", DUPLICATE_ENV)]));
     await actor.patch(deployment(), { merge: { metadata: { labels: { a: "1" } } } });
     await actor.patch(deployment(), { merge: { spec: { replicas: 3 } } });
     await actor.patch(deployment(), { merge: { spec: { replicas: 4 } } }, { dryRun: "All" });
     await actor.update(deployment([container("a", DUPLICATE_ENV)]));
   }),
-  scenario("of other workloads", async (actor) => {
+  scenario("about other workloads", async (actor) => {
     const template = {
       metadata: { labels: { app: "x" } },
       spec: { containers: [container("a", DUPLICATE_ENV)] },
@@ -102,7 +104,7 @@ compareScenarios("warnings", [
       },
     );
   }),
-  scenario("of Ingresses and Services", async (actor) => {
+  scenario("about Ingresses and Services", async (actor) => {
     const annotations = { "kubernetes.io/ingress.class": "x" };
     await actor.create(
       namespacedObject("networking.k8s.io/v1", "Ingress", {
@@ -132,7 +134,7 @@ compareScenarios("warnings", [
     );
     await actor.create(service([{ port: 80 }, { port: 80, name: "b" }]), { dryRun: "All" });
   }),
-  scenario("of cluster-scoped and other kinds", async (actor) => {
+  scenario("about cluster-scoped and other kinds", async (actor) => {
     const hostPath = { path: "/x" };
     const volume = { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"] };
     await forEachInOrder<JsonObject>(
@@ -145,9 +147,9 @@ compareScenarios("warnings", [
         }),
         clusterScopedObject("v1", "Node", { spec: { podCIDR: "10.0.0.0/8", externalID: "x" } }),
         clusterScopedObject("v1", "Namespace", {
-          metadata: { name: "$ns-wide", labels: { "pod-security.kubernetes.io/enforce": "odd" } },
+          metadata: { name: "$ns-wide", labels: { "pod-security.kubernetes.io/enforce": "bogus" } },
         }),
-        clusterScopedObject("v1", "Namespace", { metadata: { name: "kube-odd" } }),
+        clusterScopedObject("v1", "Namespace", { metadata: { name: "kube-bogus" } }),
       ],
       async (object) => actor.create(object, { dryRun: "All" }),
     );

@@ -6,6 +6,8 @@ import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { configMap, widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf } from "./objects/widget-schema.ts";
 
+// `$ns` stands for the scenario's namespace.
+
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const CONFIG_MAP = configMap({});
 /**
@@ -40,7 +42,7 @@ compareScenarios("watches", [
     await actor.create(configMap({ a: "1" }));
     await actor.watch(`${CONFIG_MAPS_PATH}?watch=true&resourceVersion=0`, { count: 1 });
   }),
-  scenario("an object comes into the selection and leaves it", async (actor) => {
+  scenario("an object starts and stops matching the label selector", async (actor) => {
     const created = await actor.create(configMap({ a: "1" }));
     await actor.patch(CONFIG_MAP, { merge: { metadata: { labels: { app: "x" } } } });
     await actor.patch(CONFIG_MAP, { merge: { data: { a: "2" } } });
@@ -76,6 +78,7 @@ compareScenarios("watches", [
   scenario("an expired resourceVersion", async (actor) => {
     await serveWidgets(actor, widgetCrd(objectOf({ count: { type: "integer" } })));
     await actor.create(widget({ count: -1 }));
+    // Make more than CHANGES_MAX changes, in batches of 50.
     await forEachInOrder(Array.from({ length: CHANGES_MAX / 50 + 1 }), async (_, chunk) =>
       actor.sendConcurrently(
         Array.from({ length: 50 }, (__, index) => ({

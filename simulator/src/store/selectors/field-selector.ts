@@ -69,7 +69,10 @@ function unescape(value: string): string {
 /** Reads the value of a selectable field as a string. */
 type ReadField = (object: JsonObject) => string;
 
-/** The selectable fields of a kind, and the error message for any other field. */
+/**
+ * The selectable fields of a kind, and the error message for any other field. Kubernetes calls a
+ * field's path its "label".
+ */
 interface FieldLabels {
   readonly fields: ReadonlyMap<string, ReadField>;
   readonly describeUnsupported: (label: string) => string;

@@ -127,7 +127,7 @@ function startsRequirement(token: LabelToken): boolean {
 
 /** `in` and `notin` are ordinary identifiers where no operator is expected. */
 function isIdentifier({ kind }: LabelToken): boolean {
-  return kind === "word" || kind === "in" || kind === "notin";
+  return kind === "identifier" || kind === "in" || kind === "notin";
 }
 
 function readRequirement(reader: TokenReader): LabelRequirement {
@@ -216,7 +216,7 @@ function parseError(cause: string | StatusError): StatusError {
 
 interface LabelToken {
   readonly kind:
-    | "word"
+    | "identifier"
     | "in"
     | "notin"
     | "!"
@@ -256,7 +256,7 @@ function readToken(text: string, offset: number): LabelToken {
   const symbol = SYMBOLS.find((each) => text.startsWith(each, offset));
   if (symbol !== undefined) return { kind: symbol, text: symbol };
   const word = text.slice(offset, offset + matchLength(WORD, text, offset));
-  return { kind: word === "in" || word === "notin" ? word : "word", text: word };
+  return { kind: word === "in" || word === "notin" ? word : "identifier", text: word };
 }
 
 function matchLength(pattern: RegExp, text: string, offset: number): number {

@@ -11,7 +11,7 @@ const DAYS: Unit = { ms: DAY, suffix: "d" };
 const YEARS: Unit = { ms: YEAR, suffix: "y" };
 
 /**
- * A duration uses the units of the first row that it is below. A second unit is omitted if its
+ * The units to show, by duration. The first matching row applies. A second unit is omitted if its
  * count is 0.
  */
 const UNITS_BY_DURATION: readonly { readonly belowMs: number; readonly units: readonly Unit[] }[] =

@@ -221,7 +221,7 @@ export class Actor {
       if (isDone({ status: response.statusCode, body })) return;
       await delay(WAIT_MS);
     }
-    throw new Error(`${input.path} does not answer as it is waited for`);
+    throw new Error(`${input.path} did not return the expected response in time`);
   }
 
   async #request(input: ActorRequest): ReturnType<typeof request> {

@@ -19,7 +19,7 @@ interface BothTranscripts {
 
 /** A `describe` with a real API server and an embedded one. */
 export function describeBoth(title: string, body: (servers: () => BothServers) => void): void {
-  // oxlint-disable-next-line vitest/valid-title -- handed through
+  // oxlint-disable-next-line vitest/valid-title -- the caller passes the title
   describe(title, () => {
     body(() => ({ real: inject("bareCluster"), embedded: inject("bareEmbedded") }));
   });

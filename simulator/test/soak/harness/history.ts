@@ -18,10 +18,11 @@ export interface Write {
   readonly replicas: number;
 }
 
+/** The request that a write sends. `merge`, `strategic` and `json` are the patch types. */
 export type Verb =
   | "apply"
-  | "force"
-  | "try"
+  | "force-apply"
+  | "dry-run-apply"
   | "create"
   | "update"
   | "merge"
@@ -31,7 +32,7 @@ export type Verb =
   | "force-status"
   | "merge-status"
   | "scale"
-  | "forget-managers"
+  | "reset-managed-fields"
   | "delete";
 
 /** Sends the writes in order, and records each with its response. */
@@ -47,9 +48,9 @@ async function send(actor: Actor, write: Write): Promise<unknown> {
   switch (write.verb) {
     case "apply":
       return actor.apply(content, { as });
-    case "force":
+    case "force-apply":
       return actor.apply(content, { as, force: "true" });
-    case "try":
+    case "dry-run-apply":
       return actor.apply(content, { as, force: "true", dryRun: "All" });
     case "create":
       return actor.create(content, { as });
@@ -73,7 +74,7 @@ async function send(actor: Actor, write: Write): Promise<unknown> {
         { merge: { spec: { replicas: write.replicas } } },
         { as, subresource: "scale" },
       );
-    case "forget-managers":
+    case "reset-managed-fields":
       return actor.patch(content, { merge: { metadata: { managedFields: [{}] } } }, { as });
     case "delete":
       return actor.delete(identityOf(content));

@@ -12,13 +12,13 @@ import { Placeholders } from "./placeholders.ts";
 import { compareJson, sortCauses } from "./sort-causes.ts";
 
 /** Patterns of values that a server chooses at random, with the prefix of their placeholder. */
-const RANDOM_VALUE_PATTERNS: readonly (readonly [sort: string, pattern: RegExp])[] = [
+const RANDOM_VALUE_PATTERNS: readonly (readonly [category: string, pattern: RegExp])[] = [
   ["uid", /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g],
   ["volume", /kube-api-access-[a-z0-9]{5}/g],
   ["name", /[Gg]enerated[-_][a-z0-9]{5}/g],
   ["address", /(?<=Invalid value: ")10\.0\.0\.\d+(?=")/g],
   ["port", /(?<=duplicate nodePort: \{[A-Z]+ )\d+/g],
-  // An object quoted in a message.
+  // The resourceVersion of an object that is quoted in a message.
   ["version", /(?<=\\?"resourceVersion\\?":\\?")\d+/g],
   ["version", /(?<=ResourceVersion in (?:the precondition|record) \()\d+/g],
   ["version", /(?<=too old resource version: \d+ \()\d+/g],
@@ -44,7 +44,7 @@ const INLINE_OBJECT = /(?<=Invalid value: )\{.*?\}(?=: )/g;
 /** An object as a quoted JSON string, whose keys are in the order of the Go struct. */
 const QUOTED_OBJECT = /"\{(?:[^"\\]|\\.)*\}"/g;
 
-/** Fields whose whole value is chosen by the server. */
+/** The fields whose whole value is chosen by the server, with their placeholder's category. */
 const SERVER_ASSIGNED_FIELDS: ReadonlyMap<string, string> = new Map([
   ["resourceVersion", "version"],
   ["continue", "token"],
@@ -69,7 +69,7 @@ export function normalizeTranscript(exchanges: readonly Exchange[]): readonly Ex
   const placeholders = new Placeholders();
   return exchanges.map((each, index) => ({
     ...each,
-    request: each.request.replaceAll(SERVER_ASSIGNED_QUERY, "$1=<chosen>"),
+    request: each.request.replaceAll(SERVER_ASSIGNED_QUERY, "$1=<server-assigned>"),
     body: sortCauses(
       normalize(each.body, {
         placeholders,
@@ -104,7 +104,7 @@ function normalize(value: Json, context: NormalizeContext): Json {
     return field === "managedFields" ? items.toSorted(compareJson) : items;
   }
   if (isJsonObject(value)) {
-    // Sorted, so that the placeholders do not depend on the order of fields.
+    // Sort the keys, so that the placeholders do not depend on the order of fields.
     const entries = Object.entries(withoutListVersion(value)).toSorted(([a], [b]) =>
       a < b ? -1 : 1,
     );
@@ -117,7 +117,7 @@ function normalize(value: Json, context: NormalizeContext): Json {
     );
   }
   // The real server's descriptions are its API documentation.
-  if (field === "description") return "<prose>";
+  if (field === "description") return "<description>";
   const category = FIXED_VALUES.includes(String(value))
     ? undefined
     : SERVER_ASSIGNED_FIELDS.get(field);
@@ -129,7 +129,7 @@ function placeholderFor(category: string, value: string, context: NormalizeConte
   const { placeholders, responseIndex, isPersisted } = context;
   if (!PER_OBJECT_CATEGORIES.includes(category)) return placeholders.forValue(category, value);
   return placeholders.forAllocatedValue(category, value, {
-    owner: isPersisted ? context.owner : `run ${responseIndex}`,
+    owner: isPersisted ? context.owner : `dry run ${responseIndex}`,
     responseIndex,
   });
 }
@@ -160,7 +160,7 @@ function normalizeText(text: string, placeholders: Placeholders): string {
     .replaceAll(INLINE_OBJECT, "<object>")
     .replace(AGE, "<age>")
     .replaceAll(TIME, "<time>")
-    .replaceAll(YAML_ERROR, "$1<fault>");
+    .replaceAll(YAML_ERROR, "$1<reason>");
 }
 
 function quotedKeysInOrder(quoted: string, placeholders: Placeholders): string {

@@ -10,9 +10,9 @@ interface Occurrence {
 export class Placeholders {
   readonly #placeholders = new Map<string, string>();
   readonly #counts = new Map<string, number>();
-  /** For each value of an object, the last response that contained it. */
+  /** The index of the last response that contained a value, by category, object and value. */
   readonly #lastResponseByValue = new Map<string, number>();
-  /** For each object, the last two responses that contained it. */
+  /** The indexes of the last two responses that contained an object, by its uid. */
   readonly #responsesByOwner = new Map<
     string,
     { readonly last: number; readonly before: number }

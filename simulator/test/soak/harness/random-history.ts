@@ -12,8 +12,8 @@ const REPLICAS = { min: 10, max: 9999 };
 const MANAGERS = ["alice", "bob", "carol", "dave"] as const;
 const WEIGHTS: Readonly<Record<Verb, number>> = {
   apply: 10,
-  force: 8,
-  try: 1,
+  "force-apply": 8,
+  "dry-run-apply": 1,
   create: 2,
   update: 4,
   merge: 4,
@@ -23,7 +23,7 @@ const WEIGHTS: Readonly<Record<Verb, number>> = {
   "force-status": 1,
   "merge-status": 2,
   scale: 1,
-  "forget-managers": 1,
+  "reset-managed-fields": 1,
   delete: 1,
 };
 const OPERATIONS = ["add", "add", "replace", "replace", "remove", "test", "copy", "move"] as const;

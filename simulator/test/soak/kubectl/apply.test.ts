@@ -1,3 +1,4 @@
 import { testTranscripts } from "../../../../test/support/kubectl/transcript-tests.ts";
 
+// Replays kubectl sessions that were recorded on a real cluster, and compares the output.
 testTranscripts("apply");

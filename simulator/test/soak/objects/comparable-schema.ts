@@ -1,8 +1,8 @@
 import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/object/json.ts";
 
 /**
- * Descriptions, Go's zero values, and keys that the embedded cluster omits; see
- * docs/development/embedded-cluster.md.
+ * The keywords that are not compared: descriptions, Go's zero values, and those that the embedded
+ * cluster omits; see docs/development/embedded-cluster.md.
  */
 const IGNORED_KEYWORDS: readonly string[] = [
   "description",
@@ -25,6 +25,7 @@ export function comparableSchema(schema: Json): Json {
     isJsonObject(firstSchema) && others.length === 0
       ? { ...schema, allOf: undefined, ...firstSchema }
       : schema;
+  // `granular` is the default `x-kubernetes-map-type`, so it is dropped too.
   return Object.fromEntries(
     Object.entries(merged).flatMap(([key, value]) =>
       value === undefined || value === "granular" || IGNORED_KEYWORDS.includes(key)

@@ -84,7 +84,10 @@ export function identityOf(object: JsonObject, extraFields: JsonObject = {}): Js
   return { apiVersion, kind, metadata: { name: "x" }, ...extraFields };
 }
 
-/** A CRD of group `$ns.example.com`, kind `Widget`, with this schema of `spec`. */
+/**
+ * A CRD of kind `Widget` with this schema of `spec`. `$ns` in its group stands for the scenario's
+ * namespace.
+ */
 export function widgetCrd(
   spec: JsonObject,
   extraFields: {
@@ -145,7 +148,10 @@ export function namespacedObject(
   return { apiVersion, kind, metadata: { name: "x" }, ...extraFields };
 }
 
-/** A cluster-scoped object, named after the scenario's namespace. */
+/**
+ * A cluster-scoped object. Its name is the scenario's namespace plus `-wide`, which makes it
+ * unique.
+ */
 export function clusterScopedObject(
   apiVersion: string,
   kind: string,

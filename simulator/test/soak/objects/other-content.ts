@@ -84,6 +84,7 @@ export const WIDGETS: KindContent = {
       metadata: plainMetadata(),
       spec: fc
         .record({
+          // The fields of RICH_SPEC: `whole` is an atomic map, and `open` has no schema.
           keyed: optional(listOf(["a", "b", "c"], item)),
           set: optional(STRING_LISTS),
           atomic: optional(STRING_LISTS),

@@ -31,7 +31,9 @@ export const RICH_SPEC = objectOf({
   atomic: { ...STRING_LIST, "x-kubernetes-list-type": "atomic" },
   plain: STRING_LIST,
   labels: { type: "object", additionalProperties: STRING },
+  // An atomic map, which one manager owns as a whole.
   whole: objectOf({ a: STRING, b: STRING }, { "x-kubernetes-map-type": "atomic" }),
+  // An object without a schema.
   open: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
   nested: objectOf({ deep: { type: "string", default: "down" } }),
   defaulted: objectOf({ deep: { type: "string", default: "down" } }, { default: {} }),

@@ -41,7 +41,7 @@ export const STATEFUL_SETS: KindContent = {
     const base = deployment(containers, { pod: podSpec, metadata });
     return { ...workload("StatefulSet", { ...spec, ...templateOf(base) }), ...metadataOf(base) };
   }),
-  status: statuses(workload("StatefulSet"), ["Odd", "Even"]),
+  status: statuses(workload("StatefulSet"), ["Foo", "Bar"]),
   pointers: ["/spec/replicas", "/spec/serviceName", `${CONTAINERS}/0/env/0`, `${CONTAINERS}/-`],
   values: [2, "x", { name: "A", value: "3" }, { name: "d", image: "d:1" }],
   hasScale: true,

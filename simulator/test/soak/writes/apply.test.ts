@@ -11,6 +11,8 @@ import {
   service,
 } from "../objects/objects.ts";
 
+// `as` is the field manager of a write.
+
 const WEB = deployment([container("web")], { spec: { replicas: 2 } });
 
 function withRequests(cpu: string, memory: string): JsonObject {
@@ -54,7 +56,7 @@ compareScenarios("server-side apply", [
     await actor.apply(configMap({}), { as: "alice" });
     await actor.apply(configMap({}), { as: "bob" });
   }),
-  scenario("another value of another manager is a conflict", async (actor) => {
+  scenario("a different value from a second manager is a conflict", async (actor) => {
     await actor.apply(configMap({ a: "1" }), { as: "alice" });
     await actor.apply(configMap({ a: "2" }), { as: "bob" });
     await actor.get(configMap({}));
@@ -68,7 +70,7 @@ compareScenarios("server-side apply", [
     await actor.apply(configMap({ b: "1" }), { as: "bob" });
     await actor.apply(configMap({ a: "2", b: "2" }), { as: "carol" });
   }),
-  scenario("a conflict with an Update manager names its version", async (actor) => {
+  scenario("a conflict with an Update manager names its apiVersion", async (actor) => {
     await actor.create(WEB, { as: "alice" });
     await actor.apply(identityOf(WEB, { spec: { replicas: 5 } }), { as: "bob" });
   }),
@@ -126,7 +128,7 @@ compareScenarios("server-side apply", [
     });
     await actor.apply(configMap({}, {}), { as: "alice" });
   }),
-  scenario("nothing but the name", async (actor) => {
+  scenario("an object with only a name", async (actor) => {
     await actor.apply(
       { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "x" } },
       { as: "alice" },

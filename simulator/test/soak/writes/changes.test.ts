@@ -12,9 +12,11 @@ import {
   workload,
 } from "../objects/objects.ts";
 
+// `as` is the field manager of a write.
+
 /** Tests which fields are immutable, with one merge patch of the spec per change. */
 function specChangeScenario(object: JsonObject, specs: readonly JsonObject[]): Scenario {
-  return scenario(`of a ${textAt(object, "kind") ?? ""}`, async (actor) => {
+  return scenario(`changes to a ${textAt(object, "kind") ?? ""}`, async (actor) => {
     await actor.create(object, { as: "alice" });
     await forEachInOrder(specs, async (spec) =>
       actor.patch(object, { merge: { spec } }, { as: "bob" }),
@@ -78,7 +80,7 @@ compareScenarios("changes", [
       { schedule: "" },
       { timeZone: "Europe/Berlin" },
       { timeZone: "Nowhere/Town" },
-      { concurrencyPolicy: "Odd" },
+      { concurrencyPolicy: "Bogus" },
       { startingDeadlineSeconds: -1, successfulJobsHistoryLimit: -1 },
     ],
   ),
@@ -127,7 +129,7 @@ compareScenarios("changes", [
       { maxUnavailable: 1 },
       { minAvailable: null, maxUnavailable: 1 },
       { selector: { matchExpressions: [{ key: "a", operator: "In" }] } },
-      { unhealthyPodEvictionPolicy: "Odd" },
+      { unhealthyPodEvictionPolicy: "Bogus" },
     ],
   ),
   specChangeScenario(
@@ -142,18 +144,18 @@ compareScenarios("changes", [
       { minReplicas: 5 },
       { maxReplicas: 0 },
       { minReplicas: 0 },
-      { metrics: [{ type: "Resource", resource: { name: "cpu", target: { type: "Odd" } } }] },
+      { metrics: [{ type: "Resource", resource: { name: "cpu", target: { type: "Bogus" } } }] },
       { behavior: { scaleDown: { stabilizationWindowSeconds: 5000 } } },
     ],
   ),
-  scenario("of a role binding", async (actor) => {
+  scenario("changes to a role binding", async (actor) => {
     const binding = namespacedObject(`${RBAC}/v1`, "RoleBinding", {
       roleRef: { kind: "Role", name: "x", apiGroup: RBAC },
       subjects: [{ kind: "User", name: "a" }],
     });
     await actor.create(binding);
     await actor.patch(binding, { merge: { roleRef: { name: "y" } } });
-    await actor.patch(binding, { merge: { subjects: [{ kind: "Odd", name: "a" }] } });
+    await actor.patch(binding, { merge: { subjects: [{ kind: "Bogus", name: "a" }] } });
     await actor.patch(binding, { merge: { subjects: [{ kind: "ServiceAccount", name: "a" }] } });
     await actor.create({ ...binding, metadata: { name: "y" }, roleRef: {} });
     await actor.create(namespacedObject(`${RBAC}/v1`, "Role", { rules: [{ verbs: [] }] }));
@@ -163,7 +165,7 @@ compareScenarios("changes", [
       }),
     );
   }),
-  scenario("of a StorageClass and an IngressClass", async (actor) => {
+  scenario("changes to a StorageClass and an IngressClass", async (actor) => {
     const storage = clusterScopedObject("storage.k8s.io/v1", "StorageClass", {
       provisioner: "a.b/c",
     });

@@ -3,6 +3,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, workload } from "../objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const CONFIG_MAP = configMap({});
 const OTHER_UID = "01234567-89ab-cdef-0123-456789abcdef";
 
@@ -24,7 +26,7 @@ compareScenarios("deletes", [
     await actor.delete(CONFIG_MAP, { preconditions: { uid: OTHER_UID } });
     await actor.get(CONFIG_MAP);
   }),
-  scenario("with an old version", async (actor) => {
+  scenario("with a stale resourceVersion", async (actor) => {
     const created = await actor.create(CONFIG_MAP);
     await actor.patch(CONFIG_MAP, { merge: { data: { a: "1" } } });
     await actor.delete(CONFIG_MAP, {
@@ -128,7 +130,7 @@ compareScenarios("deletes", [
     await actor.send({ method: "GET", path: "/api/v1/namespaces/$ns-2" });
     await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns-2" });
   }),
-  scenario("recreating has a new uid", async (actor) => {
+  scenario("a recreated object has a new uid", async (actor) => {
     await actor.create(CONFIG_MAP);
     await actor.delete(CONFIG_MAP);
     await actor.create(CONFIG_MAP);

@@ -13,7 +13,7 @@ import { CONFIG_MAPS, SERVICES, WIDGETS } from "../objects/other-content.ts";
 import { objectOf, RICH_SPEC, STRING } from "../objects/widget-schema.ts";
 import { DEPLOYMENTS, PODS, STATEFUL_SETS } from "../objects/workload-content.ts";
 
-/** Fixed, so that a failure is caused by a code change. */
+/** The random seed. It is fixed, so that only a code change can cause a failure. */
 const SEED = 20;
 
 describeBoth("random histories of 20 writes by four managers", (servers) => {

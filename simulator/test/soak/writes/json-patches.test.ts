@@ -2,6 +2,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment } from "../objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
   spec: { replicas: 2 },
@@ -61,7 +63,7 @@ compareScenarios("JSON patches", [
     await actor.patch(CONFIG_MAP, { json: [{ op: "replace", path: "/data/zz", value: "1" }] });
     await actor.patch(CONFIG_MAP, { json: [{ op: "add", path: "/none/zz", value: "1" }] });
     await actor.patch(CONFIG_MAP, { json: [{ op: "test", path: "/none", value: "1" }] });
-    await actor.patch(CONFIG_MAP, { json: [{ op: "wrong", path: "/data/a" }] });
+    await actor.patch(CONFIG_MAP, { json: [{ op: "bogus", path: "/data/a" }] });
     await actor.patch(CONFIG_MAP, { json: [{ op: "move", from: "/zz", path: "/data/a" }] });
   }),
   scenario("JSON patch: bad bodies", async (actor) => {

@@ -2,6 +2,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment } from "../objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
   spec: { replicas: 2 },
@@ -48,7 +50,7 @@ compareScenarios("merge patches", [
       merge: { metadata: { resourceVersion: "1" }, data: { a: "2" } },
     });
   }),
-  scenario("a merge patch of the identity", async (actor) => {
+  scenario("a merge patch of the name, uid, kind or server-set metadata", async (actor) => {
     await actor.create(configMap({ a: "1" }));
     await actor.patch(CONFIG_MAP, { merge: { metadata: { name: "y" } } });
     await actor.patch(CONFIG_MAP, {

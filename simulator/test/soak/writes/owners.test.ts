@@ -5,6 +5,8 @@ import { scenario } from "../harness/scenario.ts";
 import { forEachInOrder } from "../harness/sequential.ts";
 import { configMap } from "../objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const UID = "01234567-89ab-cdef-0123-456789abcdef";
 const OWNER = { apiVersion: "v1", kind: "ConfigMap", name: "owner", uid: UID };
 
@@ -26,7 +28,7 @@ compareScenarios("owner references, finalizers and generated names", [
         owned({ ...OWNER, kind: "Event" }),
         owned({ ...OWNER, controller: true }, { ...OWNER, uid: `${UID}2`, controller: true }),
         owned({ ...OWNER, controller: "yes" }),
-        owned({ ...OWNER, odd: 1 }),
+        owned({ ...OWNER, notAField: 1 }),
       ],
       async (object) => actor.create(object, { dryRun: "All" }),
     );
@@ -63,6 +65,7 @@ compareScenarios("owner references, finalizers and generated names", [
   }),
   scenario("names that are generated", async (actor) => {
     await forEachInOrder(
+      // The second prefix is longer than 58 characters, so the server truncates it.
       ["generated-", `${"x".repeat(48)}generated-cut`, "Generated-", "generated_"],
       async (generateName) =>
         actor.send({

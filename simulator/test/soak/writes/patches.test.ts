@@ -2,6 +2,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, secret } from "../objects/objects.ts";
 
+// `as` is the field manager of a write.
+
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
   spec: { replicas: 2 },

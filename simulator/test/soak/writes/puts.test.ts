@@ -14,6 +14,8 @@ import {
   workload,
 } from "../objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const RBAC = "rbac.authorization.k8s.io/v1";
 const RULE = { apiGroups: [""], resources: ["pods"], verbs: ["get"] };
 const ROLE_REF = { kind: "Role", name: "x", apiGroup: "rbac.authorization.k8s.io" };

@@ -3,6 +3,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, service } from "../objects/objects.ts";
 
+// `as` is the field manager of a write.
+
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
   spec: { replicas: 2 },
@@ -109,7 +111,7 @@ compareScenarios("strategic merge patches", [
   scenario("a strategic patch without a merge key", async (actor) => {
     await actor.create(WEB);
     await actor.patch(WEB, containersOf({ image: "web:2.0.0" }));
-    await actor.patch(WEB, containersOf({ $patch: "odd", name: "web" }));
+    await actor.patch(WEB, containersOf({ $patch: "bogus", name: "web" }));
     await actor.patch(WEB, { strategic: [] });
     await actor.patch(WEB, { strategic: "x" });
   }),

@@ -14,6 +14,8 @@ import {
   workload,
 } from "../objects/objects.ts";
 
+// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+
 const WEB = deployment([container("web")], { spec: { replicas: 2 } });
 const CONDITION = {
   type: "Available",
@@ -46,7 +48,7 @@ compareScenarios("subresources and generation", [
     await actor.patch(WEB, { merge: { status: { replicas: 7 } } }, { as: "bob" });
     await actor.apply(identityOf(WEB, { status: { replicas: 7 } }), { as: "carol" });
   }),
-  scenario("a status by its subresource", async (actor) => {
+  scenario("a status is written through its subresource", async (actor) => {
     const created = await actor.create(WEB, { as: "alice" });
     const status = { replicas: 2, observedGeneration: 1, conditions: [CONDITION] };
     await actor.update({ ...created, status }, { as: "controller" }, "status");
@@ -102,7 +104,7 @@ compareScenarios("subresources and generation", [
         ),
     );
   }),
-  scenario("a status update with an old version", async (actor) => {
+  scenario("a status update with a stale resourceVersion", async (actor) => {
     const created = await actor.create(WEB, { as: "alice" });
     await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
     await actor.update({ ...created, status: { replicas: 2 } }, { as: "controller" }, "status");
@@ -138,7 +140,7 @@ compareScenarios("subresources and generation", [
     });
     await actor.get(WEB);
   }),
-  scenario("the scale with an old version", async (actor) => {
+  scenario("the scale with a stale resourceVersion", async (actor) => {
     const created = await actor.create(WEB, { as: "alice" });
     await actor.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
     const body = {

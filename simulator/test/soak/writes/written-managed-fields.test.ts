@@ -3,6 +3,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap } from "../objects/objects.ts";
 
+// `as` is the field manager of a write.
+
 const CONFIG_MAP = configMap({});
 
 function entriesOf(entry: JsonObject): { readonly merge: JsonObject } {
@@ -82,7 +84,7 @@ compareScenarios("managedFields that a client writes", [
         operation: "Update",
         apiVersion: "v1",
         fieldsType: "FieldsV1",
-        fieldsV1: { "z:odd": {}, "f:data": { ".": {} } },
+        fieldsV1: { "z:bogus": {}, "f:data": { ".": {} } },
       }),
       { as: "bob" },
     );

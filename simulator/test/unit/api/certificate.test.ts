@@ -11,6 +11,7 @@ test("creates a self-signed certificate for loopback that lasts five years", asy
     "DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1",
   );
   expect(certificate.ca).toBe(true);
+  // The OID of serverAuth.
   expect(certificate.keyUsage).toEqual(["1.3.6.1.5.5.7.3.1"]);
   expect(certificate.checkPrivateKey(createPrivateKey(key))).toBe(true);
   expect(certificate.verify(certificate.publicKey)).toBe(true);

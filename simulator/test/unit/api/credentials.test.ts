@@ -34,14 +34,14 @@ test("a second start reuses the certificate and the token", async () => {
 
 test("the files have mode 0600, and temporary files are removed", async () => {
   const folder = newFolder();
-  // Left by a killed process.
+  // Temporary files left by a killed process.
   for (const temporaryFile of ["token.new", "tls.key.123.new"]) {
-    writeFileSync(join(folder, temporaryFile), "half", { mode: 0o644 });
+    writeFileSync(join(folder, temporaryFile), "partial", { mode: 0o644 });
   }
   await loadOrCreateCredentials(folder, NOW);
   // They are also removed when nothing needs to be written.
   for (const temporaryFile of ["tls.crt.99.new", "tls.key.new"]) {
-    writeFileSync(join(folder, temporaryFile), "half");
+    writeFileSync(join(folder, temporaryFile), "partial");
   }
   await loadOrCreateCredentials(folder, NOW);
   const modes = readdirSync(folder).map(
@@ -77,13 +77,13 @@ test.each<[string, (folder: string) => unknown]>([
 
 test.each([
   ["valid for months is kept", 4 * 365, "kept"],
-  ["about to expire is replaced", 5 * 365 - 29, "new"],
-  ["not yet valid is replaced", -2, "new"],
+  ["about to expire is replaced", 5 * 365 - 29, "replaced"],
+  ["not yet valid is replaced", -2, "replaced"],
 ])("a certificate that is %s", async (_, days, expected) => {
   const folder = newFolder();
   const first = await loadOrCreateCredentials(folder, NOW);
   const second = await loadOrCreateCredentials(folder, NOW + days * DAY_MS);
-  expect(second.certificate.cert === first.certificate.cert ? "kept" : "new").toBe(expected);
+  expect(second.certificate.cert === first.certificate.cert ? "kept" : "replaced").toBe(expected);
 });
 
 test("a damaged token is replaced", async () => {

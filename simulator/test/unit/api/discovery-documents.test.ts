@@ -15,7 +15,7 @@ const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefi
 store.put({ ...definitions, namespace: "", name: "widgets.example.com" }, widgetDefinition());
 const resources = openCatalogue(store).resources();
 
-test("lists a group with its versions", () => {
+test("lists a group with its versions, and omits the core group from /apis", () => {
   expect(canonicalText(renderGroup("apps", resources))).toBe(
     '{"apiVersion":"v1","kind":"APIGroup","name":"apps","preferredVersion":{"groupVersion":"apps/v1","version":"v1"},"versions":[{"groupVersion":"apps/v1","version":"v1"}]}',
   );

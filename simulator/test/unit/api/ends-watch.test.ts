@@ -57,7 +57,7 @@ test.each<Case>([
   },
   { what: "gets a label", kind: "modified", more: { metadata: { labels: {} } }, ends: false },
   { what: "gets a condition", kind: "modified", more: TERMINATING, ends: false },
-])("the CRD $what: the watch is closed: $ends", ({ kind, more, ends }) => {
+])("when the CRD $what, the watch is closed: $ends", ({ kind, more, ends }) => {
   const change = crdChange(kind, definition(more), "widgets.example.com");
   expect(crdChangeStopsWatch(change, widgets(true))).toBe(ends);
   expect(crdChangeStopsWatch(change, widgets(false))).toBe(false);

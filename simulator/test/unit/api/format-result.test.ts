@@ -24,13 +24,13 @@ function formatOptionsOf(version: "v1" | "v1beta1", shape: "table" | "metadata-l
 
 /** The API versions of a response and of an object inside it. */
 function versionsOf(response: JsonObject, innerPath: readonly (string | number)[]): string {
-  return `${textAt(response, "apiVersion") ?? ""} of ${textAt(response, ...innerPath, "apiVersion") ?? ""}`;
+  return `${textAt(response, "apiVersion") ?? ""} containing ${textAt(response, ...innerPath, "apiVersion") ?? ""}`;
 }
 
 test.each(["v1", "v1beta1"] as const)("a table of %s has rows of that version", (version) => {
   const row = ["rows", 0, "object"];
   const options = formatOptionsOf(version, "table");
-  const expected = `meta.k8s.io/${version} of meta.k8s.io/${version}`;
+  const expected = `meta.k8s.io/${version} containing meta.k8s.io/${version}`;
   expect(versionsOf(formatResult(LIST, options), row)).toBe(expected);
   expect(versionsOf(formatEvent(SHOP, { ...options, isFirst: false }) ?? {}, row)).toBe(expected);
 });

@@ -5,6 +5,7 @@ import {
   type SlowResponse,
 } from "../../../src/api/http/response-writer.ts";
 
+// The budget's limit is 128 MiB. `evictToFit` returns whether usage is within the limit afterwards.
 const MIB = 1024 * 1024;
 
 interface FakeResponse extends SlowResponse {
@@ -84,6 +85,7 @@ test("a shared buffer is counted once, until its last holder releases it", () =>
   const shared = Buffer.alloc(1);
   const [first, second] = [Buffer.alloc(64 * MIB), Buffer.alloc(64 * MIB)];
   for (let count = 0; count < 400; count += 1) budget.retain(first);
+  // `retain` returns true only for the first holder of a buffer.
   expect([budget.retain(second), budget.retain(second), budget.evictToFit()]).toEqual([
     true,
     false,
