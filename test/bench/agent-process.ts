@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 const WAIT_MS_MAX = 20 * 60_000;
 
 export interface AgentOptions {
+  /** The path of the CLI's entry script. */
   readonly main: string;
   /** The folder that holds agent.config.yaml. */
   readonly folder: string;

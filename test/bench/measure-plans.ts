@@ -10,11 +10,11 @@ import { median } from "./median.ts";
 export interface PlanTimings {
   readonly objects: number;
   readonly edges: number;
-  readonly graph: number;
+  readonly graphMs: number;
   /** The time to plan a commit that changes every object. */
-  readonly change: number;
+  readonly changeMs: number;
   /** The time to plan when nothing has changed. */
-  readonly converged: number;
+  readonly convergedMs: number;
 }
 
 /** The number of dependencies per object. Their targets are spread over the earlier objects. */
@@ -37,9 +37,9 @@ function measurePlan(objects: number): PlanTimings {
   return {
     objects,
     edges: changed.desired.graph.edges.length,
-    graph: timeOf(() => buildGraph({ manifests: after, associations: [] })),
-    change: timeOf(() => planPass(changed)),
-    converged: timeOf(() => planPass(snapshot)),
+    graphMs: timeOf(() => buildGraph({ manifests: after, associations: [] })),
+    changeMs: timeOf(() => planPass(changed)),
+    convergedMs: timeOf(() => planPass(snapshot)),
   };
 }
 

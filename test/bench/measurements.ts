@@ -10,6 +10,7 @@ import { median } from "./median.ts";
 import { watchObjects } from "./watch-objects.ts";
 import { fileOf, NAMESPACE, OBJECTS_PER_FILE, range } from "./workload.ts";
 
+/** The rows of the result table: each row's name in `--rows`, and its title. */
 export const ROWS = {
   status: "CPU at 5 status updates a second",
   revert: "Edit to reverted, median",

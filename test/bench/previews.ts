@@ -69,7 +69,7 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
 
   /**
    * Counts the renders of unchanged pull requests. It pushes twice, because the second push is
-   * previewed only after a full round.
+   * previewed only after all open pull requests have been checked.
    */
   async function countOtherRenders(label: string): Promise<number> {
     const before = shop.countRenders();

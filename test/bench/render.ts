@@ -25,7 +25,10 @@ const BARE_ARGS = {
 
 type Tool = keyof typeof BARE_ARGS;
 type Sample = Readonly<
-  Record<"bareMs" | "renderMs" | "withoutGitMs" | "parseMs" | "unrelatedMs" | "starts", number>
+  Record<
+    "bareMs" | "renderMs" | "withoutGitMs" | "parseMs" | "unrelatedMs" | "programsStarted",
+    number
+  >
 >;
 
 let startedPrograms = 0;
@@ -66,7 +69,7 @@ async function measure(tool: Tool, objects: number): Promise<string[]> {
       );
     }
     const ratio = (median("renderMs") / median("bareMs")).toFixed(2);
-    const starts = samples.reduce((sum, each) => sum + each.starts, 0);
+    const programsStarted = samples.reduce((sum, each) => sum + each.programsStarted, 0);
     return [
       tool,
       objects,
@@ -76,7 +79,7 @@ async function measure(tool: Tool, objects: number): Promise<string[]> {
       (median("withoutGitMs") / median("bareMs")).toFixed(2),
       median("parseMs"),
       median("unrelatedMs"),
-      starts,
+      programsStarted,
     ].map(String);
   } finally {
     await rm(folder, { recursive: true });
@@ -126,7 +129,8 @@ async function sample(
   if (files.length === 0 || startedPrograms === startedAtFirst) {
     throw new Error(`nothing was rendered: ${JSON.stringify(problems)}`);
   }
-  // The bare program starts from a checkout. Here the source still has the blobs in memory.
+  // Renders again without Git reads, like the bare program: the source still has the blobs in
+  // memory.
   options.cache = openSourceCache();
   const [withoutGitMs] = await timed(async () => render(first));
   const [parseMs] = await timed(async () => files.map((file) => parseFile(file)));
@@ -139,7 +143,7 @@ async function sample(
     withoutGitMs,
     parseMs,
     unrelatedMs,
-    starts: startedPrograms - startedBefore,
+    programsStarted: startedPrograms - startedBefore,
   };
 }
 

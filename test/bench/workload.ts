@@ -22,7 +22,10 @@ export function parseSize(label: string): Size {
   return { label, stacks: Number(stacks), files };
 }
 
-/** Nine ConfigMaps, and a Deployment that uses the last one. `mode` is a value in the first one. */
+/**
+ * The objects of one file: nine ConfigMaps, and a Deployment that uses the last ConfigMap. `mode`
+ * is the first ConfigMap's `data.mode`.
+ */
 export function objectsOf(file: number, mode = "initial"): readonly JsonObject[] {
   const name = `app-${file}`;
   const labels = { "app.kubernetes.io/name": name };

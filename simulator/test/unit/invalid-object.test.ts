@@ -1,22 +1,22 @@
 import { expect, test } from "vitest";
 import { type FieldError, formatFieldError, invalidObject } from "../../src/base/field-error.ts";
 
-const detail = "so it is";
+const detail = "some detail";
 
 test.each([
   [{ kind: "required", detail: "" }, "Required value"],
-  [{ kind: "required", value: "x", detail }, "Required value: so it is"],
-  [{ kind: "invalid", value: 'a"b', detail }, String.raw`Invalid value: "a\"b": so it is`],
+  [{ kind: "required", value: "x", detail }, "Required value: some detail"],
+  [{ kind: "invalid", value: 'a"b', detail }, String.raw`Invalid value: "a\"b": some detail`],
   [
     { kind: "invalid", value: "\u0001\u0007\u007f", detail },
-    String.raw`Invalid value: "\x01\a\x7f": so it is`,
+    String.raw`Invalid value: "\x01\a\x7f": some detail`,
   ],
   [
     { kind: "invalid", value: { b: 1, a: [true] }, detail },
-    'Invalid value: {"b":1,"a":[true]}: so it is',
+    'Invalid value: {"b":1,"a":[true]}: some detail',
   ],
-  [{ kind: "invalid", value: -3, detail }, "Invalid value: -3: so it is"],
-  [{ kind: "invalid", detail }, "Invalid value: null: so it is"],
+  [{ kind: "invalid", value: -3, detail }, "Invalid value: -3: some detail"],
+  [{ kind: "invalid", detail }, "Invalid value: null: some detail"],
   [
     { kind: "immutable", value: "x", detail: "field is immutable" },
     'Invalid value: "x": field is immutable',
@@ -26,7 +26,7 @@ test.each([
     'Unsupported value: "x": supported values: "a", "b"',
   ],
   [{ kind: "not-supported", value: "x", detail: "" }, 'Unsupported value: "x"'],
-  [{ kind: "forbidden", value: "x", detail }, "Forbidden: so it is"],
+  [{ kind: "forbidden", value: "x", detail }, "Forbidden: some detail"],
   [{ kind: "duplicate", value: "x", detail: "" }, 'Duplicate value: "x"'],
   [
     { kind: "too-long", value: "x", detail: "may not be more than 1 bytes" },
@@ -58,6 +58,6 @@ test("a duplicate error appears once in the message and twice in the causes", ()
     ],
   ]);
   expect(invalidObject(object, [fieldError, other, fieldError]).message).toBe(
-    'Deployment.apps "web" is invalid: [spec.a: Required value, spec.b: Forbidden: so it is]',
+    'Deployment.apps "web" is invalid: [spec.a: Required value, spec.b: Forbidden: some detail]',
   );
 });

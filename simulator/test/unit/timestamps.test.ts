@@ -14,6 +14,6 @@ test.each([
   ["2026-01-01T01:00:00+01:00", 1_767_225_600_000],
   ["soon", undefined],
   [undefined, undefined],
-])("the text %s is the time %s", (text, atMs) => {
+])("%s is parsed as %s", (text, atMs) => {
   expect(parseTimestamp(text)).toBe(atMs);
 });

@@ -6,6 +6,7 @@ const CUSTOM: NegotiationInput = { isCustom: true, verb: "get" };
 const WATCH: NegotiationInput = { isCustom: false, verb: "watch" };
 const META = "g=meta.k8s.io";
 
+// Expected: the syntax, shape and version (unless v1) of the response, or the start of the error.
 test.each<[string, NegotiationInput, string]>([
   ["", GET, "json object"],
   ["*/*", GET, "json object"],

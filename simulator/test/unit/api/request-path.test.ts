@@ -17,6 +17,7 @@ store.put(
 );
 const catalogue = openCatalogue(store);
 
+// Expected: the document's kind and parameters.
 test.each([
   ["/", "paths"],
   ["/api", "core-versions"],
@@ -60,6 +61,7 @@ test.each([
 });
 
 test.each([
+  // The 404's body is plain `text`, or a `status` object if the API group is known.
   ["/foo", "text"],
   ["//", "text"],
   ["//healthz", "text"],
@@ -84,12 +86,12 @@ test.each([
   ["/api/v1//namespaces/shop/configmaps/a", "status"],
   ["/api/v1/watch", "status"],
   ["/api/v1/__proto__", "status"],
-])("%s is a 404 in the form of %s", (path, form) => {
-  expect(summarize(parsePath(path, catalogue))).toBe(`nothing ${form}`);
+])("%s is a 404 with a %s body", (path, form) => {
+  expect(summarize(parsePath(path, catalogue))).toBe(`not-found ${form}`);
 });
 
 function summarize(target: RequestTarget): string {
-  if (target.kind === "nothing") return `nothing ${target.format}`;
+  if (target.kind === "nothing") return `not-found ${target.format}`;
   if (target.kind !== "objects") {
     return Object.values(target.document).map(briefValue).join(" ").trim();
   }

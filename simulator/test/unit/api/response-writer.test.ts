@@ -9,7 +9,7 @@ afterEach(() => {
 });
 
 /** A client that reads one chunk for each call of `read`. */
-function client(): { connection: Writable; pieces: Buffer[]; read: () => Promise<void> } {
+function client(): { connection: Writable; chunks: Buffer[]; read: () => Promise<void> } {
   const chunks: Buffer[] = [];
   let finishWrite: (() => void) | undefined;
   const connection = new Writable({
@@ -20,7 +20,7 @@ function client(): { connection: Writable; pieces: Buffer[]; read: () => Promise
   });
   return {
     connection,
-    pieces: chunks,
+    chunks,
     async read() {
       finishWrite?.();
       await new Promise((resolve) => setImmediate(resolve));
@@ -29,7 +29,7 @@ function client(): { connection: Writable; pieces: Buffer[]; read: () => Promise
 }
 
 test("writes chunks in order, each after the client has read the previous one", async () => {
-  const { connection, pieces: chunks, read } = client();
+  const { connection, chunks, read } = client();
   const writer = new ResponseWriter(connection, createMemoryBudget());
   const [first, second] = [Buffer.alloc(150 * 1024, "a"), Buffer.alloc(1024, "b")];
   writer.send(first);

@@ -43,7 +43,7 @@ test.each([
   ["HEAD", WIDGETS, "list"],
   ["PUT", WIDGETS, "400"],
   ["OPTIONS", WIDGETS, "405"],
-  ["POST", "/apis/example.com/v1/widgets", "no path"],
+  ["POST", "/apis/example.com/v1/widgets", "a plain-text 404"],
   ["GET", "/apis/example.com/v1/widgets?watch=1", "watch"],
   ["POST", `${WIDGETS}/a`, "create"],
   ["GET", `${WIDGETS}/a/status`, "get"],
@@ -58,7 +58,7 @@ function outcome(method: string, url: string): string {
   const target = parsePath(path, catalogue);
   if (target.kind !== "objects") return target.kind;
   try {
-    return chooseVerb(method, target, new URLSearchParams(query)) ?? "no path";
+    return chooseVerb(method, target, new URLSearchParams(query)) ?? "a plain-text 404";
   } catch (error) {
     return error instanceof StatusError ? String(error.code) : "internal error";
   }

@@ -6,19 +6,19 @@ const WITH_INITIAL_EVENTS = "sendInitialEvents=true&resourceVersionMatch=NotOlde
 const WITHOUT_INITIAL_EVENTS = "sendInitialEvents=false&resourceVersionMatch=NotOlderThan";
 
 test.each([
-  ["", "initial, after 0"],
-  ["resourceVersion=0", "initial, after 0"],
-  ["resourceVersion=7", "after 7"],
-  ["allowWatchBookmarks=true", "initial, end mark, bookmarks, after 0"],
-  ["allowWatchBookmarks=true&resourceVersion=7", "bookmarks, after 7"],
-  [WITH_INITIAL_EVENTS, "initial, after 0"],
+  ["", "initial events, after version 0"],
+  ["resourceVersion=0", "initial events, after version 0"],
+  ["resourceVersion=7", "after version 7"],
+  ["allowWatchBookmarks=true", "initial events, end bookmark, bookmarks, after version 0"],
+  ["allowWatchBookmarks=true&resourceVersion=7", "bookmarks, after version 7"],
+  [WITH_INITIAL_EVENTS, "initial events, after version 0"],
   [
     `${WITH_INITIAL_EVENTS}&allowWatchBookmarks=1&resourceVersion=7`,
-    "initial, end mark, bookmarks, after 7",
+    "initial events, end bookmark, bookmarks, after version 7",
   ],
-  [WITHOUT_INITIAL_EVENTS, "after 0"],
-  ["timeoutSeconds=5", "initial, after 0, 5 s"],
-  ["timeoutSeconds=0", "initial, after 0"],
+  [WITHOUT_INITIAL_EVENTS, "after version 0"],
+  ["timeoutSeconds=5", "initial events, after version 0, 5 s"],
+  ["timeoutSeconds=0", "initial events, after version 0"],
   ["timeoutSeconds=x", '400 strconv.ParseInt: parsing "x": invalid syntax'],
   ["limit=x", '400 strconv.ParseInt: parsing "x": invalid syntax'],
   [
@@ -39,10 +39,10 @@ function outcome(query: string): string {
   try {
     const options = readWatchOptions(new URLSearchParams(query));
     return [
-      ...(options.sendsInitialEvents ? ["initial"] : []),
-      ...(options.marksInitialEnd ? ["end mark"] : []),
+      ...(options.sendsInitialEvents ? ["initial events"] : []),
+      ...(options.marksInitialEnd ? ["end bookmark"] : []),
       ...(options.sendsBookmarks ? ["bookmarks"] : []),
-      `after ${options.afterRevision}`,
+      `after version ${options.afterRevision}`,
       ...(options.timeoutSeconds === undefined ? [] : [`${options.timeoutSeconds} s`]),
     ].join(", ");
   } catch (error) {

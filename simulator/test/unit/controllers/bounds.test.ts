@@ -12,24 +12,24 @@ test.each([
     name: "below minReplicas",
     replicas: 1,
     bounds: { minReplicas: 2, maxReplicas: 4 },
-    outcome: 2,
+    podCount: 2,
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False FailedGetResourceMetric",
   },
   {
     name: "above maxReplicas",
     replicas: 5,
     bounds: { minReplicas: 2, maxReplicas: 4 },
-    outcome: 4,
+    podCount: 4,
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False FailedGetResourceMetric",
   },
   {
     name: "a target scaled to zero",
     replicas: 0,
     bounds: { minReplicas: 2, maxReplicas: 4 },
-    outcome: 0,
+    podCount: 0,
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False ScalingDisabled",
   },
-])("an autoscaler: $name", ({ replicas, bounds, outcome, conditions }) => {
+])("an autoscaler: $name", ({ replicas, bounds, podCount, conditions }) => {
   const cluster = openControllerFixture();
   const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
   cluster.create(workload("Deployment", "web", { replicas }), {
@@ -39,7 +39,7 @@ test.each([
     spec: { ...bounds, scaleTargetRef },
   });
   cluster.timers.pass(6_000);
-  expect(cluster.list(PODS)).toHaveLength(outcome);
+  expect(cluster.list(PODS)).toHaveLength(podCount);
   const autoscaler = cluster.get({
     apiVersion: "autoscaling/v2",
     kind: "HorizontalPodAutoscaler",
@@ -53,22 +53,22 @@ test.each([
   {
     name: "minAvailable as a number",
     spec: { minAvailable: 2 },
-    outcome: "3 of 3, 2 wanted, 1 allowed",
+    outcome: "3 of 3 healthy, 2 wanted, 1 may be evicted",
   },
   {
     name: "minAvailable as a percentage",
     spec: { minAvailable: "50%" },
-    outcome: "3 of 3, 2 wanted, 1 allowed",
+    outcome: "3 of 3 healthy, 2 wanted, 1 may be evicted",
   },
   {
     name: "maxUnavailable as a number",
     spec: { maxUnavailable: 2 },
-    outcome: "3 of 3, 1 wanted, 2 allowed",
+    outcome: "3 of 3 healthy, 1 wanted, 2 may be evicted",
   },
   {
     name: "maxUnavailable of zero",
     spec: { maxUnavailable: 0 },
-    outcome: "3 of 3, 3 wanted, 0 allowed",
+    outcome: "3 of 3 healthy, 3 wanted, 0 may be evicted",
   },
 ])("a disruption budget: $name", ({ spec, outcome }) => {
   const cluster = openControllerFixture();
@@ -86,5 +86,7 @@ test.each([
     "desiredHealthy",
     "disruptionsAllowed",
   ].map((key) => numberAt(budget, "status", key));
-  expect(`${healthy} of ${expected}, ${wanted} wanted, ${allowed} allowed`).toBe(outcome);
+  expect(`${healthy} of ${expected} healthy, ${wanted} wanted, ${allowed} may be evicted`).toBe(
+    outcome,
+  );
 });

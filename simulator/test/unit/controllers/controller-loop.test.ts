@@ -38,7 +38,7 @@ function runTestController(
   decide: (live: JsonObject, attempt: number) => ReconcileResult,
 ): {
   readonly reconcileTimesMs: readonly number[];
-  readonly defects: readonly unknown[];
+  readonly internalErrors: readonly unknown[];
   stop(): void;
 } {
   const reconcileTimesMs: number[] = [];
@@ -61,7 +61,7 @@ function runTestController(
     controllers: [controller],
     onInternalError: (error) => void internalErrors.push(error),
   });
-  return { reconcileTimesMs, defects: internalErrors, stop: () => run.stop() };
+  return { reconcileTimesMs, internalErrors, stop: () => run.stop() };
 }
 
 test("reconciles existing objects at startup, and coalesces later changes", () => {
@@ -98,7 +98,7 @@ test("retries a rejected write with exponential backoff", () => {
   }));
   cluster.timers.pass(1_000);
   expect(run.reconcileTimesMs).toEqual([0, 20, 60, 140, 300, 620]);
-  expect(run.defects).toEqual([]);
+  expect(run.internalErrors).toEqual([]);
 });
 
 test("reports an exception and retries, without stopping other controllers", () => {
@@ -111,7 +111,7 @@ test("reports an exception and retries, without stopping other controllers", () 
   cluster.create(workload("ReplicaSet", "web", { replicas: 1 }));
   cluster.timers.pass(2_000);
   expect(run.reconcileTimesMs).toHaveLength(3);
-  expect(run.defects).toHaveLength(2);
+  expect(run.internalErrors).toHaveLength(2);
   expect(summarizePods(cluster, "web")).toBe("1 +");
 });
 
@@ -145,7 +145,7 @@ test("Events are removed after an hour", () => {
   cluster.create(configMap("one"));
   runTestController(cluster, (live, attempt) => ({
     writes: Array.from({ length: 60 }, (_, index) =>
-      normalEvent(live, "Told", `${attempt} ${index}`),
+      normalEvent(live, "Tested", `${attempt} ${index}`),
     ),
   }));
   cluster.timers.pass(1_000);
@@ -161,7 +161,7 @@ test("records Events of cluster-scoped objects in the default namespace", () => 
   const cluster = openControllerFixture();
   cluster.create(configMap("one"));
   const [node = {}] = cluster.list(NODES);
-  runTestController(cluster, () => ({ writes: [normalEvent(node, "Told", "about a node")] }));
+  runTestController(cluster, () => ({ writes: [normalEvent(node, "Tested", "about a node")] }));
   cluster.timers.pass(1_000);
   expect(cluster.list(EVENTS).map((each) => textAt(each, "metadata", "namespace"))).toEqual([
     "default",

@@ -14,7 +14,7 @@ import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections
 
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
 
-/** Samples the Deployment's pods every second, and returns the samples that differ. */
+/** Advances the clock second by second. Returns the time and the pods after each change. */
 function watchSeconds(cluster: ControllerFixture, seconds: number): readonly string[] {
   const samples: string[] = [];
   for (let second = 1; second <= seconds; second += 1) {
@@ -165,6 +165,7 @@ test("a rollback reuses the old ReplicaSet with a new revision", () => {
         .map((key) => annotationOf(each, `deployment.kubernetes.io/${key}`) ?? "-")
         .join(" "),
     );
+  // The four annotations above for each ReplicaSet, with `-` if absent.
   expect(annotations.toSorted()).toEqual(["2 - 1 2", "3 1 1 2"]);
 });
 

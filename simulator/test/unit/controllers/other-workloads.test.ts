@@ -61,42 +61,42 @@ test("a DaemonSet has one pod on each node, and replaces it when its template ch
 test.each([
   {
     name: "two completions, one after another",
-    made: job("1", { completions: 2 }),
+    manifest: job("1", { completions: 2 }),
     pods: "1 ==",
     conditions: "SuccessCriteriaMet=True CompletionsReached, Complete=True CompletionsReached",
     counts: "2 succeeded, 0 failed",
   },
   {
     name: "it fails at backoffLimit",
-    made: job("fail-1", { backoffLimit: 1 }),
+    manifest: job("fail-1", { backoffLimit: 1 }),
     pods: "fail-1 xx",
     conditions: "FailureTarget=True BackoffLimitExceeded, Failed=True BackoffLimitExceeded",
     counts: "0 succeeded, 2 failed",
   },
   {
     name: "container restarts count as failures",
-    made: job("fail-1", { backoffLimit: 1 }, { restartPolicy: "OnFailure" }),
+    manifest: job("fail-1", { backoffLimit: 1 }, { restartPolicy: "OnFailure" }),
     pods: "none",
     conditions: "FailureTarget=True BackoffLimitExceeded, Failed=True BackoffLimitExceeded",
     counts: "0 succeeded, 1 failed",
   },
   {
     name: "it fails at activeDeadlineSeconds",
-    made: job("broken-1", { activeDeadlineSeconds: 5 }),
+    manifest: job("broken-1", { activeDeadlineSeconds: 5 }),
     pods: "none",
     conditions: "FailureTarget=True DeadlineExceeded, Failed=True DeadlineExceeded",
     counts: "0 succeeded, 1 failed",
   },
   {
     name: "suspended from the start",
-    made: job("1", { suspend: true }),
+    manifest: job("1", { suspend: true }),
     pods: "none",
     conditions: "Suspended=True JobSuspended",
     counts: "0 succeeded, 0 failed",
   },
-])("a Job: $name", ({ made, pods, conditions, counts }) => {
+])("a Job: $name", ({ manifest, pods, conditions, counts }) => {
   const cluster = openControllerFixture();
-  cluster.create(made);
+  cluster.create(manifest);
   cluster.timers.pass(60_000);
   const live = cluster.get(ONCE);
   expect(summarizePods(cluster, "once")).toBe(pods);

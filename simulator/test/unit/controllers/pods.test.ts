@@ -12,6 +12,7 @@ import {
 } from "../../../../test/support/rollout/test-pod.ts";
 import { EVENTS } from "../../../src/kinds/model/collections.ts";
 
+// `outcome` is the phase, the readiness and `container=state`. `r1` means one restart.
 test.each([
   {
     name: "its ConfigMap is created",

@@ -40,38 +40,63 @@ function sets(current: string, old: readonly string[]): ReplicaSets {
 }
 
 test.each([
-  { given: "at the start", current: "0/0", old: ["4/4"], up: 1, down: [4] },
-  { given: "the first new pod is available", current: "1/1", old: ["4/4"], up: 1, down: [3] },
-  { given: "the first new pod is not ready", current: "1/0", old: ["4/4"], up: 1, down: [4] },
-  { given: "an old pod has been deleted", current: "1/1", old: ["3/3"], up: 2, down: [3] },
+  // ReplicaSets are `desired/available`. `nextCurrent` and `nextOld` are the new replica counts.
+  { given: "at the start", current: "0/0", old: ["4/4"], nextCurrent: 1, nextOld: [4] },
+  {
+    given: "the first new pod is available",
+    current: "1/1",
+    old: ["4/4"],
+    nextCurrent: 1,
+    nextOld: [3],
+  },
+  {
+    given: "the first new pod is not ready",
+    current: "1/0",
+    old: ["4/4"],
+    nextCurrent: 1,
+    nextOld: [4],
+  },
+  {
+    given: "an old pod has been deleted",
+    current: "1/1",
+    old: ["3/3"],
+    nextCurrent: 2,
+    nextOld: [3],
+  },
   {
     given: "unavailable old pods are deleted first",
     current: "1/0",
     old: ["4/2"],
-    up: 1,
-    down: [4],
+    nextCurrent: 1,
+    nextOld: [4],
   },
   {
     given: "two old ReplicaSets with unavailable pods",
     current: "1/1",
     old: ["2/0", "2/2"],
-    up: 1,
-    down: [1, 2],
+    nextCurrent: 1,
+    nextOld: [1, 2],
   },
-  { given: "one old pod remains", current: "4/4", old: ["1/1"], up: 4, down: [0] },
-  { given: "the Deployment was scaled down", current: "6/6", old: [], up: 4, down: [] },
-])("the next step of a rollout of 4 (surge 1): $given", ({ current, old, up, down }) => {
-  const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
-  const spec = deploymentSpecOf({ spec: { replicas: 4, strategy } });
-  const all = sets(current, old);
-  const changed = new Map(
-    scaleDownOldReplicaSets(spec, all).map((each) => [each.replicaSet, each.replicas]),
-  );
-  const after = all.old.map(
-    (each, index) => changed.get(each) ?? Number(old[index]?.split("/")[0]),
-  );
-  expect({ up: allowedCurrentReplicas(spec, all), down: after }).toEqual({ up, down });
-});
+  { given: "one old pod remains", current: "4/4", old: ["1/1"], nextCurrent: 4, nextOld: [0] },
+  { given: "the Deployment was scaled down", current: "6/6", old: [], nextCurrent: 4, nextOld: [] },
+])(
+  "the next step of a rollout of 4 (surge 1): $given",
+  ({ current, old, nextCurrent, nextOld }) => {
+    const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
+    const spec = deploymentSpecOf({ spec: { replicas: 4, strategy } });
+    const all = sets(current, old);
+    const changed = new Map(
+      scaleDownOldReplicaSets(spec, all).map((each) => [each.replicaSet, each.replicas]),
+    );
+    const after = all.old.map(
+      (each, index) => changed.get(each) ?? Number(old[index]?.split("/")[0]),
+    );
+    expect({ nextCurrent: allowedCurrentReplicas(spec, all), nextOld: after }).toEqual({
+      nextCurrent,
+      nextOld,
+    });
+  },
+);
 
 test.each([
   { schedule: "*/5 * * * *", outcome: "00:00 00:05 00:10" },
@@ -83,7 +108,7 @@ test.each([
   { schedule: "0 0 13 * 5", outcome: "" },
   { schedule: "5/20 0 * * *", outcome: "00:05 00:25 00:45" },
 ])(
-  "$schedule on the first of January 2026, a Thursday, starts with $outcome",
+  "on Thursday 1 January 2026, the first runs of $schedule are at $outcome",
   ({ schedule, outcome }) => {
     const parsed = parseCronSchedule(schedule, "UTC");
     const start = Date.UTC(2026, 0, 1);

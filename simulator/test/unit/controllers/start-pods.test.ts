@@ -3,16 +3,18 @@ import { openControllerFixture } from "../../../../test/support/embedded/control
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { briefPod, containers } from "../../../../test/support/rollout/test-pod.ts";
 
+// A state is the phase, the readiness and `container=state`. `r1` means one restart. With
+// `mayContinue`, more states may follow those listed.
 test.each([
   {
     name: "an ordinary pod",
     spec: containers("one:1"),
-    seen: ["Pending main=ContainerCreating", "Running ready main=running"],
+    states: ["Pending main=ContainerCreating", "Running ready main=running"],
   },
   {
     name: "init containers run first",
     spec: { ...containers("one:1"), initContainers: [{ name: "init", image: "init:1" }] },
-    seen: [
+    states: [
       "Pending init=PodInitializing main=PodInitializing",
       "Pending init=Completed main=PodInitializing",
       "Running ready init=Completed main=running",
@@ -24,7 +26,7 @@ test.each([
       ...containers("one:1"),
       initContainers: [{ name: "side", image: "side:1", restartPolicy: "Always" }],
     },
-    seen: [
+    states: [
       "Pending side=PodInitializing main=PodInitializing",
       "Pending side=running main=PodInitializing",
       "Running ready side=running main=running",
@@ -34,7 +36,7 @@ test.each([
     name: "an init container that fails keeps the others waiting",
     mayContinue: true,
     spec: { ...containers("one:1"), initContainers: [{ name: "init", image: "init:crash-1" }] },
-    seen: [
+    states: [
       "Pending init=PodInitializing main=PodInitializing",
       "Pending init=CrashLoopBackOff r1 main=PodInitializing",
       "Pending init=CrashLoopBackOff r2 main=PodInitializing",
@@ -44,7 +46,7 @@ test.each([
     name: "a broken image is pulled repeatedly",
     mayContinue: true,
     spec: containers("one:broken-1"),
-    seen: [
+    states: [
       "Pending main=ContainerCreating",
       "Pending main=ErrImagePull",
       "Pending main=ImagePullBackOff",
@@ -55,7 +57,7 @@ test.each([
     name: "a crashing container is restarted",
     mayContinue: true,
     spec: containers("one:crash-1"),
-    seen: [
+    states: [
       "Pending main=ContainerCreating",
       "Running main=CrashLoopBackOff r1",
       "Running main=CrashLoopBackOff r2",
@@ -64,27 +66,27 @@ test.each([
   {
     name: "a failing container with restartPolicy Never fails the pod",
     spec: { ...containers("one:fail-1"), restartPolicy: "Never" },
-    seen: ["Pending main=ContainerCreating", "Failed main=Error"],
+    states: ["Pending main=ContainerCreating", "Failed main=Error"],
   },
   {
     name: "an invalid image name",
     spec: containers("One!"),
-    seen: ["Pending main=ContainerCreating", "Pending main=InvalidImageName"],
+    states: ["Pending main=ContainerCreating", "Pending main=InvalidImageName"],
   },
   {
     name: "a missing ConfigMap for variables",
     spec: containers("one:1", { envFrom: [{ configMapRef: { name: "later" } }] }),
-    seen: ["Pending main=ContainerCreating", "Pending main=CreateContainerConfigError"],
+    states: ["Pending main=ContainerCreating", "Pending main=CreateContainerConfigError"],
   },
   {
     name: "a missing optional reference",
     spec: containers("one:1", { envFrom: [{ configMapRef: { name: "later", optional: true } }] }),
-    seen: ["Pending main=ContainerCreating", "Running ready main=running"],
+    states: ["Pending main=ContainerCreating", "Running ready main=running"],
   },
   {
     name: "a missing Secret for a volume",
     spec: { ...containers("one:1"), volumes: [{ name: "v", secret: { secretName: "later" } }] },
-    seen: ["Pending main=ContainerCreating"],
+    states: ["Pending main=ContainerCreating"],
   },
   {
     name: "a missing claim",
@@ -92,14 +94,14 @@ test.each([
       ...containers("one:1"),
       volumes: [{ name: "v", persistentVolumeClaim: { claimName: "later" } }],
     },
-    seen: ["Pending"],
+    states: ["Pending"],
   },
   {
     name: "no matching node",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
-    seen: ["Pending"],
+    states: ["Pending"],
   },
-])("a pod starts: $name", ({ spec, seen, mayContinue }) => {
+])("a pod starts: $name", ({ spec, states, mayContinue }) => {
   const cluster = openControllerFixture();
   cluster.create(pod("one", spec));
   const lines: string[] = [];
@@ -108,6 +110,6 @@ test.each([
     const line = briefPod(cluster);
     if (lines.at(-1) !== line) lines.push(line);
   }
-  expect(mayContinue ? lines.slice(0, seen.length) : lines).toEqual(seen);
+  expect(mayContinue ? lines.slice(0, states.length) : lines).toEqual(states);
   expect(cluster.internalErrors).toEqual([]);
 });

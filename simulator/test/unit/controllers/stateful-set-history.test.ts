@@ -28,6 +28,7 @@ function open(spec: JsonObject): ControllerFixture {
   return cluster;
 }
 
+/** The current and update revisions, then the counts of all, ready, current and updated pods. */
 function revisions(cluster: ControllerFixture): string {
   const set = cluster.get(DB);
   const [current, update] = ["currentRevision", "updateRevision"].map((key) => {

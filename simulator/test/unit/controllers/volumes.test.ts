@@ -33,58 +33,58 @@ const DATA = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data" };
 test.each([
   {
     name: "the default class provisions a volume, which is deleted with the claim",
-    made: [claim({})],
-    bound: "Bound pvc",
-    after: "",
+    objects: [claim({})],
+    phaseAndVolume: "Bound pvc",
+    volumesAfterDelete: "",
   },
   {
     name: "binds the smallest volume that fits, which is retained",
-    made: [
+    objects: [
       volume("large", "10Gi"),
       volume("fitting", "3Gi"),
       volume("small", "1Gi"),
       claim({ storageClassName: "" }),
     ],
-    bound: "Bound fitting",
-    after: "fitting Released, large Available, small Available",
+    phaseAndVolume: "Bound fitting",
+    volumesAfterDelete: "fitting Released, large Available, small Available",
   },
   {
     name: "the volume that the claim names",
-    made: [
+    objects: [
       volume("large", "10Gi"),
       volume("fitting", "3Gi"),
       claim({ storageClassName: "", volumeName: "large" }),
     ],
-    bound: "Bound large",
-    after: "fitting Available, large Released",
+    phaseAndVolume: "Bound large",
+    volumesAfterDelete: "fitting Available, large Released",
   },
   {
     name: "no class and no volume",
-    made: [claim({ storageClassName: "" })],
-    bound: "Pending none",
-    after: "",
+    objects: [claim({ storageClassName: "" })],
+    phaseAndVolume: "Pending none",
+    volumesAfterDelete: "",
   },
   {
     name: "a missing class",
-    made: [claim({ storageClassName: "gold" })],
-    bound: "Pending none",
-    after: "",
+    objects: [claim({ storageClassName: "gold" })],
+    phaseAndVolume: "Pending none",
+    volumesAfterDelete: "",
   },
-])("a claim: $name", ({ made, bound, after }) => {
+])("a claim: $name", ({ objects, phaseAndVolume, volumesAfterDelete }) => {
   const cluster = openControllerFixture();
-  cluster.create(...made);
+  cluster.create(...objects);
   cluster.timers.pass(2_000);
   const live = cluster.get(DATA);
   const name = textAt(live, "spec", "volumeName")?.replace(/^pvc-.*/, "pvc") ?? "none";
-  const found = bound.startsWith("Pending") ? "none" : name;
-  expect(`${textAt(live, "status", "phase")} ${found}`).toBe(bound);
+  const found = phaseAndVolume.startsWith("Pending") ? "none" : name;
+  expect(`${textAt(live, "status", "phase")} ${found}`).toBe(phaseAndVolume);
   cluster.remove(DATA);
   cluster.timers.pass(2_000);
   expect(cluster.get(DATA)).toBeUndefined();
   const volumes = cluster
     .list(VOLUMES)
     .map((each) => `${textAt(each, "metadata", "name")} ${textAt(each, "status", "phase")}`);
-  expect(volumes.join(", ")).toBe(after);
+  expect(volumes.join(", ")).toBe(volumesAfterDelete);
   expect(cluster.internalErrors).toEqual([]);
 });
 

@@ -5,14 +5,14 @@ import { openNarrator } from "../../../src/demo/narrator.ts";
 interface Fixture {
   readonly narrator: ReturnType<typeof openNarrator>;
   readonly clock: { nowMs: number };
-  readonly paused: number[];
+  readonly pausesMs: number[];
   readonly text: () => string;
 }
 
 function open(columns: number, palette = PLAIN): Fixture {
   let text = "";
   const clock = { nowMs: 0 };
-  const paused: number[] = [];
+  const pausesMs: number[] = [];
   const narrator = openNarrator({
     print: (more) => {
       text += more;
@@ -21,11 +21,11 @@ function open(columns: number, palette = PLAIN): Fixture {
     columns,
     now: () => clock.nowMs,
     pause: async (delayMs) => {
-      paused.push(delayMs);
+      pausesMs.push(delayMs);
       await Promise.resolve();
     },
   });
-  return { narrator, clock, paused, text: () => text };
+  return { narrator, clock, pausesMs, text: () => text };
 }
 
 test("in a pipe, an act is plain text that is wrapped to the width", async () => {
@@ -60,11 +60,11 @@ test("in a pipe, an act is plain text that is wrapped to the width", async () =>
 });
 
 test("the pause grows with the number of words", async () => {
-  const { narrator, paused } = open(80);
+  const { narrator, pausesMs } = open(80);
   await narrator.printParagraphs(["Three short words."]);
   await narrator.printParagraphs(["Here are", "six words in two paragraphs."]);
-  expect(paused[0]).toBeGreaterThan(0);
-  expect((paused[1] ?? 0) / (paused[0] ?? 1)).toBeCloseTo(7 / 3);
+  expect(pausesMs[0]).toBeGreaterThan(0);
+  expect((pausesMs[1] ?? 0) / (pausesMs[0] ?? 1)).toBeCloseTo(7 / 3);
 });
 
 test("colours come from the palette, never from the text", () => {

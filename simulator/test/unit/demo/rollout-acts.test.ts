@@ -6,7 +6,7 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { objectStatus, stackStatus } from "../../../../test/support/documents/status-builder.ts";
 import { changedLines, findVersionSkew, raiseVersions } from "../../../src/demo/rollout-acts.ts";
 
-test("lists each changed line with its new ending", () => {
+test("shows each changed line with its old and new version", () => {
   const files = [
     {
       path: "shop/db.yaml",
@@ -86,7 +86,7 @@ test.each<Row>([
   { db: ["1.4.0"], api: ["1.5.0"], ahead: false, gate: "rolled-out" },
   { db: ["1.4.0"], api: ["1.5.0"], ahead: false, informational: true },
 ])(
-  "with db at $db and api at $api, api is ahead: $ahead (gate $gate, informational $informational)",
+  "with db at $db and api at $api, api's version is ahead: $ahead (gate $gate, informational $informational)",
   (row) => {
     const { db, api, ahead, gate = "lockstep", informational = false } = row;
     const objects = [

@@ -23,7 +23,7 @@ describe("a Service", () => {
       { clusterIPs: ["None"], ipFamilies: ["IPv4"], ipFamilyPolicy: "SingleStack" },
     ],
     [{ ports, clusterIP: "10.0.0.5" }, { clusterIPs: ["10.0.0.5"] }],
-  ])("%j gets %j", (spec, expected) => {
+  ])("with the spec %j gets the fields %j", (spec, expected) => {
     expect(prepareCreate(buildObject("v1 Service", { spec }))["spec"]).toMatchObject(expected);
   });
 
@@ -80,7 +80,7 @@ describe("a Service", () => {
       { type: "ExternalName", externalName: "a.b" },
       { externalName: "a.b", type: "ExternalName", sessionAffinity: "None" },
     ],
-  ])("after %j has %j", (change, expected) => {
+  ])("after the spec patch %j has the fields %j", (change, expected) => {
     const live = prepareCreate(
       buildObject("v1 Service", { spec: { ports, clusterIP: "10.0.0.5" } }),
     );

@@ -20,7 +20,7 @@ function summarize(spec: JsonObject, value: Json, timeMsMax: number | undefined)
     const object = strategy.setDefaults({ spec: value });
     return strategy.validate(object, openClusterContext()).length === 0
       ? JSON.stringify(object)
-      : "faults";
+      : "invalid";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     return `${String(error.code)} ${error.message}`;
@@ -31,7 +31,7 @@ const PATTERN = { type: "string", pattern: "^(a|a)*$" };
 
 test.each([
   ["aaa", undefined, '{"spec":"aaa"}'],
-  ["ab", undefined, "faults"],
+  ["ab", undefined, "invalid"],
   // JavaScript backtracks 2^60 times, where Go takes linear time.
   [`${"a".repeat(60)}!`, SHORT_MS, SLOW],
 ])("matching a pattern against %s does not block the server", (value, timeMsMax, expected) => {

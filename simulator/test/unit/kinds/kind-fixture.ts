@@ -78,11 +78,11 @@ export function validationErrorsOf(
   ].map(formatError);
 }
 
-/** The validation errors of an update. `next` is a merge patch. */
-export function updateErrorsOf(object: JsonObject, next: JsonObject): string[] {
+/** The validation errors of updating the object with a merge patch. */
+export function updateErrorsOf(object: JsonObject, patch: JsonObject): string[] {
   const live = prepareCreate(object);
   const { strategy } = resourceOf(object, EMPTY_CONTEXT);
-  const stored = prepareUpdate(live, next);
+  const stored = prepareUpdate(live, patch);
   return [
     ...strategy.validate(stored, EMPTY_CONTEXT),
     ...strategy.validateUpdate(stored, live),
@@ -94,10 +94,12 @@ export function warningsOfWrite(next: JsonObject, live: JsonObject | undefined):
   return resourceOf(next, EMPTY_CONTEXT).strategy.warnings?.(next, live) ?? [];
 }
 
-/** The object as it would be stored after the merge patch `next`. */
-export function prepareUpdate(live: JsonObject, next: JsonObject): JsonObject {
+/** The object as it would be stored after a merge patch. */
+export function prepareUpdate(live: JsonObject, patch: JsonObject): JsonObject {
   const { schema, strategy } = resourceOf(live, EMPTY_CONTEXT);
-  const defaultedObject = strategy.setDefaults(decodeObject(mergePatch(live, next), schema).object);
+  const defaultedObject = strategy.setDefaults(
+    decodeObject(mergePatch(live, patch), schema).object,
+  );
   return strategy.setDefaults(strategy.prepareUpdate(defaultedObject, live, EMPTY_CONTEXT));
 }
 

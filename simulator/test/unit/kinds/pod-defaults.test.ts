@@ -51,7 +51,7 @@ describe("defaults of a pod", () => {
     expect(valueAt(container, "imagePullPolicy")).toBe(policy);
   });
 
-  test("set requests to the limits, but not in templates", () => {
+  test("set missing requests to the limits, but not in templates", () => {
     const resources = { limits: { cpu: "1500m", memory: "1024Mi" }, requests: { cpu: "0.0001" } };
     const spec = { containers: [{ ...CONTAINER, resources }] };
     expect(valueAt(containerIn(spec), "resources")).toEqual({
@@ -94,7 +94,7 @@ describe("defaults of a pod", () => {
   test.each([
     ["v1 Pod", { serviceAccount: "a" }, "a a"],
     ["v1 Pod", { serviceAccount: "a", serviceAccountName: "b" }, "b b"],
-  ])("%s: serviceAccount follows serviceAccountName", (kind, spec, names) => {
+  ])("%s: serviceAccount mirrors serviceAccountName", (kind, spec, names) => {
     const object = withDefaults(buildObject(kind, { spec }));
     const fields = ["serviceAccountName", "serviceAccount"];
     expect(fields.map((field) => textAt(object, "spec", field)).join(" ")).toBe(names);

@@ -10,8 +10,9 @@ import {
 import { buildObject, updateErrorsOf, validationErrorsOf } from "./kind-fixture.ts";
 
 /**
- * Validation errors recorded from kube-apiserver 1.34 with `dryRun=All`. Syntax explanations and
- * diffs of Go structs are removed. For an update, `faults` are the errors of its merge patch.
+ * Reads validation errors recorded from kube-apiserver 1.34 with `dryRun=All`, without syntax
+ * explanations and diffs of Go structs. In a row, `parts` holds the object's fields, `change` the
+ * merge patch of an update, and `faults` the errors.
  */
 function recorded(file: string): readonly JsonObject[] {
   const lines = readFileSync(new URL(file, import.meta.url), "utf8")

@@ -17,6 +17,6 @@ test.each([
   [{ matchExpressions: [{ key: "a", operator: "DoesNotExist" }] }, false],
   [{ matchExpressions: [{ key: "c", operator: "DoesNotExist" }] }, true],
   [{ matchExpressions: [{ key: "a", operator: "Gt", values: ["0"] }] }, false],
-])("the labels a=1, b=2 and the selector %j: %s", (selector, outcome) => {
+])("the labels a=1, b=2 match the selector %j: %s", (selector, outcome) => {
   expect(isSelected({ metadata: { labels: { a: "1", b: "2" } } }, selector)).toBe(outcome);
 });

@@ -19,6 +19,7 @@ test("versions are ordered as in discovery", () => {
 });
 
 test.each([
+  // A quantity, and its value in billionths.
   ["1", 1_000_000_000n],
   ["500m", 500_000_000n],
   ["1.5", 1_500_000_000n],

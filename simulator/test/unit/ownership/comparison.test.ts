@@ -3,107 +3,123 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { formatPaths, WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { compareValues } from "../../../src/ownership/values/comparison.ts";
 
+// In the Widget schema, `whole` is an atomic map, and `open` and `mixed` preserve unknown fields.
 const { schema } = WIDGET;
 
-// In `out`, `+` marks an added path, `~` a modified one and `-` a removed one.
+// In `expected`, `+` marks an added path, `~` a modified one and `-` a removed one.
 describe("compareValues", () => {
-  test.each<{ what: string; live: JsonObject; next: JsonObject; out: string }>([
-    { what: "equal values", live: { list: ["a"] }, next: { list: ["a"] }, out: "" },
+  test.each<{ what: string; live: JsonObject; next: JsonObject; expected: string }>([
+    { what: "equal values", live: { list: ["a"] }, next: { list: ["a"] }, expected: "" },
     {
       what: "scalars",
       live: { title: "a", flag: true },
       next: { title: "b", replicas: 1 },
-      out: "+.replicas ~.title -.flag",
+      expected: "+.replicas ~.title -.flag",
     },
     {
       what: "a new struct with its fields",
       live: {},
       next: { struct: { a: "1" } },
-      out: "+.struct +.struct.a",
+      expected: "+.struct +.struct.a",
     },
-    { what: "a removed map", live: { map: { a: "1" } }, next: {}, out: "-.map -.map.a" },
+    { what: "a removed map", live: { map: { a: "1" } }, next: {}, expected: "-.map -.map.a" },
     {
       what: "a map that becomes empty",
       live: { map: { a: "1" } },
       next: { map: {} },
-      out: "-.map.a",
+      expected: "-.map.a",
     },
-    { what: "a map that was empty", live: { map: {} }, next: { map: { a: "1" } }, out: "+.map.a" },
-    { what: "null is not empty", live: { map: null }, next: { map: {} }, out: "~.map" },
-    { what: "null and a value", live: { map: null }, next: { map: { a: "1" } }, out: "+.map.a" },
-    { what: "an atomic list", live: { list: ["a"] }, next: { list: ["a", "b"] }, out: "~.list" },
+    {
+      what: "a map that was empty",
+      live: { map: {} },
+      next: { map: { a: "1" } },
+      expected: "+.map.a",
+    },
+    { what: "null is not empty", live: { map: null }, next: { map: {} }, expected: "~.map" },
+    {
+      what: "null and a value",
+      live: { map: null },
+      next: { map: { a: "1" } },
+      expected: "+.map.a",
+    },
+    {
+      what: "an atomic list",
+      live: { list: ["a"] },
+      next: { list: ["a", "b"] },
+      expected: "~.list",
+    },
     {
       what: "an atomic map",
       live: { whole: { a: "1" } },
       next: { whole: { b: "1" } },
-      out: "~.whole",
+      expected: "~.whole",
     },
     {
       what: "another order is no change",
       live: { tags: ["a", "b"] },
       next: { tags: ["b", "a"] },
-      out: "",
+      expected: "",
     },
     {
       what: "a set",
       live: { tags: ["a", "b"] },
       next: { tags: ["b", "c"] },
-      out: `+.tags[="c"] -.tags[="a"]`,
+      expected: `+.tags[="c"] -.tags[="a"]`,
     },
     {
       what: "keyed list items",
       live: { items: [{ name: "a", value: "1" }, { name: "b" }] },
       next: { items: [{ name: "c" }, { name: "a", value: "2" }] },
-      out: `+.items[name="c"] +.items[name="c"].name ~.items[name="a"].value -.items[name="b"] -.items[name="b"].name`,
+      expected: `+.items[name="c"] +.items[name="c"].name ~.items[name="a"].value -.items[name="b"] -.items[name="b"].name`,
     },
     {
       what: "an item with an explicit default",
       live: { ports: [{ port: 80 }] },
       next: { ports: [{ port: 80, protocol: "TCP" }] },
-      out: `+.ports[port=80,protocol="TCP"].protocol`,
+      expected: `+.ports[port=80,protocol="TCP"].protocol`,
     },
     {
       what: "a duplicate item counts as one value",
       live: { items: [{ name: "a", value: "1" }, { name: "a" }] },
       next: { items: [{ name: "a", value: "2" }, { name: "a" }] },
-      out: `~.items[name="a"]`,
+      expected: `~.items[name="a"]`,
     },
     {
       what: "a duplicate item that becomes unique",
       live: { items: [{ name: "a", value: "1" }, { name: "a" }] },
       next: { items: [{ name: "a" }] },
-      out: `+.items[name="a"] +.items[name="a"].name -.items[name="a"]`,
+      expected: `+.items[name="a"] +.items[name="a"].name -.items[name="a"]`,
     },
     {
       what: "a unique item that becomes duplicated",
       live: { items: [{ name: "a" }] },
       next: { items: [{ name: "a" }, { name: "a" }] },
-      out: `+.items[name="a"] -.items[name="a"] -.items[name="a"].name`,
+      expected: `+.items[name="a"] -.items[name="a"] -.items[name="a"].name`,
     },
     {
       what: "untyped content and null",
       live: { open: { a: 1 }, mixed: { x: 1, y: null } },
       next: { open: null, mixed: { x: null, y: { z: 1 } } },
-      out: "+.mixed.y.z ~.mixed.x -.open.a",
+      expected: "+.mixed.y.z ~.mixed.x -.open.a",
     },
     {
       what: "untyped content that becomes a map",
       live: { open: 1 },
       next: { open: { a: 1 } },
-      out: "+.open.a ~.open",
+      expected: "+.open.a ~.open",
     },
     {
       what: "untyped content that was a map",
       live: { open: { a: 1 } },
       next: { open: [1] },
-      out: "~.open -.open.a",
+      expected: "~.open -.open.a",
     },
-  ])("$what: $out", ({ live, next, out }) => {
+  ])("$what: $expected", ({ live, next, expected }) => {
     const found = compareValues({ spec: live }, { spec: next }, schema);
     const texts = [found.added, found.modified, found.removed].map(formatPaths);
     const marked = texts.flatMap((text, index) =>
       text === "" ? [] : text.split(" ").map((path) => `${"+~-"[index] ?? ""}${path}`),
     );
-    expect(marked.join(" ")).toBe(out);
+    expect(marked.join(" ")).toBe(expected);
   });
 });

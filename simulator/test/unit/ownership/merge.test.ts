@@ -3,6 +3,7 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 import { WIDGET } from "../../../../test/support/ownership/tracked-kinds.ts";
 import { mergeValues } from "../../../src/ownership/values/merge.ts";
 
+// In the Widget schema, `whole` is an atomic map, and `open` and `mixed` preserve unknown fields.
 function mergeSpecs(live: JsonObject, config: JsonObject): Json | undefined {
   return mergeValues({ spec: live }, { spec: config }, WIDGET.schema)["spec"];
 }
@@ -36,12 +37,12 @@ describe("the order of a merged list", () => {
 });
 
 describe("mergeValues", () => {
-  test.each<{ what: string; live: JsonObject; config: JsonObject; out: JsonObject }>([
+  test.each<{ what: string; live: JsonObject; config: JsonObject; expected: JsonObject }>([
     {
       what: "applied fields are set, and other fields are kept",
       live: { title: "a", flag: true },
       config: { title: "b" },
-      out: { title: "b", flag: true },
+      expected: { title: "b", flag: true },
     },
     {
       what: "items are merged by key, with the default of a key that is left out",
@@ -52,7 +53,7 @@ describe("mergeValues", () => {
         ],
       },
       config: { ports: [{ port: 80, name: "b" }] },
-      out: {
+      expected: {
         ports: [
           { port: 80, protocol: "TCP", name: "b" },
           { port: 80, protocol: "UDP" },
@@ -68,51 +69,51 @@ describe("mergeValues", () => {
         ],
       },
       config: { items: [{ name: "a" }] },
-      out: { items: [{ name: "a" }] },
+      expected: { items: [{ name: "a" }] },
     },
     {
       what: "atomic values are replaced",
       live: { list: ["a"], whole: { a: "1" }, objects: [{ a: "1" }] },
       config: { list: ["b"], whole: { b: "1" }, objects: [] },
-      out: { list: ["b"], whole: { b: "1" }, objects: [] },
+      expected: { list: ["b"], whole: { b: "1" }, objects: [] },
     },
     {
       what: "null and empty values do not clear a map or list",
       live: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
       config: { map: null, tags: [], struct: {} },
-      out: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
+      expected: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
     },
     {
       what: "null and empty values are set where the field was absent",
       live: { map: {}, title: "a" },
       config: { map: null, tags: null, struct: {}, title: null },
-      out: { map: null, tags: null, struct: {}, title: null },
+      expected: { map: null, tags: null, struct: {}, title: null },
     },
     {
       what: "content without a schema",
       live: { open: { a: 1, b: [1], c: 1 } },
       config: { open: { b: [2], c: { d: 1 } } },
-      out: { open: { a: 1, b: [2], c: { d: 1 } } },
+      expected: { open: { a: 1, b: [2], c: { d: 1 } } },
     },
     {
       what: "null for untyped content keeps a map and replaces anything else",
       live: { mixed: { map: { a: 1 }, list: [1], text: "x" } },
       config: { mixed: { map: null, list: null, text: null } },
-      out: { mixed: { map: { a: 1 }, list: null, text: null } },
+      expected: { mixed: { map: { a: 1 }, list: null, text: null } },
     },
     {
       what: "a key that is special in JavaScript",
       live: { map: { a: "1" } },
       config: { map: Object.fromEntries([["__proto__", "1"]]) },
-      out: {
+      expected: {
         map: Object.fromEntries([
           ["a", "1"],
           ["__proto__", "1"],
         ]),
       },
     },
-  ])("$what", ({ live, config, out }) => {
-    expect(mergeSpecs(live, config)).toEqual(out);
+  ])("$what", ({ live, config, expected }) => {
+    expect(mergeSpecs(live, config)).toEqual(expected);
   });
 });
 

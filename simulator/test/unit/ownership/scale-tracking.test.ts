@@ -8,7 +8,7 @@ import { runWrites, type Write } from "../../../../test/support/ownership/write-
 
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { replicas: ["spec", "replicas"] });
 
-describe("a write through scale", () => {
+describe("a write to the scale subresource", () => {
   const two = updated("u", { replicas: 2 });
 
   test.each<{
@@ -48,19 +48,19 @@ describe("a write through scale", () => {
       replicas: 2,
     },
     {
-      what: "is applied beside another applier",
+      what: "as an apply of the same value shares the replicas",
       writes: [applied("a", { replicas: 2 }), scaleApplied("b", 2)],
       owners: ["b/Apply/scale@- .replicas", "a/Apply@1 .replicas"],
       replicas: 2,
     },
     {
-      what: "is applied with force",
+      what: "as a forced apply takes the replicas",
       writes: [applied("a", { replicas: 2, paused: true }), forced("b", 3)],
       owners: ["b/Apply/scale@- .replicas", "a/Apply@1 .paused"],
       replicas: 3,
     },
     {
-      what: "is applied to unowned replicas",
+      what: "as a forced apply takes unowned replicas",
       writes: [updated("u", { paused: true, replicas: 0 }), scaled("u", 0), forced("b", 4)],
       owners: ["b/Apply/scale@- .replicas", "u/Update@1 .paused"],
       replicas: 4,
@@ -72,7 +72,7 @@ describe("a write through scale", () => {
     expect(objectAt(object, "spec")?.["replicas"]).toBe(replicas);
   });
 
-  test("conflicts name the version of the scale", () => {
+  test("reports conflicts with the API version of Scale", () => {
     const { error } = runWrites(DEPLOYMENT, [two, scaleApplied("b", 3)]);
     expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using autoscaling/v1: .spec.replicas`,

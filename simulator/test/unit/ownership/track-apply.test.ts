@@ -33,7 +33,7 @@ describe("an apply", () => {
       owners: ["b/Apply@- .title", "a/Apply@1 .title"],
     },
     {
-      what: "that changes nothing keeps its time, whatever it owns now",
+      what: "that changes nothing keeps its time, even if it owns more fields now",
       writes: [
         updated("u", { title: "1", flag: true }),
         applied("a", { title: "1" }),
@@ -123,7 +123,7 @@ describe("an apply", () => {
       owners: ["b/Apply@- .map", "a/Apply@3 .title"],
     },
     {
-      what: "with force takes the field, and the other keeps the rest",
+      what: "with force takes the field, and the previous owner keeps its other fields",
       writes: [
         applied("a", { title: "1", flag: true }),
         applied("b", { title: "2" }, { force: true }),
@@ -179,22 +179,27 @@ function ownedAt(apiVersion: string): JsonObject {
 }
 
 describe("an invalid apply", () => {
-  test.each<{ config: JsonObject; out: string }>([
+  test.each<{ config: JsonObject; expected: string }>([
     {
       config: widget({ zoo: 1 }),
-      out: "500 failed to create typed patch object (/w; test.dev/v1, Kind=Widget): .spec.zoo: field not declared in schema",
+      expected:
+        "500 failed to create typed patch object (/w; test.dev/v1, Kind=Widget): .spec.zoo: field not declared in schema",
     },
     {
       config: widget({ title: 1, replicas: "x" }, { namespace: "n" }),
-      out: `500 failed to create typed patch object (n/w; test.dev/v1, Kind=Widget): errors:\n  .spec.replicas: expected numeric (int or float), got string\n  .spec.title: expected string, got &value.valueUnstructured{Value:1}`,
+      expected: `500 failed to create typed patch object (n/w; test.dev/v1, Kind=Widget): errors:\n  .spec.replicas: expected numeric (int or float), got string\n  .spec.title: expected string, got &value.valueUnstructured{Value:1}`,
     },
-    { config: widget({}, { managedFields: [] }), out: "400 metadata.managedFields must be nil" },
+    {
+      config: widget({}, { managedFields: [] }),
+      expected: "400 metadata.managedFields must be nil",
+    },
     {
       config: { ...widget({}), apiVersion: "test.dev/v2" },
-      out: "400 Incorrect version specified in apply patch. Specified patch version: test.dev/v2, expected: test.dev/v1",
+      expected:
+        "400 Incorrect version specified in apply patch. Specified patch version: test.dev/v2, expected: test.dev/v1",
     },
-  ])("$out", ({ config, out }) => {
-    expect(errorText(config, undefined)).toBe(out);
+  ])("$expected", ({ config, expected }) => {
+    expect(errorText(config, undefined)).toBe(expected);
   });
 
   test("null managedFields count as absent", () => {

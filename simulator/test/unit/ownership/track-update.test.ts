@@ -12,6 +12,7 @@ import { trackUpdate } from "../../../src/ownership/tracking.ts";
 // Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,
 // `@-` is an entry without a time, and paths below `.spec` omit that prefix.
 
+// In the Widget schema, `whole` is an atomic map, and `open` preserves unknown fields.
 const CONFIG_MAP = builtInKind("v1", "ConfigMap");
 const DEPLOYMENT = builtInKind("apps/v1", "Deployment", { hasStatus: true });
 
@@ -40,7 +41,7 @@ function entry(manager: string, fieldsV1: JsonObject, more: JsonObject = {}): Js
 const created: Write = { by: "u", update: { spec: { title: "1" } } };
 
 describe("an update", () => {
-  test("that creates a custom resource owns every container in it", () => {
+  test("that creates a custom resource also owns its maps, lists and structs themselves", () => {
     const metadata = { labels: { a: "1" }, uid: "u", generateName: "w-", resourceVersion: "1" };
     const write = { by: "u", update: { ...specOf({ items: [{ name: "a" }], map: {} }), metadata } };
     expect(ownersAfter(write)).toEqual([

@@ -21,8 +21,8 @@ function contextWithPod(spec: JsonObject): ClusterContext {
 }
 
 /**
- * Deletes the pod. Returns its deletion timestamp, shortened to seconds if it is near the start,
- * and its grace period.
+ * Deletes the pod. Returns its deletion timestamp and grace period. `20Z 1` means 00:00:20Z on the
+ * fixed clock, with a grace period of 1 s.
  */
 function deletePod(context: ClusterContext, query: string): string {
   const { body } = sendCall(context, { verb: "delete", plural: "pods", name: "web", query });
@@ -36,17 +36,17 @@ function later(context: ClusterContext, seconds: number): ClusterContext {
 }
 
 test.each([
-  { at: 5, query: "gracePeriodSeconds=20", ends: "20Z 20" },
-  { at: 20, query: "gracePeriodSeconds=10", ends: "20Z 1" },
-  { at: 5, query: "gracePeriodSeconds=40", ends: "30Z 30" },
-  { at: 5, query: "", ends: "30Z 30" },
-  { at: 5, query: "gracePeriodSeconds=0", ends: "05Z 0" },
+  { atSeconds: 5, query: "gracePeriodSeconds=20", expected: "20Z 20" },
+  { atSeconds: 20, query: "gracePeriodSeconds=10", expected: "20Z 1" },
+  { atSeconds: 5, query: "gracePeriodSeconds=40", expected: "30Z 30" },
+  { atSeconds: 5, query: "", expected: "30Z 30" },
+  { atSeconds: 5, query: "gracePeriodSeconds=0", expected: "05Z 0" },
 ])(
-  "deleting a pod with 30 s of grace again after $at s with $query gives $ends",
-  ({ at, query, ends }) => {
+  "a pod deleted with 30 s of grace, and again after $atSeconds s with $query, has $expected",
+  ({ atSeconds, query, expected }) => {
     const context = contextWithPod({ terminationGracePeriodSeconds: 10 });
     expect(deletePod(context, "gracePeriodSeconds=30")).toBe("30Z 30");
-    expect(deletePod(later(context, at), query)).toBe(ends);
+    expect(deletePod(later(context, atSeconds), query)).toBe(expected);
   },
 );
 

@@ -30,8 +30,9 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   apply: "application/apply-patch+yaml",
   none: "",
 };
+/** `> METHOD path [content type [body]] [=> metadata fields to save]` */
 const REQUEST =
-  /^> (?<method>\S+) (?<path>\S+)(?: (?!=>)(?<type>\S+)(?: (?<body>.*?))??)?(?: => (?<kept>[\w ]+))?$/;
+  /^> (?<method>\S+) (?<path>\S+)(?: (?!=>)(?<type>\S+)(?: (?<body>.*?))??)?(?: => (?<toSave>[\w ]+))?$/;
 /** The metadata fields that a transcript can save, by their short names. */
 const FIELDS: Readonly<Record<string, string>> = { c: "continue", rv: "resourceVersion" };
 const VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
@@ -51,23 +52,23 @@ const COLLECTION_VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
 /** The recorded transcripts by file. Those in one file share a cluster context. */
 export function readTranscripts(): readonly {
   readonly file: string;
-  readonly talks: readonly Transcript[];
+  readonly transcripts: readonly Transcript[];
 }[] {
   return readdirSync(FOLDER)
     .toSorted()
     .map((file) => {
       const text = readFileSync(new URL(file, FOLDER), "utf8");
-      return { file, talks: text.split(/^(?=# )/m).map(parseTranscript) };
+      return { file, transcripts: text.split(/^(?=# )/m).map(parseTranscript) };
     });
 }
 
 /** Replays a transcript's requests, and returns it with the actual responses. */
 export function replayTranscript(
   transcript: Transcript,
-  { context, kept }: { context: ClusterContext; kept: Map<string, string> },
+  { context, savedValues }: { context: ClusterContext; savedValues: Map<string, string> },
 ): readonly Exchange[] {
   return transcript.exchanges.map(({ request, response }) => {
-    const said = sendRequest(request, { context, kept });
+    const said = sendRequest(request, { context, savedValues });
     return { request, response: response.length === 0 ? [] : summarizeResult(said) };
   });
 }
@@ -87,18 +88,18 @@ type RequestTarget = Pick<ObjectCall, "resource" | "namespace" | "name" | "subre
 
 function sendRequest(
   request: string,
-  { context, kept }: { context: ClusterContext; kept: Map<string, string> },
+  { context, savedValues }: { context: ClusterContext; savedValues: Map<string, string> },
 ): RecordedResponse {
   const { method, path, contentType, body, names } = partsOf(request);
-  const url = new URL(expand(path, kept), "http://server");
+  const url = new URL(expand(path, savedValues), "http://server");
   const target = parseTarget(url, context);
   const verb = target.name === "" ? COLLECTION_VERBS[method] : VERBS[method];
   if (verb === undefined) throw new Error(`no verb for ${method}`);
   const userAgent = "probe/1";
-  const call = { ...target, verb, contentType, body: expand(body, kept), userAgent };
+  const call = { ...target, verb, contentType, body: expand(body, savedValues), userAgent };
   const response = responseTo(call, context);
   for (const name of names) {
-    kept.set(name, textAt(response.body, "metadata", FIELDS[name] ?? name) ?? "");
+    savedValues.set(name, textAt(response.body, "metadata", FIELDS[name] ?? name) ?? "");
   }
   return response;
 }
@@ -115,15 +116,15 @@ interface RequestParts {
 function partsOf(request: string): RequestParts {
   const { groups } = REQUEST.exec(request) ?? {};
   if (groups === undefined) throw new Error(`no request: ${request}`);
-  const { method = "", path = "", type = "none", body = "", kept = "" } = groups;
-  const names = kept.split(" ").filter((name) => name !== "");
+  const { method = "", path = "", type = "none", body = "", toSave = "" } = groups;
+  const names = toSave.split(" ").filter((name) => name !== "");
   return { method, path, contentType: CONTENT_TYPES[type] ?? type, body, names };
 }
 
-/** Expands saved values, repetitions and escaped newlines. */
-function expand(text: string, kept: ReadonlyMap<string, string>): string {
+/** Expands `${name}` to a saved value, `{{x*3}}` to `xxx`, and escaped newlines. */
+function expand(text: string, savedValues: ReadonlyMap<string, string>): string {
   return text
-    .replaceAll(/\$\{(\w+)\}/g, (_, name: string) => kept.get(name) ?? "")
+    .replaceAll(/\$\{(\w+)\}/g, (_, name: string) => savedValues.get(name) ?? "")
     .replaceAll(/\{\{(.)\*(\d+)\}\}/g, (_, character: string, count: string) =>
       character.repeat(Number(count)),
     )

@@ -6,9 +6,9 @@ import { readTranscripts, replayTranscript } from "./transcript.ts";
  * The transcripts in `talks/` were recorded from kube-apiserver 1.34. `>` starts a request, `<` its
  * response, and `!` a warning. A request has no response where the simulator differs on purpose.
  */
-describe.each(readTranscripts())("matches kube-apiserver: $file", ({ talks }) => {
-  const session = { context: openClusterContext(), kept: new Map<string, string>() };
-  test.each(talks.map((transcript) => [transcript.title, transcript] as const))(
+describe.each(readTranscripts())("matches kube-apiserver: $file", ({ transcripts }) => {
+  const session = { context: openClusterContext(), savedValues: new Map<string, string>() };
+  test.each(transcripts.map((transcript) => [transcript.title, transcript] as const))(
     "%s",
     (_, transcript) => {
       expect(replayTranscript(transcript, session)).toEqual(transcript.exchanges);

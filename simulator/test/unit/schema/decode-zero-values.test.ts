@@ -13,24 +13,24 @@ function schemaOf(apiVersion: string, kind: string): Schema {
 describe("zero values of a Go struct", () => {
   test.each([
     {
-      of: "v1 ConfigMap",
+      apiKind: "v1 ConfigMap",
       sent: { metadata: { name: "a", labels: {}, finalizers: [] }, data: {}, immutable: false },
-      kept: { metadata: { name: "a" }, immutable: false },
+      decoded: { metadata: { name: "a" }, immutable: false },
     },
     {
-      of: "v1 ConfigMap",
+      apiKind: "v1 ConfigMap",
       sent: { data: { a: null, b: "" }, binaryData: { c: null } },
-      kept: { metadata: {}, data: { a: "", b: "" }, binaryData: { c: "" } },
+      decoded: { metadata: {}, data: { a: "", b: "" }, binaryData: { c: "" } },
     },
     {
-      of: "rbac.authorization.k8s.io/v1 Role",
+      apiKind: "rbac.authorization.k8s.io/v1 Role",
       sent: { rules: [] },
-      kept: { metadata: {}, rules: null },
+      decoded: { metadata: {}, rules: null },
     },
     {
-      of: "v1 Event",
+      apiKind: "v1 Event",
       sent: { involvedObject: { namespace: "x" } },
-      kept: {
+      decoded: {
         metadata: {},
         involvedObject: { namespace: "x" },
         source: {},
@@ -42,9 +42,9 @@ describe("zero values of a Go struct", () => {
       },
     },
     {
-      of: "v1 Pod",
+      apiKind: "v1 Pod",
       sent: { spec: { containers: [{ command: [null] }], volumes: [{ emptyDir: {} }] } },
-      kept: {
+      decoded: {
         metadata: {},
         spec: {
           containers: [{ name: "", command: [""], resources: {} }],
@@ -54,17 +54,17 @@ describe("zero values of a Go struct", () => {
       },
     },
     {
-      of: "v1 Service",
+      apiKind: "v1 Service",
       sent: { spec: { ports: [{ name: "" }] } },
-      kept: {
+      decoded: {
         metadata: {},
         spec: { ports: [{ port: 0, targetPort: 0 }] },
         status: { loadBalancer: {} },
       },
     },
-  ])("$of $sent", ({ of, sent, kept }) => {
-    const [apiVersion = "", kind = ""] = of.split(" ");
-    expect(decodeObject(sent, schemaOf(apiVersion, kind)).object).toEqual(kept);
+  ])("$apiKind $sent", ({ apiKind, sent, decoded }) => {
+    const [apiVersion = "", kind = ""] = apiKind.split(" ");
+    expect(decodeObject(sent, schemaOf(apiVersion, kind)).object).toEqual(decoded);
   });
 });
 

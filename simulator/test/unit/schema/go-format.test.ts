@@ -6,7 +6,7 @@ import {
   goTypeName,
 } from "../../../src/schema/scalars/go-format.ts";
 
-// The output of Go's fmt for values from the Kubernetes JSON decoder.
+// The output of Go's `%v | %#v | %T` for values from the Kubernetes JSON decoder.
 test.each<[Json, string]>([
   [null, "<nil> | <nil> | <nil>"],
   [true, "true | true | bool"],

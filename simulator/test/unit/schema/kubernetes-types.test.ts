@@ -11,6 +11,11 @@ function fieldOf(typeName: string, ...names: readonly string[]): Schema | undefi
   );
 }
 
+/**
+ * The schema type, a list's `type keys | patch strategy`, the Go type, and how Go serializes the
+ * zero value: `dropped` (omitted), `kept` (present if sent), `shown` (always present) or `null`
+ * (null unless sent).
+ */
 function summarize(schema: Schema | undefined): string {
   if (schema === undefined) return "none";
   const { type, format, listType, mapKeys, patchStrategies, patchMergeKey, go } = schema;

@@ -5,14 +5,22 @@ function named(names: string): readonly { name: string }[] {
   return names === "" ? [] : names.split(" ").map((name) => ({ name }));
 }
 
+// The real server deletes from a Go slice in place and reads it again at its old length, so the
+// last item can appear twice.
 test.each([
   { live: "a b c", deleted: "", added: "x", order: "a b c" },
   { live: "a b c", deleted: "a", added: "", order: "b c c" },
   { live: "a b c", deleted: "a", added: "x", order: "b c x" },
   { live: "a b c", deleted: "a b", added: "x", order: "c x c" },
   { live: "a b c", deleted: "c", added: "x y", order: "a b x" },
-])("$live without $deleted and with $added: $order", ({ live, deleted, added, order }) => {
-  const patch = [...named(added), ...named(deleted).map((item) => ({ ...item, $patch: "delete" }))];
-  const names = serverOrder(named(live), patch, "name").map((item) => JSON.stringify(item));
-  expect(names).toEqual(named(order).map((item) => JSON.stringify(item)));
-});
+])(
+  "live items $live, after deleting $deleted and adding $added, are ordered $order",
+  ({ live, deleted, added, order }) => {
+    const patch = [
+      ...named(added),
+      ...named(deleted).map((item) => ({ ...item, $patch: "delete" })),
+    ];
+    const names = serverOrder(named(live), patch, "name").map((item) => JSON.stringify(item));
+    expect(names).toEqual(named(order).map((item) => JSON.stringify(item)));
+  },
+);

@@ -37,89 +37,97 @@ describe("a value of a wrong type", () => {
     {
       at: "spec/replicas",
       value: "3",
-      says: "string into Go struct field DeploymentSpec.spec.replicas of type int32",
+      message: "string into Go struct field DeploymentSpec.spec.replicas of type int32",
     },
     {
       at: "spec/replicas",
       value: 1.5,
-      says: "number 1.5 into Go struct field DeploymentSpec.spec.replicas of type int32",
+      message: "number 1.5 into Go struct field DeploymentSpec.spec.replicas of type int32",
     },
     {
       at: "spec/replicas",
       value: 3_000_000_000,
-      says: "number 3000000000 into Go struct field DeploymentSpec.spec.replicas of type int32",
+      message: "number 3000000000 into Go struct field DeploymentSpec.spec.replicas of type int32",
     },
     {
       at: "spec/replicas",
       value: [],
-      says: "array into Go struct field DeploymentSpec.spec.replicas of type int32",
+      message: "array into Go struct field DeploymentSpec.spec.replicas of type int32",
     },
     {
       at: `${POD}/containers`,
       value: [{ name: 5 }],
-      says: "number into Go struct field Container.spec.template.spec.containers.name of type string",
+      message:
+        "number into Go struct field Container.spec.template.spec.containers.name of type string",
     },
     {
       at: `${POD}/containers`,
       value: {},
-      says: "object into Go struct field PodSpec.spec.template.spec.containers of type []v1.Container",
+      message:
+        "object into Go struct field PodSpec.spec.template.spec.containers of type []v1.Container",
     },
     {
       at: `${POD}/containers`,
       value: [[]],
-      says: "array into Go struct field PodSpec.spec.template.spec.containers of type v1.Container",
+      message:
+        "array into Go struct field PodSpec.spec.template.spec.containers of type v1.Container",
     },
     {
       at: `${POD}/restartPolicy`,
       value: 5,
-      says: "number into Go struct field PodSpec.spec.template.spec.restartPolicy of type v1.RestartPolicy",
+      message:
+        "number into Go struct field PodSpec.spec.template.spec.restartPolicy of type v1.RestartPolicy",
     },
     {
       at: `${POD}/containers`,
       value: [{ command: [1] }],
-      says: "number into Go struct field Container.spec.template.spec.containers.command of type string",
+      message:
+        "number into Go struct field Container.spec.template.spec.containers.command of type string",
     },
     {
       at: `${POD}/containers`,
       value: [{ stdin: "true" }],
-      says: "string into Go struct field Container.spec.template.spec.containers.stdin of type bool",
+      message:
+        "string into Go struct field Container.spec.template.spec.containers.stdin of type bool",
     },
     {
       at: `${POD}/overhead`,
       value: [],
-      says: "array into Go struct field PodSpec.spec.template.spec.overhead of type v1.ResourceList",
+      message:
+        "array into Go struct field PodSpec.spec.template.spec.overhead of type v1.ResourceList",
     },
     {
       at: "metadata/labels",
       value: { a: 5 },
-      says: "number into Go struct field ObjectMeta.metadata.labels of type string",
+      message: "number into Go struct field ObjectMeta.metadata.labels of type string",
     },
     {
       at: "metadata/uid",
       value: 5,
-      says: "number into Go struct field ObjectMeta.metadata.uid of type types.UID",
+      message: "number into Go struct field ObjectMeta.metadata.uid of type types.UID",
     },
     {
       at: "metadata",
       value: 5,
-      says: "number into Go struct field Deployment.metadata of type v1.ObjectMeta",
+      message: "number into Go struct field Deployment.metadata of type v1.ObjectMeta",
     },
     {
       at: "metadata/creationTimestamp",
       value: 5,
-      says: "number into Go struct field ObjectMeta.metadata.creationTimestamp of type string",
+      message: "number into Go struct field ObjectMeta.metadata.creationTimestamp of type string",
     },
     {
       at: `${POD}/containers`,
       value: [{ livenessProbe: { httpGet: { port: true } } }],
-      says: "bool into Go struct field HTTPGetAction.spec.template.spec.containers.livenessProbe.httpGet.port of type int32",
+      message:
+        "bool into Go struct field HTTPGetAction.spec.template.spec.containers.livenessProbe.httpGet.port of type int32",
     },
-  ])("$at: $value → $says", ({ at, value, says }) => {
+  ])("$at: $value → $message", ({ at, value, message }) => {
     const { decodeError } = decodeObject(
       deployment({ [at]: value }),
       schemaOf("apps/v1", "Deployment"),
     );
-    expect(decodeError).toBe(`json: cannot unmarshal ${says}`);
+    expect(decodeError).toBe(`json: cannot unmarshal ${message}`);
   });
 
   test("reports the first error, unless a later one aborts decoding", () => {
@@ -134,24 +142,24 @@ describe("a value of a wrong type", () => {
   });
 
   test.each([
-    { at: "spec/replicas", value: "x", says: "unrecognized type: int32" },
-    { at: "spec/replicas", value: 1.5, says: "cannot convert float64 to int32" },
-    { at: `${POD}/containers`, value: 5, says: "cannot restore slice from int64" },
-    { at: "spec", value: 5, says: "cannot restore struct from: int64" },
-    { at: "metadata/labels", value: 5, says: "cannot restore map from int64" },
-    { at: "metadata/labels", value: { a: { b: "c" } }, says: "unrecognized type: string" },
-    { at: "metadata/labels", value: { a: 5 }, says: "cannot convert int64 to string" },
+    { at: "spec/replicas", value: "x", message: "unrecognized type: int32" },
+    { at: "spec/replicas", value: 1.5, message: "cannot convert float64 to int32" },
+    { at: `${POD}/containers`, value: 5, message: "cannot restore slice from int64" },
+    { at: "spec", value: 5, message: "cannot restore struct from: int64" },
+    { at: "metadata/labels", value: 5, message: "cannot restore map from int64" },
+    { at: "metadata/labels", value: { a: { b: "c" } }, message: "unrecognized type: string" },
+    { at: "metadata/labels", value: { a: 5 }, message: "cannot convert int64 to string" },
     {
       at: "spec/strategy",
       value: { rollingUpdate: { maxSurge: true } },
-      says: "json: cannot unmarshal bool into Go value of type int32",
+      message: "json: cannot unmarshal bool into Go value of type int32",
     },
-  ])("after a strategic merge patch, $at: $value → $says", ({ at, value, says }) => {
+  ])("after a strategic merge patch, $at: $value → $message", ({ at, value, message }) => {
     const { patchDecodeError } = decodeObject(
       deployment({ [at]: value }),
       schemaOf("apps/v1", "Deployment"),
     );
-    expect(patchDecodeError).toBe(says);
+    expect(patchDecodeError).toBe(message);
   });
 });
 

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { errorOf, filesOf, newFolder } from "../../../../test/support/embedded/embedded-store.ts";
 import { lockFolder, processStartTime } from "../../../src/store/folder-lock.ts";
 
+// A lock's `birth` is its process's start time, which reveals a reused pid.
 const PROCESS_START_TIME = processStartTime(process.pid) ?? "";
 
 function folderWithLock(text: string, { ageSeconds = 0 }: { ageSeconds?: number } = {}): string {

@@ -12,7 +12,8 @@ import {
 } from "../../../../test/support/embedded/embedded-store.ts";
 import type { Change } from "../../../src/store/object-store.ts";
 
-// Objects are written as `namespace/name=data@resourceVersion`.
+// Objects are written as `namespace/name=data@resourceVersion`. `gone` means that the requested
+// revision is not in the history.
 
 test("an object gets the next version with each put", () => {
   const store = openTestStore();

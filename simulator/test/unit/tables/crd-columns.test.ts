@@ -83,13 +83,14 @@ test.each<[Json, string, Json]>([
   expect(cell({ spec: { value } }, ".spec.value", type)).toBe(shown);
 });
 
+/** The columns as `name:type:format:priority`. */
 function summarize(versionEntry: JsonObject): string {
   return columnsOfCrd(versionEntry)
     .map(({ name, type, format, priority }) => `${name}:${type}:${format}:${String(priority)}`)
     .join(" ");
 }
 
-test("a CRD without columns shows the age, one with columns only those", () => {
+test("a CRD without printer columns shows Age, and a CRD with printer columns shows them instead", () => {
   expect(summarize({})).toBe("Name:string:name:0 Age:date::0");
   const columns = [{ name: "N", type: "number", format: "double", jsonPath: ".n", priority: 1 }];
   expect(summarize({ additionalPrinterColumns: columns })).toBe(
@@ -100,13 +101,13 @@ test("a CRD without columns shows the age, one with columns only those", () => {
 test("a column's description defaults to its JSON path", () => {
   const columns = [
     { name: "a", type: "string", jsonPath: ".a" },
-    { name: "b", type: "string", jsonPath: ".b", description: "whenever" },
+    { name: "b", type: "string", jsonPath: ".b", description: "A custom text" },
   ];
   const described = columnsOfCrd({ additionalPrinterColumns: columns });
   expect(described.map(({ description }) => description)).toEqual([
     "",
     "Custom resource definition column (in JSONPath format): .a",
-    "whenever",
+    "A custom text",
   ]);
 });
 

@@ -37,7 +37,7 @@ describeReal("An open pull request on Gitea", () => {
     return { ...giteaStack, clock };
   }
 
-  test("the description links to the full report and stays stable, and the agent still owns the pull request after reports.author changes", async () => {
+  test("the description links to the full report and stays stable, and the agent still updates the pull request after reports.author changes", async () => {
     const giteaStack = await open();
     await edit(giteaStack, "grey");
     const body = await bodyOf(giteaStack);
@@ -53,6 +53,7 @@ describeReal("An open pull request on Gitea", () => {
     expect(await bodyOf(giteaStack)).toBe(body);
 
     const { repository, clock, stack } = giteaStack;
+    // The state ConfigMap's `offers` (the proposed changes) records the last pushed commit.
     expect(stack.stack.state.current?.content.offers).toContain(
       stack.stack.pullRequests.pullRequestState.notes.pushed,
     );
@@ -70,6 +71,7 @@ describeReal("An open pull request on Gitea", () => {
     await restarted.pass();
     await edit(restarted, "red");
     clock.move(REPORT_INTERVAL_MS);
+    // `refusals` are the stack's errors from the repository or the cluster.
     expect((await restarted.pass()).refusals).toEqual([]);
     expect(await restarted.pulls()).toHaveLength(1);
     expect(await restarted.read(FILE, branchOf(restarted))).toBe(MANIFEST.replace("blue", "red"));

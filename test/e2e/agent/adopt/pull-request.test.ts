@@ -52,6 +52,7 @@ describeReal("A stack's pull request on Gitea", () => {
       MANIFEST.replace("sky: blue #", "sky: grey #"),
     );
     expect(await giteaStack.diffOf(1)).toContain(`${FILE} +1 -1`);
+    // `offered` counts the values that the pull request proposes.
     expect((await giteaStack.pass()).pullRequest).toMatchObject({ number: 1, offered: 1 });
 
     const mark = await auditMark();

@@ -19,12 +19,12 @@ const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 10 }) }, (_, see
 const EDITS_PER_ROUND = 5;
 
 const TOOLS = {
-  kustomize: { files: OVERLAYS, path: "prod", stack: {}, staging: "build staging" },
+  kustomize: { files: OVERLAYS, path: "prod", stack: {}, renderStagingArgs: "build staging" },
   helm: {
     files: CHART,
     path: "chart",
     stack: { helm: { valuesFiles: ["values-prod.yaml"] } },
-    staging: "template shop chart -f chart/values-staging.yaml",
+    renderStagingArgs: "template shop chart -f chart/values-staging.yaml",
   },
 };
 
@@ -101,6 +101,7 @@ async function runForStack<Stack>(
 
 async function currentDriftPaths(workspace: Workspace): Promise<readonly string[]> {
   const { differences } = await runForStack<StackDifferences>(workspace, "drift");
+  // A `present` difference is still in the cluster, and a `past` one was reverted.
   return differences.filter(({ state }) => state === "present").map(({ path }) => path);
 }
 
@@ -132,11 +133,11 @@ describeReal("seeded live edits of overlays and charts", () => {
     { timeout: 180_000 },
     async (seed) => {
       const tool = seed % 2 === 0 ? "kustomize" : "helm";
-      const { files, path, stack, staging } = TOOLS[tool];
+      const { files, path, stack, renderStagingArgs } = TOOLS[tool];
       const workspace = await openWorkspace();
       onTestFinished(async () => workspace.close());
       const tree = await folderWith(files);
-      const stagingBefore = await runTool(tool, staging, tree);
+      const stagingBefore = await runTool(tool, renderStagingArgs, tree);
       await workspace.configure({ source: { path }, stack });
       await workspace.commit(files);
       await runForStack(workspace, "sync");
@@ -171,7 +172,7 @@ describeReal("seeded live edits of overlays and charts", () => {
         await expectLive(workspace, edited);
       }
       expect(await currentDriftPaths(workspace)).toEqual([]);
-      expect(await runTool(tool, staging, tree)).toBe(stagingBefore);
+      expect(await runTool(tool, renderStagingArgs, tree)).toBe(stagingBefore);
     },
   );
 });

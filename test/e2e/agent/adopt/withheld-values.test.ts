@@ -34,7 +34,7 @@ describeReal("Values withheld from reports and pull requests", () => {
 
   test("a password in kubectl set env and values pasted from Secrets are neither shown nor proposed", async () => {
     const values = {
-      typed: "typed-by-hand-4711",
+      inCommand: "typed-by-hand-4711",
       inGit: "from-a-manifest",
       live: "only-in-etcd",
       unlabelled: "from-an-operator",
@@ -54,7 +54,14 @@ describeReal("Values withheld from reports and pull requests", () => {
     });
     await giteaStack.pass();
 
-    await runKubectl(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${values.typed}`]);
+    await runKubectl([
+      "-n",
+      namespace,
+      "set",
+      "env",
+      "deploy/blog",
+      `DB_PASSWORD=${values.inCommand}`,
+    ]);
     await untilSeen(giteaStack.stack, targetIn(namespace, blog));
     await editNotes(giteaStack, {
       motd: "thawed",
