@@ -27,8 +27,8 @@ interface EmbeddedClusterOptions {
   /** The default is `HUMAN_PACE`. */
   readonly pace?: Pace;
   /**
-   * `api-server` runs only the controllers that are part of kube-apiserver. The default is all of
-   * them.
+   * Which controllers run: only those inside kube-apiserver (`api-server`), or all of them
+   * (`cluster`, the default).
    */
   readonly controllers?: "api-server" | "cluster";
   /**

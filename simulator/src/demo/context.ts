@@ -5,11 +5,13 @@ import type { DemoAgent, StatusFeed } from "./agent.ts";
 import { findEvents } from "./events.ts";
 import type { Narrator } from "./narrator.ts";
 
-/** What the acts of the demo use. */
+/** The dependencies of the demo's acts (its numbered parts). */
 export interface DemoContext {
   readonly environment: DemoEnvironment;
+  /** The path of the example Git repository. */
   readonly repository: string;
   readonly kubeconfig: string;
+  /** The reconciler of the example stack. */
   readonly stack: Reconciler;
   readonly agent: DemoAgent;
   readonly feed: StatusFeed;

@@ -67,7 +67,10 @@ const AFTER_FIGHT = [
   "The first five writes were reverted immediately. After that, Lockstep treats it as a fight and backs off (2 seconds in this demo; normally 1, 2, then every 5 minutes), so that two controllers do not overload the API server. The object is marked Contested, and the report names the field manager:",
 ];
 
-/** Act 4: another controller keeps writing the same field, until it exceeds the fight budget. */
+/**
+ * Act 4: another controller keeps writing the same field, until Lockstep detects a fight and backs
+ * off.
+ */
 export async function runFight(demo: DemoContext): Promise<undefined> {
   const { narrator, feed, pause } = demo;
   await narrator.printParagraphs(BEFORE_FIGHT);
@@ -150,6 +153,7 @@ interface ShownReport {
 async function readReport(demo: DemoContext, manager: string): Promise<ShownReport> {
   const { config, clusterName, ports } = demo.stack.setup;
   const { branch, path } = config.reports;
+  // `markdown` is the path of the Markdown report on the branch.
   const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
   for (;;) {
     const text = (await ports.reportBranch.readFiles([markdown])).get(markdown) ?? "";

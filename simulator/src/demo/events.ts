@@ -18,10 +18,12 @@ import {
 export interface DemoEvent {
   readonly label: "running" | "applied" | "waits" | "drift" | "stalled" | "in sync";
   readonly text: string;
+  /** The terminal style of the label: `good` for success, `bad` for a problem, and so on. */
   readonly tone: Tone;
 }
 
 interface StatusChange {
+  /** The objects of `previous`, by id. */
   readonly before: ReadonlyMap<string, ObjectStatus>;
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
@@ -37,7 +39,7 @@ export function findEvents(
   next: StackStatus,
 ): readonly DemoEvent[] {
   const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
-  const change = { before, previous, next, name: nameObjects(next) };
+  const change: StatusChange = { before, previous, next, name: nameObjects(next) };
   return [
     ...settledEvents(change),
     ...appliedEvents(change),
@@ -48,6 +50,7 @@ export function findEvents(
   ];
 }
 
+/** One `running` event per tier, for the objects that have just finished rolling out. */
 function settledEvents({ before, next, name }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, members]) => {
     const settled = members.filter((object) => {

@@ -120,8 +120,8 @@ function changedSuffix(before: string, newLine: string): string {
 }
 
 /**
- * The dependents on `lockstep` edges that run a higher version than the lowest one of their target.
- * There must never be any.
+ * The dependents behind a `lockstep` gate that run a higher version than their target's lowest. The
+ * gate exists to prevent this.
  */
 export function findVersionSkew(
   { objects }: StackStatus,

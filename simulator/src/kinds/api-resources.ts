@@ -8,9 +8,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import type { ApiResource, Subresource } from "./model/resource.ts";
 
-/**
- * The table of built-in resources. It stays in the source folder, where the bundle also finds it.
- */
+/** The JSON table of built-in resources. The bundled CLI also reads it from the source folder. */
 const RESOURCES_URL = new URL("./resources.json", import.meta.url);
 
 const ALL_VERBS = [
@@ -37,7 +35,10 @@ const SUBRESOURCES: readonly Subresource["name"][] = [
   "approval",
 ];
 
-/** The built-in kinds in the order of discovery, from the table beside this file. @throws {Error} when it cannot be read. */
+/**
+ * The built-in kinds in discovery order, from `resources.json`.
+ * @throws {Error} If the file cannot be read.
+ */
 export function readApiResources(): readonly ApiResource[] {
   const table: unknown = JSON.parse(readFileSync(RESOURCES_URL, "utf8"));
   const versions = Array.isArray(table) ? table.filter(isJsonObject) : [];

@@ -59,7 +59,10 @@ const STRATEGY_OVERRIDES: ReadonlyMap<string, StrategyOverrides> = new Map<
   ["StatefulSet.apps", { validateCreate: claimTemplateErrors }],
 ]);
 
-/** The kinds that have `metadata.generation`, and what increments it. */
+/**
+ * The kinds that have `metadata.generation`, and which changes increment it. `spec` means any
+ * change outside metadata and status.
+ */
 const GENERATION_RULES: ReadonlyMap<string, Strategy["generation"]> = new Map([
   ["CronJob.batch", "spec"],
   ["CustomResourceDefinition.apiextensions.k8s.io", "spec"],
@@ -263,8 +266,8 @@ function prepareJob(object: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
   const templateLabels = objectAt(template, "metadata", "labels");
   const selector = objectAt(spec, "selector") ?? {};
-  // On the real server, labels that were defaulted from the template share its map, so both get the
-  // additions.
+  // On the real server, a Job whose labels were defaulted from its template shares one Go map with
+  // it, so both get the generated labels.
   const sharesTemplateLabels = isJsonEqual(objectAt(job, "metadata", "labels"), templateLabels);
   return {
     ...job,

@@ -85,7 +85,10 @@ const WORKLOAD_SCALE: ScalePaths = {
   selector: ["spec", "selector"],
 };
 
-/** Every built-in kind, in the order of discovery. @throws {Error} when a table cannot be read. */
+/**
+ * Every built-in kind, in discovery order.
+ * @throws {Error} If a data file cannot be read.
+ */
 function builtInResources(): readonly Resource[] {
   return readApiResources().map(resourceOf);
 }

@@ -126,8 +126,8 @@ function startedEvents({ name, image }: Container, attempt: StartAttempt): reado
 }
 
 /**
- * `broken` cannot be pulled, `fails` always exits with an error, and `invalid` is a malformed
- * reference.
+ * Whether a container runs, cannot pull its image, exits with an error, or has a malformed image
+ * name.
  */
 type ImageBehaviour = "runs" | "broken" | "fails" | "invalid";
 
@@ -200,15 +200,16 @@ function volumeSources(volume: Json): readonly ConfigSource[] {
 }
 
 function environmentSources(container: Json): readonly ConfigSource[] {
-  const podFullName = listAt(container, "envFrom").flatMap((each) => [
-    ...sourceOf("configmap", valueAt(each, "configMapRef"), "name"),
-    ...sourceOf("secret", valueAt(each, "secretRef"), "name"),
-  ]);
-  const keySources = listAt(container, "env").flatMap((each) => [
-    ...sourceOf("configmap", valueAt(each, "valueFrom", "configMapKeyRef"), "name"),
-    ...sourceOf("secret", valueAt(each, "valueFrom", "secretKeyRef"), "name"),
-  ]);
-  return [...podFullName, ...keySources];
+  return [
+    ...listAt(container, "envFrom").flatMap((each) => [
+      ...sourceOf("configmap", valueAt(each, "configMapRef"), "name"),
+      ...sourceOf("secret", valueAt(each, "secretRef"), "name"),
+    ]),
+    ...listAt(container, "env").flatMap((each) => [
+      ...sourceOf("configmap", valueAt(each, "valueFrom", "configMapKeyRef"), "name"),
+      ...sourceOf("secret", valueAt(each, "valueFrom", "secretKeyRef"), "name"),
+    ]),
+  ];
 }
 
 function sourceOf(

@@ -135,7 +135,10 @@ function recordAttempt(
   return { writes, requeueAfterMs: delayMs };
 }
 
-/** Reports a missing reference once. Creating the object requeues the pod. */
+/**
+ * Writes the status and one Event for a missing ConfigMap, Secret or key. The pod is requeued when
+ * that object is created.
+ */
 function reportMissingReference(
   sync: PodSync,
   { kind, consumerName, message }: MissingReference,
@@ -256,6 +259,7 @@ function completeJobContainers(sync: PodSync, containers: readonly Container[]):
       ({ lastStatus }) => parseTimestamp(textAt(lastStatus, "state", "running", "startedAt")) ?? 0,
     ),
   );
+  // `startedAt` is rounded down to whole seconds, so the start is taken as at most a second ago.
   const finishAt = syncState.finishAt ?? Math.max(started, view.now - 1_000) + pace.jobRunMs;
   syncState.finishAt = finishAt;
   if (view.now < finishAt) return { writes: [], requeueAfterMs: finishAt - view.now };

@@ -193,8 +193,11 @@ export interface Container {
 
 /** The status of a waiting container. Its `lastState` is kept. */
 export function waitingStatus(container: Container, reason: string, message?: string): JsonObject {
-  const waitingState = message === undefined ? { reason } : { message, reason };
-  return { ...baseStatus(container), started: false, state: { waiting: waitingState } };
+  return {
+    ...baseStatus(container),
+    started: false,
+    state: { waiting: message === undefined ? { reason } : { message, reason } },
+  };
 }
 
 export function runningStatus(container: Container, now: number): JsonObject {

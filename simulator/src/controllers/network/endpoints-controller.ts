@@ -40,7 +40,10 @@ import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
 const MANAGED_BY = "endpoints.kubernetes.io/managed-by";
 
-/** Keeps the Endpoints of Services. @see https://kubernetes.io/docs/concepts/services-networking/service/#endpoints */
+/**
+ * Maintains the Endpoints of Services.
+ * @see https://kubernetes.io/docs/concepts/services-networking/service/#endpoints
+ */
 export function endpointsController(): Controller {
   return {
     name: "endpoint-controller",
@@ -50,7 +53,10 @@ export function endpointsController(): Controller {
   };
 }
 
-/** Keeps the EndpointSlices of Services. @see https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/ */
+/**
+ * Maintains the EndpointSlices of Services.
+ * @see https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/
+ */
 export function endpointSliceController(): Controller {
   return {
     name: "endpoint-slice-controller",

@@ -49,7 +49,7 @@ export function podFromTemplate(
   };
 }
 
-/** The object, unless it is empty. */
+/** Returns `undefined` for an empty object, like Go's `omitempty`. */
 export function omitEmpty(object: JsonObject): JsonObject | undefined {
   return Object.keys(object).length === 0 ? undefined : object;
 }
@@ -114,7 +114,9 @@ function patchOwnerReferences(object: JsonObject, owners: ReturnType<typeof owne
   });
 }
 
-/** The selector of a workload; the plain labels of a ReplicationController are turned into one. */
+/**
+ * The label selector of a workload. A ReplicationController's plain labels become `matchLabels`.
+ */
 function selectorOf(owner: JsonObject): JsonObject | undefined {
   const selector = objectAt(owner, "spec", "selector");
   if (selector === undefined || Object.keys(selector).length === 0) return undefined;

@@ -23,7 +23,9 @@ export function isReady(pod: JsonObject): boolean {
   return isConditionTrue(pod, "Ready");
 }
 
-/** When a ready pod becomes available: ready for `minReadySeconds`. `undefined` when it is not ready. */
+/**
+ * The time at which a pod has been ready for `minReadySeconds`, or `undefined` if it is not ready.
+ */
 function availableAt(pod: JsonObject, minReadySeconds: number): number | undefined {
   if (!isReady(pod)) return undefined;
   if (minReadySeconds === 0) return 0;
@@ -36,7 +38,10 @@ export function isAvailable(pod: JsonObject, minReadySeconds: number, now: numbe
   return availableAtMs !== undefined && availableAtMs <= now;
 }
 
-/** Requeues for when the next ready pod becomes available, if any is waiting for that. */
+/**
+ * The requeue delay until the next ready pod becomes available. Empty if no pod is waiting for
+ * `minReadySeconds`.
+ */
 export function requeueWhenAvailable(
   pods: readonly JsonObject[],
   minReadySeconds: number,
@@ -68,7 +73,10 @@ export function hasLabels(object: JsonObject, labels: JsonObject): boolean {
   );
 }
 
-/** The names of the PersistentVolumeClaims that a pod mounts. An ephemeral one is named after pod and volume. */
+/**
+ * The names of the PersistentVolumeClaims that a pod mounts. An ephemeral volume's claim is named
+ * `<pod>-<volume>`.
+ */
 export function claimNamesOf(pod: JsonObject): readonly string[] {
   return listAt(pod, "spec", "volumes").flatMap((volume) => {
     const name = textAt(volume, "persistentVolumeClaim", "claimName");

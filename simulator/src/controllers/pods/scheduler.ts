@@ -57,7 +57,7 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   const pod = view.get(location);
   if (pod === undefined || !needsScheduling(pod)) return NO_WRITES;
   const result = findNode(pod, view);
-  if (result.kind === "node") {
+  if (result.kind === "scheduled") {
     const message = `Successfully assigned ${location.namespace}/${location.name} to ${result.name}`;
     return {
       writes: [{ kind: "bind", pod, node: result.name }, normalEvent(pod, "Scheduled", message)],
@@ -97,8 +97,8 @@ function needsScheduling(pod: JsonObject): boolean {
 
 /** The node for a pod, or the scheduler's message if none fits. */
 type ScheduleResult =
-  | { readonly kind: "node"; readonly name: string }
-  | { readonly kind: "none"; readonly message: string };
+  | { readonly kind: "scheduled"; readonly name: string }
+  | { readonly kind: "unschedulable"; readonly message: string };
 
 /** Checks pod capacity, selectors, taints and volumes, but not CPU or memory. */
 function findNode(pod: JsonObject, view: ClusterView): ScheduleResult {
@@ -110,7 +110,7 @@ function findNode(pod: JsonObject, view: ClusterView): ScheduleResult {
   const failures = new Map<string, number>();
   for (const node of nodes) {
     const failure = nodeFailure(pod, node, view);
-    if (failure === undefined) return { kind: "node", name: idOf(node).name };
+    if (failure === undefined) return { kind: "scheduled", name: idOf(node).name };
     failures.set(failure, (failures.get(failure) ?? 0) + 1);
   }
   const failureCounts = [...failures].map(([failure, count]) => `${count} ${failure}`).toSorted();
@@ -119,7 +119,7 @@ function findNode(pod: JsonObject, view: ClusterView): ScheduleResult {
 }
 
 function unschedulable(message: string): ScheduleResult {
-  return { kind: "none", message };
+  return { kind: "unschedulable", message };
 }
 
 function volumeFailure(pod: JsonObject, view: ClusterView): string | undefined {
@@ -142,6 +142,7 @@ function nodeFailure(pod: JsonObject, node: JsonObject, view: ClusterView): stri
   const taint = listAt(node, "spec", "taints").find((each) => !isTolerated(each, pod));
   if (taint !== undefined) return `node(s) had untolerated taint {${formatTaint(taint)}}`;
   const { name } = idOf(node);
+  // The quantity may have the suffix `k`. 110 is the kubelet's default `maxPods`.
   const capacity = Number(
     textAt(node, "status", "allocatable", "pods")?.replace(/k$/, "000") ?? 110,
   );

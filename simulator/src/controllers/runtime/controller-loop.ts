@@ -168,7 +168,10 @@ interface WorkQueue {
   /** Adds a task after an exponential backoff. */
   addRateLimited(task: Task): void;
   forget(task: Task): void;
-  /** The next task. One that has run too often in this second is deferred. */
+  /**
+   * Removes and returns the next task. A task that exceeds `RUNS_PER_SECOND_MAX` is deferred by a
+   * second.
+   */
   take(): Task | undefined;
   stop(): void;
 }

@@ -56,7 +56,10 @@ export interface Controller {
    * timing state.
    */
   readonly reconcile: (location: ObjectLocation, view: ClusterView) => ReconcileResult;
-  /** The writes that report a failed write of the last decision. The task is retried regardless. */
+  /**
+   * Returns the writes, such as Events, that report an API error from the last reconcile. The
+   * reconcile is retried regardless.
+   */
   readonly reportError?: (
     location: ObjectLocation,
     view: ClusterView,
@@ -69,7 +72,7 @@ export interface Controller {
  */
 const PREFIX_LENGTH_MAX = 58;
 
-/** Appends a random suffix to `base`, as the API server does for `generateName`. */
+/** Appends a random suffix to `prefix`, as the API server does for `generateName`. */
 export function generatedName(prefix: string, view: ClusterView): string {
   return `${prefix.slice(0, PREFIX_LENGTH_MAX)}${view.randomString(5)}`;
 }

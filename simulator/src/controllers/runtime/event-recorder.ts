@@ -104,7 +104,10 @@ function newEvent(
   };
 }
 
-/** Returns whether the write succeeded. A terminating namespace rejects new Events. */
+/**
+ * Executes a write, and returns false on an API error, such as for an Event in a terminating
+ * namespace.
+ */
 function tryWrite(write: ObjectWrite, userAgent: string, api: Api): boolean {
   try {
     executeWrite(write, userAgent, api);

@@ -12,7 +12,9 @@ import { podWarnings } from "./pod-warnings.ts";
 
 type WarningsFunction = NonNullable<Strategy["warnings"]>;
 
+/** `quantityNanos` counts in billionths, so this is one whole byte. */
 const NANOS_PER_UNIT = 1_000_000_000n;
+/** An Indexed Job that exceeds both of these limits gets a warning. */
 const TRACKED_COMPLETIONS_MAX = 100_000;
 const TRACKED_PARALLELISM_MAX = 10_000;
 const DEPRECATED_CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";

@@ -325,7 +325,7 @@ function tokenVolume(name: string): JsonObject {
           },
         },
       ],
-      defaultMode: 420,
+      defaultMode: 0o644,
     },
   };
 }

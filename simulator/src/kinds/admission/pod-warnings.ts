@@ -152,6 +152,7 @@ function podAffinityWarnings(spec: JsonObject, fieldPath: string): readonly stri
   });
 }
 
+/** `quantityNanos` counts in billionths, so this is one whole byte. */
 const NANOS_PER_UNIT = 1_000_000_000n;
 /** Resources that are counted in bytes. */
 const BYTE_RESOURCES = ["memory", "ephemeral-storage"];

@@ -186,6 +186,7 @@ function withClaimVolumes(spec: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
   const claims = listAt(spec, "volumeClaimTemplates").map((each) => {
     const name = textAt(each, "metadata", "name") ?? "";
+    // The placeholder keeps an unnamed claim template from also causing a `claimName` error.
     return { name, persistentVolumeClaim: { claimName: name || "x" } };
   });
   if (claims.length === 0) return template;

@@ -6,6 +6,7 @@ interface CronField {
   readonly names: readonly string[];
 }
 
+/** Minute, hour, day of month, month and day of week. */
 const CRON_FIELDS: readonly CronField[] = [
   { min: 0, max: 59, names: [] },
   { min: 0, max: 23, names: [] },

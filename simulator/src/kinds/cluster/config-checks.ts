@@ -21,6 +21,7 @@ export function configMapErrors(object: JsonObject): readonly FieldError[] {
     ...sortedKeys(binaryData).flatMap((key) =>
       configMapKeyErrors(key).map((each) => invalid(`binaryData[${key}]`, key, each)),
     ),
+    // "[]" is how the real server prints an empty field path.
     ...sizeErrors(size, "[]"),
   ];
 }
@@ -81,6 +82,7 @@ function jsonErrors(data: JsonObject, key: string): readonly FieldError[] {
   return error === undefined ? [] : [invalid(`data[${key}]`, "<secret contents redacted>", error)];
 }
 
+/** An approximation of Go's error message for invalid JSON, or `undefined` if it is valid. */
 function jsonError(json: string): string | undefined {
   try {
     JSON.parse(json);

@@ -35,6 +35,7 @@ const VERSION_PRIORITY_MAX = 1000;
 export function disruptionBudgetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const { minAvailable, maxUnavailable } = spec;
+  // The Go struct that the real server prints in its error.
   const goSpec = {
     MinAvailable: minAvailable ?? null,
     Selector: spec["selector"] ?? null,
@@ -110,6 +111,7 @@ export function nodeErrors(object: JsonObject): readonly FieldError[] {
   const seen = new Set<string>();
   const spec = objectAt(object, "spec") ?? {};
   return [
+    // This reads `spec.taints`, whose errors the real server reports under `metadata.taints`.
     ...itemErrors(spec, "metadata.taints", (taint, path) => {
       const key = textAt(taint, "key") ?? "";
       const effect = textAt(taint, "effect") ?? "";

@@ -47,13 +47,14 @@ export function applyBuiltInDefaults(object: JsonObject, schema: Schema): JsonOb
 }
 
 /**
- * Applies a struct's fixed defaults and then its dependent ones. It recurses last, because those
- * may add an object that needs defaults itself.
+ * Applies a struct's fixed defaults, then those that depend on other fields. It recurses last,
+ * because a default may be an object that needs defaults itself.
  */
 function defaultStruct(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.typeName.split(".").slice(-3).join(".");
   const fixedDefaults = fixedDefaultsOf(type);
   const setFields = Object.entries(object).filter(([field, value]) => {
+    // Go cannot distinguish "" from unset in a field that it always serializes.
     const isEmpty = value === "" && schema.properties.get(field)?.go?.zero === "shown";
     return value !== null && !(isEmpty && Object.hasOwn(fixedDefaults, field));
   });
@@ -71,6 +72,7 @@ function defaultStruct(object: JsonObject, schema: Schema): JsonObject {
 function zeroValueFields(schema: Schema, object: JsonObject): [string, Json][] {
   return [...schema.properties].flatMap(([field, type]): [string, Json][] => {
     if (Object.hasOwn(object, field)) return [];
+    // `zero` is how Go serializes the unset field: as null, as its zero value, or not at all.
     if (type.go?.zero === "null") return [[field, null]];
     return type.go?.zero === "shown" ? [[field, zeroValue(type)]] : [];
   });
@@ -234,13 +236,13 @@ const FIXED_DEFAULTS: ReadonlyMap<string, JsonObject> = new Map<string, JsonObje
     "core.v1.AzureDiskVolumeSource",
     { cachingMode: "ReadWrite", fsType: "ext4", kind: "Shared", readOnly: false },
   ],
-  ["core.v1.ConfigMapVolumeSource", { defaultMode: 420 }],
+  ["core.v1.ConfigMapVolumeSource", { defaultMode: 0o644 }],
   [
     "core.v1.Container",
     { terminationMessagePath: "/dev/termination-log", terminationMessagePolicy: "File" },
   ],
   ["core.v1.ContainerPort", { protocol: "TCP" }],
-  ["core.v1.DownwardAPIVolumeSource", { defaultMode: 420 }],
+  ["core.v1.DownwardAPIVolumeSource", { defaultMode: 0o644 }],
   ["core.v1.EndpointPort", { protocol: "TCP" }],
   [
     "core.v1.EphemeralContainer",
@@ -270,7 +272,7 @@ const FIXED_DEFAULTS: ReadonlyMap<string, JsonObject> = new Map<string, JsonObje
     "core.v1.Probe",
     { failureThreshold: 3, periodSeconds: 10, successThreshold: 1, timeoutSeconds: 1 },
   ],
-  ["core.v1.ProjectedVolumeSource", { defaultMode: 420 }],
+  ["core.v1.ProjectedVolumeSource", { defaultMode: 0o644 }],
   [
     "core.v1.RBDPersistentVolumeSource",
     { keyring: "/etc/ceph/keyring", pool: "rbd", user: "admin" },
@@ -281,7 +283,7 @@ const FIXED_DEFAULTS: ReadonlyMap<string, JsonObject> = new Map<string, JsonObje
   ["core.v1.ScaleIOPersistentVolumeSource", { fsType: "xfs", storageMode: "ThinProvisioned" }],
   ["core.v1.ScaleIOVolumeSource", { fsType: "xfs", storageMode: "ThinProvisioned" }],
   ["core.v1.Secret", { type: "Opaque" }],
-  ["core.v1.SecretVolumeSource", { defaultMode: 420 }],
+  ["core.v1.SecretVolumeSource", { defaultMode: 0o644 }],
   ["core.v1.ServiceAccountTokenProjection", { expirationSeconds: 3600 }],
   ["core.v1.ServicePort", { protocol: "TCP" }],
   ["core.v1.ServiceSpec", { sessionAffinity: "None", type: "ClusterIP" }],

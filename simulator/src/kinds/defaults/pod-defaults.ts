@@ -9,7 +9,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { formatNanos, quantityNanos } from "../model/quantity.ts";
 
-/** The pull policy defaults by image tag. */
+/** Defaults `imagePullPolicy` from the image's tag. */
 export function containerDefaults(container: JsonObject): JsonObject {
   const image = container["image"];
   return {
@@ -67,7 +67,7 @@ function requestDefaults(container: JsonObject): JsonObject {
   };
 }
 
-/** With `hostNetwork`, `withDefaultHostPort` defaults to `containerPort`. */
+/** Defaults `hostPort` to `containerPort`, for a pod with `hostNetwork`. */
 function withDefaultHostPort(port: JsonObject): JsonObject {
   const number = port["containerPort"] ?? 0;
   const host = port["hostPort"] ?? 0;

@@ -155,7 +155,11 @@ function kindNameErrors(name: string, fieldPath: string): readonly FieldError[] 
   );
 }
 
-/** A part that is equal in all versions is validated once, and reported under its legacy field. */
+/**
+ * Validates each version's schema, subresources, columns and selectable fields. A field that is
+ * equal in all versions is validated once, and reported under its v1beta1 path, such as
+ * `spec.validation`.
+ */
 function perVersionFieldErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   return [
     ...versionFieldErrors(versions, "schema", schemaPartErrors),
@@ -208,8 +212,8 @@ function storedVersionsErrors(
 }
 
 /**
- * A version as the real server's internal Go struct, which its error message shows without the
- * parts that all versions share.
+ * A CRD version as the Go struct that the real server prints in errors. The fields that all
+ * versions share are null there.
  */
 function goVersion(version: JsonObject): JsonObject {
   return {

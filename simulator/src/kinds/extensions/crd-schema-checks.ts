@@ -240,6 +240,7 @@ function defaultErrors(schema: JsonObject, fieldPath: string): readonly FieldErr
   if (isJsonObject(value) && decodeCustom(value, type).unknownFields.length > 0) {
     return [invalid(fieldPath, value, "must not have unknown fields")];
   }
+  // An error's field is "" or "<nil>" if it is about the value as a whole.
   return checkValue(value, type, "").errors.map((error) => ({
     ...error,
     field:

@@ -77,8 +77,9 @@ function nameErrors(name: string, fieldPath: string): readonly FieldError[] {
   if (name === "") return [required(fieldPath)];
   const errors = dnsSubdomainErrors(name).map((each) => invalid(fieldPath, name, each));
   if (errors.length > 0 || name.split(".").length >= SEGMENTS_MIN) return errors;
-  const detail = "should be a domain with at least three segments separated by dots";
-  return [invalid(fieldPath, name, detail)];
+  return [
+    invalid(fieldPath, name, "should be a domain with at least three segments separated by dots"),
+  ];
 }
 
 function sideEffectErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {

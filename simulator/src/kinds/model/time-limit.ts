@@ -14,7 +14,7 @@ interface SandboxGlobals {
 }
 
 let sandbox: { readonly globals: SandboxGlobals; readonly context: Context } | undefined;
-/** The current request's remaining time. */
+/** The current request's remaining time. `undefined` outside `withSharedTimeLimit`. */
 let sharedBudget: { remainingMs: number } | undefined;
 let isRunning = false;
 
@@ -30,10 +30,9 @@ export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX
 }
 
 /**
- * Runs work whose duration a user's schema or object controls, such as a pattern that backtracks in
- * JavaScript but not in Go, or defaulting a huge list. It can be interrupted anywhere, so it must
- * have no side effects.
- *
+ * Runs `compute` with a time limit. Use it where a user's schema or object controls the duration,
+ * such as a pattern that backtracks in JavaScript but not in Go, or defaulting a huge list.
+ * `compute` can be interrupted anywhere, so it must have no side effects.
  * @throws {StatusError} 504 if it exceeds `timeMsMax` or the rest of a shared limit. Errors of
  * `compute` pass through.
  */

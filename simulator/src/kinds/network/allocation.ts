@@ -60,6 +60,7 @@ function checkDuplicateNodePorts(service: JsonObject): void {
   const seen = new Set<string>();
   for (const port of servicePorts(service)) {
     const key = `${textAt(port, "protocol") ?? ""} ${numberAt(port, "nodePort") ?? 0}`;
+    // Node port 0 means that none is set.
     if (seen.has(key) && !key.endsWith(" 0")) {
       throw unclassifiedError(`duplicate nodePort: {${key}}`);
     }
@@ -227,12 +228,28 @@ export function allocationErrors(
   context: ClusterContext,
 ): readonly FieldError[] {
   const spec = objectAt(service, "spec") ?? {};
-  const addresses = clusterAddressErrors(spec);
-  if (addresses.length > 0) return addresses;
-  const families = familyErrors(service);
-  if (families.length > 0) return families;
-  const taken = alreadyAllocatedErrors(service, spec, context);
-  return taken.length > 0 ? taken : serviceErrors(service);
+  const checks = [
+    () => clusterAddressErrors(spec),
+    () => familyErrors(service),
+    () => alreadyAllocatedErrors(service, spec, context),
+  ];
+  for (const check of checks) {
+    const errors = check();
+    if (errors.length > 0) return errors;
+  }
+  return serviceErrors(service);
+}
+
+function unavailableAddressErrors(
+  spec: JsonObject,
+  services: readonly JsonObject[],
+): readonly FieldError[] {
+  const addresses = listAt(spec, "clusterIPs");
+  return addresses.flatMap((each) => {
+    const ip = typeof each === "string" ? each : "None";
+    const error = ip === "None" ? undefined : addressError(ip, services);
+    return error === undefined ? [] : [invalid("spec.clusterIPs", addresses, error)];
+  });
 }
 
 function alreadyAllocatedErrors(
@@ -240,14 +257,9 @@ function alreadyAllocatedErrors(
   spec: JsonObject,
   context: ClusterContext,
 ): readonly FieldError[] {
-  const addresses = listAt(spec, "clusterIPs");
   const services = otherServices(service, context);
-  const address = addresses.flatMap((each) => {
-    const ip = typeof each === "string" ? each : "None";
-    const error = ip === "None" ? undefined : addressError(ip, services);
-    return error === undefined ? [] : [invalid("spec.clusterIPs", addresses, error)];
-  });
-  if (address.length > 0 || !allocatesNodePorts(service)) return address;
+  const errors = unavailableAddressErrors(spec, services);
+  if (errors.length > 0 || !allocatesNodePorts(service)) return errors;
   const protocolByNodePort = new Map<number, JsonObject[string] | undefined>();
   return itemErrors(spec, "spec.ports", (port, path) => {
     const number = numberAt(port, "nodePort") ?? 0;

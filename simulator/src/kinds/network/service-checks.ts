@@ -42,6 +42,7 @@ const IP_FAMILY_POLICIES = ["PreferDualStack", "RequireDualStack", "SingleStack"
 
 const DISTRIBUTIONS = ["PreferClose", "PreferSameZone", "PreferSameNode"];
 
+const LOAD_BALANCER_ONLY_MESSAGE = "may only be used when `type` is 'LoadBalancer'";
 const AFFINITY_SECONDS_MAX = 86_400;
 
 /**
@@ -166,7 +167,8 @@ function nodePortErrors(service: JsonObject, spec: JsonObject): readonly FieldEr
 }
 
 /**
- * A port as the real server's Go struct, which its error message shows without the name and target.
+ * A port as the Go struct that the real server prints in errors. Its name and target port are blank
+ * there.
  */
 function goPort(port: JsonObject): JsonObject {
   return {
@@ -227,13 +229,12 @@ function loadBalancerErrors(service: JsonObject, spec: JsonObject): readonly Fie
       ...classErrors.map((each) => invalid("spec.loadBalancerClass", className ?? "", each)),
     ];
   }
-  const only = "may only be used when `type` is 'LoadBalancer'";
   return [
-    ...(ranges.length > 0 ? [forbidden(field, only)] : []),
+    ...(ranges.length > 0 ? [forbidden(field, LOAD_BALANCER_ONLY_MESSAGE)] : []),
     ...rangesErrors,
     ...["allocateLoadBalancerNodePorts", "loadBalancerClass"]
       .filter((each) => spec[each] !== undefined)
-      .map((each) => forbidden(`spec.${each}`, only)),
+      .map((each) => forbidden(`spec.${each}`, LOAD_BALANCER_ONLY_MESSAGE)),
   ];
 }
 

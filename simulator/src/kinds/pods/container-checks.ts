@@ -177,23 +177,31 @@ function mountErrors(
 ): readonly FieldError[] {
   const paths = new Set<string>();
   return [
-    ...itemErrors(container, `${fieldPath}.volumeMounts`, (mount, path) => {
-      const place = textAt(mount, "mountPath") ?? "";
-      const isDuplicate = place !== "" && paths.has(place);
-      paths.add(place);
-      return [
-        ...volumeNameErrors(mount, path, volumes),
-        ...(place === "" ? [required(`${path}.mountPath`)] : []),
-        ...(isDuplicate ? [invalid(`${path}.mountPath`, place, "must be unique")] : []),
-        ...subPathErrors(mount, path, `${fieldPath}.volumeMounts`),
-        ...enumErrors(mount, `${fieldPath}.volumeMounts.mountPropagation`, PROPAGATIONS),
-      ];
-    }),
+    ...itemErrors(container, `${fieldPath}.volumeMounts`, (mount, path) => [
+      ...volumeNameErrors(mount, path, volumes),
+      ...mountPathErrors(mount, path, paths),
+      ...subPathErrors(mount, path, `${fieldPath}.volumeMounts`),
+      ...enumErrors(mount, `${fieldPath}.volumeMounts.mountPropagation`, PROPAGATIONS),
+    ]),
     ...itemErrors(container, `${fieldPath}.volumeDevices`, (device, path) => [
       ...volumeNameErrors(device, path, volumes),
       ...requiredStringErrors(device, `${path}.devicePath`),
     ]),
   ];
+}
+
+/** @param usedPaths The container's earlier mount paths. Updated in place. */
+function mountPathErrors(
+  mount: JsonObject,
+  fieldPath: string,
+  usedPaths: Set<string>,
+): readonly FieldError[] {
+  const mountPath = textAt(mount, "mountPath") ?? "";
+  const field = `${fieldPath}.mountPath`;
+  if (mountPath === "") return [required(field)];
+  if (usedPaths.has(mountPath)) return [invalid(field, mountPath, "must be unique")];
+  usedPaths.add(mountPath);
+  return [];
 }
 
 function volumeNameErrors(
