@@ -68,7 +68,7 @@ const environment = readEnvironment(process.env);
 const clock = createSystemClock();
 const metrics = createMetrics();
 const shutdown = new AbortController();
-/** Where errors and progress are written. `--log-format json` replaces it with the log. */
+/** The output for errors and progress on stderr. `--log-format json` replaces it with the log. */
 let screen = openScreen(process.stderr, environment);
 const logSink = createLogSink((text) => {
   process.stderr.write(text);
@@ -232,6 +232,7 @@ function createCommandContext(
       const folder = await temporaryFolder("lockstep-demo-");
       return runDemoActs(options, openDemoEnvironment(folder), context);
     },
+    // Starts the HTTP servers for probes, the status page and webhooks.
     serve: async ({ agent }, live) => {
       const readSecret = openWebhookSecret(agent.hooks, {
         configFolder,
@@ -331,8 +332,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
 }
 
 /**
- * Opens the ports for previews. They have their own clones and downloads, so that the sync neither
- * waits for them nor reads what they fetched.
+ * Opens the ports for previews. They have their own clones and downloads, so that the stack's
+ * passes neither wait for them nor read what they fetched.
  */
 function openPreviewPorts(
   { config, stack, configFolder }: OpenStackOptions,
@@ -396,7 +397,8 @@ function connect(
       home: homeFolder(),
       embedded: kubeconfig,
     }),
-    // An embedded cluster in another process may come back on another port.
+    // Do not pin the identity of an embedded cluster: another process may restart it on another
+    // port.
     pins: kubeconfig === undefined ? clusterPins : undefined,
     manager,
     namespace,

@@ -25,6 +25,7 @@ export interface Selection {
   /** Empty: all namespaces, or a cluster-scoped kind. */
   readonly namespace: string;
   readonly labelSelector: string;
+  /** Empty: any name. */
   readonly name: string;
   /** For lists only. It cannot be combined with `name`. */
   readonly fieldSelector?: string;
@@ -98,11 +99,9 @@ export interface WatchState {
 export interface KindSearchResult {
   /** Kinds with at least one matching object. */
   readonly kinds: readonly string[];
-  /** Kinds that we are forbidden to list. */
+  /** Kinds that Lockstep is forbidden to list. */
   readonly forbiddenKinds: readonly string[];
-  /**
-   * Kinds whose list failed temporarily. `*.sea.example` stands for a group whose discovery failed.
-   */
+  /** Kinds whose list failed temporarily. `*.<group>` stands for a group whose discovery failed. */
   readonly unavailableKinds: readonly string[];
 }
 

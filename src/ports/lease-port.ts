@@ -5,8 +5,8 @@ export interface LeasePort {
   /**
    * Renews our Lease, acquires a free or expired one, or reports its holder.
    *
-   * @param mayAcquire Called when the Lease is free. If it returns false, the state is `taken` with
-   * an empty holder.
+   * @param mayAcquire Called when the Lease is free. If it returns false, the state is `not-held`
+   * with an empty holder.
    */
   hold(name: string, mayAcquire?: () => boolean): Promise<LeaseState>;
   /** Sets or removes heartbeats by replica id, and returns those of all replicas. */
@@ -25,6 +25,7 @@ export interface Heartbeat {
    * stacks.
    */
   readonly group: string;
+  /** Changes with each heartbeat, which shows that the replica is alive. */
   readonly sequence: number;
   /** The number of stacks whose source the replica can read. */
   readonly readable: number;

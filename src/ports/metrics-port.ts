@@ -1,11 +1,12 @@
 /**
- * Metric names and labels are stable. Except for `contested`, label values come from the
+ * Metric names and labels are stable. Except in the gauges for fights, label values come from the
  * configuration or from fixed lists.
  */
 export interface MetricsPort {
   passStarted(stack: string): void;
   passEnded(sample: {
     readonly stack: string;
+    /** `problem` is a validation error. `refusal` is an error from the API server. */
     readonly outcome: "in-sync" | "out-of-sync" | "problem" | "refusal";
     readonly durationMs: number;
   }): void;

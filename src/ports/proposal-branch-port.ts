@@ -33,8 +33,8 @@ export interface ProposalChange {
 }
 
 /**
- * `empty`: the base already has these files. `lost`: one of the two branches has moved, so the
- * caller must retry.
+ * `same`: the branch is already up to date. `empty`: the base already has these files. `lost`: the
+ * push lost a race, because one of the two branches has moved. The caller must retry.
  */
 export type RebuildResult =
   | { readonly kind: "pushed" | "same"; readonly commit: string }

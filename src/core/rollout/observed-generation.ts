@@ -38,7 +38,8 @@ export function isObserved(rollout: RolloutStatus): boolean {
  */
 export function mayFailAtCurrentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
-  // These operators do not write the same failure again, so the status time proves nothing.
+  // These operators do not rewrite an unchanged failure, so the status's write time proves
+  // nothing.
   if (rolloutFactsOf(object).observesOnlySuccess === true) return true;
   return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }

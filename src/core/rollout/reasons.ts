@@ -1,4 +1,4 @@
-/** Describes a closed gate from what it requires and what was observed. */
+/** Describes a closed gate from what it requires (`want`) and what was observed (`have`). */
 type Message = (gate: {
   readonly want: string;
   readonly have: string;
@@ -20,7 +20,10 @@ interface Reason {
   readonly failsPreview: "always" | "own-object" | "never";
   /** Whether the code is replaced by `Stalled` while the target is stalled. */
   readonly becomesStalled: boolean;
-  /** The target must be created or change its version. Between two stacks, such a wait can close a cycle with `dependsOn`. */
+  /**
+   * The target must be created or change its version. Across stacks, such a wait can form a
+   * deadlock together with `dependsOn`.
+   */
   readonly needsTargetChange?: true;
   /** Its title under "Would fail", if not the default. */
   readonly failureTitle?: string;
@@ -158,7 +161,7 @@ export const REASONS = {
   },
 } as const satisfies Record<string, Reason>;
 
-/** The fallback for an unknown code, which a later release may have stored. */
+/** The fallback for an unknown code, which a newer version of Lockstep may have stored. */
 const UNKNOWN_REASON: Reason = {
   endsBy: "unknown",
   failsPreview: "never",

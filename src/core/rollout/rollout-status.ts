@@ -41,7 +41,10 @@ export interface RolloutStatus {
   readonly pods: readonly JsonObject[];
   /** For a Deployment, the ReplicaSets that match its selector. Otherwise empty. */
   readonly replicaSets: readonly JsonObject[];
-  /** The result of `findRelated`: the pods that a custom resource owns, or the StorageClass of a pending claim. */
+  /**
+   * The objects picked by `findRelatedReads`: a custom resource's pods, a pending claim's
+   * StorageClass, or a StatefulSet's claims and the StorageClasses.
+   */
   readonly related?: readonly JsonObject[] | undefined;
   /** Absent for a built-in kind, and for a custom resource that runs nothing. */
   readonly owned?: OwnedResources | undefined;

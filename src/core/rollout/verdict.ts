@@ -10,7 +10,7 @@ export const OWN_ORIGIN = "structure:object";
 /** The origin of a blocker that is about another stack: `to` is `Stack/<name>`. */
 export const STACK_ORIGIN = "config:dependsOn";
 
-/** What a blocker's `have` states in words, as fields for code to read. */
+/** Machine-readable details of what a blocker observed. */
 export interface ObservedFacts {
   /** With `Unreadable`: RBAC or the stack's access policy forbids the read. */
   readonly denied?: true;
@@ -20,9 +20,11 @@ export interface ObservedFacts {
 
 /** One closed gate. */
 export interface Blocker extends ObservedFacts {
+  /** The target that is waited for. */
   readonly to: ObjectId;
   /** `lockstep`, `rolled-out`, `ready`, `exists`, or the semver range. */
   readonly gate: string;
+  /** Where the dependency comes from, such as `annotation:lockstep.dev/after`. */
   readonly origin: string;
   readonly reason: ReasonCode;
   /** What the gate requires, as text or as a version: `9.1.0`. */
@@ -31,7 +33,7 @@ export interface Blocker extends ObservedFacts {
   readonly anyVersion?: true;
   /** What was observed: `8.19.2`, `2 of 3 pods updated`. */
   readonly have: string;
-  /** Why Lockstep does not fix the target itself. */
+  /** An explanation of why Lockstep does not change the target itself. */
   readonly note?: string;
 }
 

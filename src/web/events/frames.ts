@@ -3,12 +3,13 @@ import type { PageDocument } from "../../core/report/page-document.ts";
 import type { PageChild, PageNode } from "../html/node.ts";
 import { renderPage, summarizePage } from "../views/page.ts";
 
-/** One rendering of the page. */
+/** One rendering of the status page, which is sent to browsers as an update. */
 export interface Frame {
   /** An id that is unique even across restarts of the agent. */
   readonly id: string;
   readonly title: string;
   readonly document: PageDocument;
+  /** The rendered `<main>` element. */
   readonly main: PageNode;
 }
 
@@ -85,6 +86,7 @@ function diffChild(child: PageChild, context: DiffContext): PageChild {
   if (id === undefined) return diffNode(child, context);
   const before = previousElements.get(nodeKey(parent, id));
   if (before === undefined || !dequal(before, child)) return diffNode(child, context);
+  // Tells the client to keep its element with this id.
   return { kept: id };
 }
 

@@ -4,7 +4,7 @@ import type { PageNode } from "../html/node.ts";
 import { diffFrame, type Frame, type FrameSeries } from "./frames.ts";
 
 const TIMING = {
-  /** Changes within this time are sent as one frame. */
+  /** Changes within this time are sent as one frame (page update). */
   coalesceMs: 250,
   /** The interval between heartbeats. Clients treat a longer silence as a lost connection. */
   heartbeatMs: 10_000,
@@ -155,7 +155,7 @@ export interface FrameEvents {
   readonly id: string;
   /** The full frame. */
   readonly full: () => string;
-  /** The difference, for a client that has the frame `beforeId`. */
+  /** The difference, for a client that has the frame `previousFrameId`. */
   readonly delta: () => string;
   readonly beforeId: string;
 }

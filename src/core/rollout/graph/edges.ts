@@ -80,9 +80,9 @@ function warnOfUnusedNone(
 }
 
 /**
- * The edges from the references of live objects, minus those that annotations in Git override. The
- * downgrade rule needs them, because one commit can remove a reference and lower its target's
- * version.
+ * The edges from the references of live objects, minus those that annotations in Git override. They
+ * are needed to hold a target's downgrade, because one commit can remove a reference and lower its
+ * target's version.
  *
  * @param live Live objects of any owner. Their `lockstep.dev/after` is ignored: it counts only in
  * Git.

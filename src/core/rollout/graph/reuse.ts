@@ -49,7 +49,8 @@ function graphInputsOf(
     body["apiVersion"],
     body["metadata"],
     podTemplateOf(body)?.["metadata"],
-    // kapp's change groups may contain the group and names, whatever the kind.
+    // kapp's `{crd-group}` and `{crd-kind}` placeholders read `spec.group` and `spec.names` of
+    // any kind.
     ["selector", "group", "names"].map((field) => valueAt(body, "spec", field)),
     findPrerequisites({ id, body, where: "" }, templates),
     declaredVersion(body, versionPaths) === undefined,

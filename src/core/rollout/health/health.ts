@@ -153,8 +153,8 @@ function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
 
 /**
  * Whether a custom resource should report its health but reports nothing. It opens no gate, and
- * eventually gets the condition `HealthUnknown`. A kind in the catalogue is known to report, so it
- * stalls instead.
+ * eventually gets the condition `HealthUnknown`. A kind in the catalogue is known to report health,
+ * so it counts as stalled instead.
  */
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;
@@ -204,7 +204,7 @@ function evaluateRule(
   if (rule.ready !== undefined && evaluateExpression(rule.ready, object) !== "true") {
     return waiting("NotReady", describe(rule.ready, "ready"));
   }
-  // A missing field reports no failure, but an unreadable one might.
+  // A missing field cannot indicate a failure, but one of an unexpected type might.
   const [mistyped] = [rule.failed, rule.progressing].flatMap((each) =>
     each === undefined ? [] : findMistypedFields(each, object),
   );

@@ -85,6 +85,7 @@ function creationFailureOf(body: JsonObject | undefined): StallCause | undefined
   return causeOf(conditionOf(body, "ReplicaFailure"), "", "ReplicaFailure");
 }
 
+/** A cause from a condition. `pod` is the name of the pod, or empty for a workload. */
 function causeOf(condition: Json | undefined, pod: string, defaultReason: string): StallCause {
   const reason = textAt(condition, "reason") ?? defaultReason;
   return { pod, reason, message: textAt(condition, "message") ?? "" };

@@ -17,8 +17,8 @@ export interface AwaitedReaction {
   /** The result of `fingerprintWorkloads` before the write. */
   readonly workloads: string;
   /**
-   * When the wait expires. The next pass sets it, because the remaining writes of this one may take
-   * long.
+   * When the wait expires. It is set in the next pass, because the current pass may still have many
+   * writes to send.
    */
   readonly untilMs?: number;
 }

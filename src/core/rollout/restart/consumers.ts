@@ -17,6 +17,7 @@ import {
 import { sourceFieldsOf } from "./sources.ts";
 
 export interface ConsumerInputs {
+  /** The agent's name, as in the `watched-by` label. */
   readonly agent: string;
   readonly restarts: RestartRules;
   readonly associations?: readonly Association[];

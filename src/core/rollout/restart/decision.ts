@@ -22,7 +22,7 @@ export type ConfigSourceState =
 export interface ConfigSource {
   readonly kind: ConfigReference["kind"];
   readonly name: string;
-  /** The hash that identifies the source in annotation keys, from `slotOf`. */
+  /** The hash of its kind and name, which is the suffix of its annotation keys. */
   readonly slot: string;
   /** All references to it are optional, so the pods can start without it. */
   readonly isOptional: boolean;
@@ -47,18 +47,21 @@ export interface MarkInputs {
   readonly liveMarks: RestartMarks | undefined;
   /** `undefined` if the digest keys are unavailable. The marks are then kept. */
   readonly keys: ContentKeys | undefined;
-  /** This write changes the pod template anyway, so obsolete annotations can be removed from it. */
+  /**
+   * This write changes the pod template anyway, so obsolete annotations can be removed from the
+   * template.
+   */
   readonly isTemplateChanging: boolean;
   /** Sources that get a uid label and never restart pods. */
   readonly labelOnly?: readonly ConfigSource[];
 }
 
 /**
- * Decides a workload's restart marks. The first time a source is seen, its digest is recorded as
- * the baseline without touching the pod template. Only content that differs from the baseline
- * restarts the pods.
+ * Decides a workload's restart marks.
  *
- * An unknown digest key or a lost baseline records a new baseline. Recreating a source with the
+ * The first time a source is seen, its digest is recorded as the baseline without touching the pod
+ * template. Only content that differs from the baseline restarts the pods. If the baseline is
+ * missing or its digest key is unknown, a new baseline is recorded. Recreating a source with the
  * same content is not a change.
  */
 export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {

@@ -21,7 +21,7 @@ export interface RestartMark {
 
 /** What a workload's labels and annotations record about all its Secrets and ConfigMaps. */
 export interface RestartMarks {
-  /** The mark of each source, by the hash in its annotation key (`slotOf`). */
+  /** The mark of each source, by its slot: the hash in its annotation key (`slotOf`). */
   readonly bySlot: ReadonlyMap<string, RestartMark>;
   /**
    * The uids of the sources. `kubectl get deploy -l source.lockstep.dev/<uid>` lists the users of
@@ -41,8 +41,8 @@ export const ABSENT = "absent";
 const SLOT_LENGTH = 16;
 
 /**
- * Drops the baselines of a released workload that is taken back, so that its pod template does not
- * change.
+ * Drops the baselines of a released workload that is managed again, so that its pod template does
+ * not change.
  */
 export function withoutBaselines({ bySlot, uids }: RestartMarks): RestartMarks {
   const templateMarks = [...bySlot].flatMap(([slot, { content }]) =>
@@ -95,6 +95,7 @@ export function readMarks(
     ([slot, value]) =>
       [slot, parseMark(`${stringOrEmpty(value)} ${stringOrEmpty(value)}`)] as const,
   );
+  // `lockstep.dev/seen-<slot>` on the workload holds the baseline, and overrides the template.
   const baselineMarks = readOwned(live, managers, ANNOTATIONS_PATH, CONTROL_PREFIXES.seen).map(
     ([slot, value]) => [slot, parseMark(stringOrEmpty(value))] as const,
   );

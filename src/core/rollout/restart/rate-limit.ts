@@ -14,9 +14,10 @@ import type { ObjectKey } from "../../model/object/object-id.ts";
 import type { RestartRules } from "./rules.ts";
 
 /**
- * The restart history of one workload. It reuses the rate limit for reverts, with the keys of
- * Secrets and ConfigMaps ("sources") as paths. A source that keeps changing slows restarts down but
- * never stops them, so its last content always reaches the pods.
+ * The restart history of one workload. It reuses the type that limits reverts in fights: `paths`
+ * has the history by key of each Secret or ConfigMap ("source"), and `whole` that of all together.
+ * A source that keeps changing slows restarts down but never stops them, so its last content always
+ * reaches the pods.
  */
 export type RestartRateLimit = ObjectFights;
 

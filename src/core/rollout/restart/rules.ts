@@ -19,8 +19,8 @@ export interface RestartRules {
   /** The most workloads that restart at the same time. */
   readonly rollAtOnce: number;
   /**
-   * How many restarts one Secret or ConfigMap may cause per window before they are delayed. The
-   * window is that of fights.
+   * How many restarts one Secret or ConfigMap may cause before they are delayed. They are counted
+   * over the same time window as reverts in a fight, not over `windowMs`.
    */
   readonly budget: number;
   /**

@@ -13,8 +13,11 @@ export interface UsedConfigSource {
   readonly name: string;
   /** All references to it are optional. */
   readonly isOptional: boolean;
+  /** Where it is referenced, such as `volume config`. */
   readonly places: readonly string[];
-  /** Its operator handles changes, so only its uid is recorded. */
+  /**
+   * The custom resource's operator handles changes, so the source only adds a label with its uid.
+   */
   readonly isLabelOnly?: boolean;
 }
 
@@ -82,7 +85,10 @@ export function sourceFieldsOf(
   return associationIndex.get(kindKey(id)).filter(({ selector }) => selector === "source");
 }
 
-/** The Secrets and ConfigMaps in a custom resource's namespace for which it gets a uid label. */
+/**
+ * The Secrets and ConfigMaps that a custom resource references in its own namespace. Each adds a
+ * uid label to the resource.
+ */
 export function findOperatorSources(
   manifest: Manifest,
   associationIndex: AssociationIndex,

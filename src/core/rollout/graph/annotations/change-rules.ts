@@ -91,6 +91,7 @@ function checkGroup(annotation: Annotation): readonly ObjectProblem[] {
 }
 
 interface Rule {
+  /** `none` for a rule that involves deleting, which adds no edge. */
   readonly order: "before" | "after" | "none";
   readonly group: string;
 }

@@ -7,8 +7,8 @@ import { parseKind } from "../../../model/object/object-id.ts";
 import type { Edge } from "../model/edge.ts";
 
 /**
- * The format of a reference field. `source` marks a Secret or ConfigMap reference from
- * `secrets.references`.
+ * The format of a reference field. `any` is a name or an object with a name, and `labels` is a
+ * label selector. `source` marks a Secret or ConfigMap reference from `secrets.references`.
  */
 export type SelectorName = NonNullable<AssociationEntry["selector"]> | "source";
 
@@ -25,7 +25,7 @@ export interface Association
   /** `lockstep`, `rolled-out`, `ready`, `exists`, or a semver range. */
   readonly gate: string;
   readonly enabled: boolean;
-  /** Orders only objects of the same stack, and never rejects an object. */
+  /** Creates edges only to objects of the same stack, and ignores invalid references. */
   readonly optional?: boolean | undefined;
   readonly selector?: SelectorName | undefined;
   /**

@@ -21,8 +21,8 @@ import { type Reference, type ReferenceFieldError, readReference } from "./refer
 /**
  * Reads the edges of an object's reference fields, and the errors of invalid references.
  *
- * @param object A manifest or a live object. The downgrade rule needs the references of what is
- * running.
+ * @param object A manifest or a live object. Holding a target's downgrade needs the references of
+ * running dependents.
  * @param set The objects in Git. Label selectors and client certificates resolve only against
  * these.
  * @returns One edge for each reference except self-references. A target may be missing or
@@ -54,6 +54,7 @@ export function findAssociationEdges(
   };
 }
 
+/** One value of a reference field, with its object and the association that describes it. */
 interface Field {
   readonly object: GraphObject;
   readonly entry: ResolvedAssociation;
@@ -71,6 +72,7 @@ interface FoundInField {
 function readEntry(context: Omit<Field, "value">): FoundInField {
   const { object, entry, set } = context;
   const { selector } = entry;
+  // `source` is a reference to a Secret or ConfigMap, from `secrets.references`.
   if (selector === "source") {
     const edges = findFieldReferences(object, entry)
       .filter(({ id }) => acceptsTarget(entry, set.byKey.get(objectKey(id))?.body))

@@ -27,6 +27,7 @@ type ReadReference =
   | { readonly ok: true; readonly reference: Reference }
   | { readonly ok: false; readonly errors: readonly ReferenceFieldError[] };
 
+/** The format of a reference by name. `any` is a plain name, or an object with any `FIELDS`. */
 type Selector = Exclude<SelectorName, "labels" | "labelsInAllNamespaces" | "source" | ArgoSelector>;
 
 interface Fields extends Reference {

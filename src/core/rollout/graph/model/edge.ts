@@ -5,7 +5,10 @@ import type { Problem } from "../../../model/base/problem.ts";
 import { compareUtf16 } from "../../../model/base/text.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 
-/** What an edge waits for. `range` is a valid semver range. */
+/**
+ * What an edge waits for. `range` is a valid semver range. `lockstep` means that the target runs at
+ * least the dependent's version.
+ */
 export type Gate =
   | { readonly kind: "exists" }
   | { readonly kind: "ready" }
@@ -53,8 +56,8 @@ export interface Graph {
   /** Sorted by dependent, then target, then origin; one per (dependent, target). */
   readonly edges: readonly Edge[];
   /**
-   * Each object's longest path of gated edges to an object without dependencies. Targets outside
-   * the set do not count.
+   * Each object's longest path of gated (not informational) edges to an object without
+   * dependencies. Targets outside the set do not count.
    */
   readonly tiers: ReadonlyMap<ObjectKey, number>;
   /** In each cycle, every object waits for the next, and the last waits for the first. */

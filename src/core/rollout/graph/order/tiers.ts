@@ -58,7 +58,10 @@ export function findOrder(
   };
 }
 
-/** The gated edges by dependent; every key has a list. Their targets need not be in Git. */
+/**
+ * The gated (not informational) edges by dependent; every key has a list. Their targets need not be
+ * in Git.
+ */
 function groupByDependent(
   keys: readonly ObjectKey[],
   edges: readonly Edge[],

@@ -146,6 +146,7 @@ const POD_SETUP_ORIGIN = "structure:pod-setup";
 export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
   const setup = SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap((object) => {
     const { id } = object;
+    // Each object is indexed by what it applies to: a namespace, or the keys of ServiceAccounts.
     const scopes = id.kind === "LimitRange" ? [id.namespace] : serviceAccountsOf(object, set);
     return scopes.map((scope) => ({ scope, target: id }));
   });

@@ -165,6 +165,7 @@ function resolvePodReference(
   return prerequisite({ group, kind, namespace: isNamespaced ? id.namespace : "" }, name);
 }
 
+/** The object of this kind and name as an `exists` prerequisite, or none if the name is unset. */
 function prerequisite(
   kind: Omit<ObjectId, "name">,
   name: string | undefined,

@@ -30,6 +30,7 @@ const EMPTY_VALUES: ReadonlySet<Json> = new Set([null, false, 0, ""]);
 /** A value such as `status.agent`, or an item of a list or map such as `status.nodes`. */
 interface Component {
   readonly body: Json;
+  /** The keys and indexes of its path under `status`. */
   readonly steps: readonly Step[];
 }
 
@@ -104,7 +105,7 @@ function readComponent({ body, steps }: Component, generation: number): readonly
 function meaningOfField(key: string, value: Json, generation: number): Meaning | undefined {
   if (MAIN_KEYS.includes(key)) return meaningOfState(typeof value === "string" ? value : "");
   if (FLAGS.includes(key)) return meaningOfFlag(key, flagOf(value));
-  // The generation may be that of another object, so it cannot hold the gate by itself.
+  // The generation may be that of another object, so a mismatch is only `unknown`.
   if (key === "observedGeneration") return value === generation ? undefined : "unknown";
   if (!isUnhealthyWord(key)) return undefined;
   // Errors, or names sorted by state as in `members: {ready: [a], unready: [b]}`.

@@ -121,6 +121,7 @@ function readConditionList(parent: Json, kind: string): readonly Signal[] {
   });
 }
 
+/** What a true condition indicates, from the meanings of its type and of its reason. */
 function meaningIfTrue(condition: Condition, context: Context): Meaning {
   if (isStale(condition, context)) return "unknown";
   const { kind, isReady } = context;
@@ -173,6 +174,7 @@ function mustBeTrue({ type, status, reason }: Condition, isReady: boolean): bool
   return EARLY_STEP.test(type) || meaningOf(type) === "ready";
 }
 
+/** Whether true is the unhealthy value of this condition type, as for `Degraded`. */
 function isNegative(type: string): boolean {
   return ["waiting", "failed"].includes(meaningOf(type));
 }

@@ -66,10 +66,10 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
     ...readStates(status, kind),
     ...readFlags(status, kind),
     ...readErrors(status),
-    // The pods of a task are ready long before it ends.
+    // A task, such as a backup, has ready pods long before it finishes.
     ...counts.filter(({ meaning }) => meaning !== "ready" || !isTaskKind(kind)),
     ...components.filter(({ meaning }) => meaning === "waiting"),
-    // Signals that the rest of the status describes an earlier spec.
+    // These show whether the rest of the status describes an earlier spec.
     ...readGenerations(rollout),
     ...readVersions(rollout),
   ];
@@ -101,6 +101,7 @@ function describeStatusFields(object: JsonObject): string {
   return `its status has no sign of readiness (${parts.join(", ")})`;
 }
 
+/** A waiting verdict for an unrecognized status. Its message suggests a health rule. */
 function inconclusive(observed: string, object: JsonObject): Verdict {
   const rule = `{ kind: ${kindKey(idOf(object))}, ready: '${suggestExpression(object).replaceAll("'", "''")}' }`;
   return waiting(

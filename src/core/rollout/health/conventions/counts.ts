@@ -11,14 +11,14 @@ import { hasReadyCondition } from "./conditions.ts";
 import { statusPath, unexpectedTypeSignal } from "./fields.ts";
 import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
 
-type Role = "bad" | "updated" | "ready" | "total";
+type Role = "unhealthy" | "updated" | "ready" | "total";
 
 /**
  * The words that give a count its role. The first match wins: `updatedReadyReplicas` counts updated
  * replicas.
  */
 const ROLES: readonly (readonly [Role, ReadonlySet<string>])[] = [
-  ["bad", wordSet("degraded failed not offline unavailable unhealthy unready")],
+  ["unhealthy", wordSet("degraded failed not offline unavailable unhealthy unready")],
   ["total", wordSet("desired expected matched total")],
   ["updated", wordSet("applied synced updated uptodate")],
   ["ready", wordSet("available healthy online ready")],
@@ -81,6 +81,7 @@ function compareCounts(
     if (role !== "ready" && role !== "updated") return [];
     const path = statusPath(...steps, key);
     if (typeof value === "string" && /^\d+\/\d+$/.test(value)) {
+      // A ratio such as `3/3` is ready if both numbers are equal and not zero.
       const meaning = /^([1-9]\d*)\/\1$/.test(value) ? "ready" : "waiting";
       return [{ meaning, message: `${path} is ${value}` }];
     }
@@ -103,7 +104,7 @@ function compareCounts(
  */
 function readUnhealthyCounts(status: JsonObject): readonly Signal[] {
   return countsIn(status).flatMap(({ key, role, unit, value }): Signal[] =>
-    role === "bad" && isWorker(unit) && typeof value === "number" && value > 0
+    role === "unhealthy" && isWorker(unit) && typeof value === "number" && value > 0
       ? [{ meaning: "waiting", message: `${statusPath(key)} is ${value}` }]
       : [],
   );
@@ -133,7 +134,7 @@ function isWorker(unit: string): boolean {
 function amountOf({ key, unit, value }: Count): number | undefined {
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;
-  // `ready` and `podsReady` may be flags.
+  // A non-number under a key such as `ready` or `podsReady` may be a boolean, so it is no count.
   if (!/^number|s$/.test(key)) return undefined;
   return isJsonList(value) && unit !== "replica" && unit !== "" ? value.length : 0;
 }

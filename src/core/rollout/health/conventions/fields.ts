@@ -44,7 +44,7 @@ const ERROR_MESSAGE = /^(?:error|failed|unable to|cannot|could not)\b/i;
 interface StateField {
   readonly path: string;
   readonly text: string;
-  /** The field describes the whole object, so an unknown value means waiting. */
+  /** The field describes the whole object, so an unrecognized value keeps it from being ready. */
   readonly isMain: boolean;
 }
 

@@ -44,7 +44,9 @@ const FINISHED_WORDS = wordSet(`
   accomplished applied available complete completed done finished ok passed ready readyforuse readytouse
   succeed succeeded success successful`);
 
-/** Words that mean ready for a server, but unfinished for a task (see `isTaskKind`). */
+/**
+ * Words that mean ready for a server, but unfinished for a task (a kind that runs to completion).
+ */
 const RUNNING_WORDS = wordSet("accepted active admitted running");
 
 /** Words that mean ready, except for a task. */
@@ -58,8 +60,8 @@ const READY_WORDS = wordSet(`
 const READY_ALONE_WORDS = wordSet("exists idle inuse open present up");
 
 /**
- * Words that mean ready for a record (see `isRecordKind`), but are intermediate steps for other
- * kinds.
+ * Words that mean ready for a record (a kind without a workload, such as a user or bucket), but are
+ * intermediate steps for other kinds.
  */
 const CREATED_WORDS = wordSet(
   "added allocated approved assigned created generated granted validated",
