@@ -21,13 +21,14 @@ interface EmbeddedOptions {
   readonly listen: { readonly host: string; readonly port: number };
   readonly podStartMs: number;
   readonly onInternalError: (error: unknown) => void;
+  /** Receives one sentence for each repair of the stored state made at startup. */
   readonly report: (message: string) => void;
 }
 
 /** The shortest backoff, which keeps failures from being retried in a busy loop. */
 const BACK_OFF_MIN_MS = 200;
 
-/** How long another process may take from locking the folder to accepting connections. */
+/** How long to wait for another process that has locked the folder to accept connections. */
 const JOIN_MS_MAX = 10_000;
 const JOIN_POLL_MS = 100;
 

@@ -2,6 +2,7 @@ import { compareUtf16 } from "../../../src/core/model/base/text.ts";
 
 const VERSION = /^v(?<major>[1-9]\d*)(?:(?<stage>alpha|beta)(?<minor>[1-9]\d*))?$/;
 
+/** In order of preference. A stable version has the empty stage. */
 const STAGES = ["", "beta", "alpha"];
 
 /**

@@ -121,8 +121,9 @@ interface UpdateInput extends Writer {
 export function recordUpdate(managers: Managers, update: UpdateInput): Managers {
   const { live, next, resource, now } = update;
   const current = reconcileWithSchema(managers, resource);
-  if (current.kind === "unknown") return NO_MANAGERS;
+  if (current.kind === "unknown-version") return NO_MANAGERS;
   const changes = trackedChanges(compareValues(live, next, resource.schema), update);
+  // The empty identity exempts no manager, so the updater also loses the fields that it removed.
   const remaining = removeChangedFields(current.managers, changes, "");
   const gainedFields = withoutNeverOwned(unionSets(changes.modified, changes.added));
   if (isEmptySet(gainedFields)) return capUpdateManagers(remaining);
@@ -148,7 +149,7 @@ function trackedChanges(changes: Comparison, endpoint: Endpoint): Comparison {
 /** The managers under the current schema, or the unknown version that prevents computing them. */
 type ReconciledManagers =
   | { readonly kind: "managers"; readonly managers: Managers }
-  | { readonly kind: "unknown"; readonly apiVersion: string };
+  | { readonly kind: "unknown-version"; readonly apiVersion: string };
 
 /**
  * Adapts the managers' field sets to the current schema. For a built-in kind, entries of an
@@ -161,7 +162,7 @@ function reconcileWithSchema(managers: Managers, resource: TrackedResource): Rec
     if (isKnownVersion(apiVersion, resource)) {
       const collapsed = collapseAtomicPaths(fields, resource.schema);
       current.set(identity, collapsed === fields ? manager : { ...manager, fields: collapsed });
-    } else if (resource.isCustom) return { kind: "unknown", apiVersion };
+    } else if (resource.isCustom) return { kind: "unknown-version", apiVersion };
   }
   return { kind: "managers", managers: current };
 }

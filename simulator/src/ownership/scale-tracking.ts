@@ -117,6 +117,7 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
   return withManagers(next, ownersAfterScale({ parent, scale }, resource));
 }
 
+/** The managers of the scaled object (`parent`), and those of its replica count (`owners`). */
 function ownersOf({ live, resource }: ScaleWrite): {
   readonly parent: Managers;
   readonly owners: Managers;
@@ -165,9 +166,9 @@ function scaleOwners(parent: Managers, resource: TrackedResource): Managers {
 }
 
 /**
- * Maps the managers of a `Scale` back to its object. Those that lost the replicas lose that field,
- * and new owners get a subresource entry. As on the real server, such entries have no time, and an
- * Update entry that keeps the replicas is split in two.
+ * Maps the managers of a `Scale` (`scale`) back to those of the scaled object (`parent`). Those
+ * that lost the replicas lose that field, and new owners get a subresource entry. As on the real
+ * server, such entries have no time, and an Update entry that keeps the replicas is split in two.
  */
 function ownersAfterScale(
   { parent, scale }: { readonly parent: Managers; readonly scale: Managers },

@@ -37,7 +37,7 @@ const SPEC = fieldSetOf([fieldPathOf("spec")]);
 
 /**
  * The fields that a status write cannot change, for kinds where that is more than `spec`. Keyed by
- * group and kind.
+ * `group/kind`. The core group is empty.
  */
 const STATUS_RESET_PATHS: ReadonlyMap<string, FieldSet> = new Map([
   ["apps/Deployment", fieldSetOf([fieldPathOf("spec"), fieldPathOf("metadata", "labels")])],
@@ -53,8 +53,8 @@ const STATUS_RESET_PATHS: ReadonlyMap<string, FieldSet> = new Map([
 ]);
 
 /**
- * The members of a set that can be owned through this endpoint: the status only through its subresource, where the kind
- * has one, and the spec only through the object itself.
+ * Keeps the paths that can be owned through this endpoint. If the kind has a status subresource,
+ * `status` can be owned only through it, and `spec` only through the object itself.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function ownableFieldsOf(set: FieldSet, endpoint: Endpoint): FieldSet {

@@ -21,7 +21,7 @@ import { finalizeNamespace, updateObject } from "./write/update.ts";
 export function handleCall(call: ObjectCall, context: ClusterContext): CallResult {
   const deprecationWarning = deprecationOf(call.resource);
   return withWarnings(deprecationWarning === undefined ? [] : [deprecationWarning], () =>
-    // Only writes share one time limit. A list needs a separate one for each object.
+    // All steps of a write share one time limit. A list needs a separate limit for each object.
     WRITE_VERBS.has(call.verb)
       ? withSharedTimeLimit(() => dispatch(call, context))
       : dispatch(call, context),
@@ -106,7 +106,10 @@ function readLog(call: ObjectCall, context: ClusterContext): CallResult {
   return { code: 200, body: {}, text, warnings: [] };
 }
 
-/** The warnings of deprecated built-in kinds, by group, version and kind. */
+/**
+ * The warnings of deprecated built-in kinds, keyed by `group/version/kind`. The core group is
+ * empty.
+ */
 const DEPRECATION_WARNINGS: ReadonlyMap<string, string> = new Map([
   ["/v1/Endpoints", "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice"],
 ]);

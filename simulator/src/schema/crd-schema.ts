@@ -22,8 +22,8 @@ const NON_RULE_KEYWORDS: ReadonlySet<string> = new Set(
 );
 
 /**
- * The values of `additionalProperties: true`. Anything is allowed, but an object's fields are all
- * unknown.
+ * The schema of map values under `additionalProperties: true`. Any value is allowed, but all fields
+ * of an object count as unknown.
  */
 const ANY_VALUE = createSchema({ type: "any" });
 

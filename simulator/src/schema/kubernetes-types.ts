@@ -89,6 +89,7 @@ function buildTypes(table: JsonObject): KubernetesTypes {
 
 function typeOf(row: Json, base: Pick<Schema, "typeName" | "properties">): Schema {
   const special = CUSTOM_ENCODED_TYPES.get(base.typeName);
+  // `zero` is how a zero value is serialized (see `GoField`). "shown" means always present.
   const go: GoField = { type: goNameOf(base.typeName), zero: "shown" };
   if (special !== undefined) return createSchema({ ...special, ...base, go });
   return createSchema({

@@ -122,6 +122,7 @@ const KNOWN_FIELDS = new Set([
   "status.podIPs",
 ]);
 
+/** Matches a reference to one label or annotation, such as `metadata.labels['app']`. */
 const SUBSCRIPT = /^(?<path>metadata\.(?:annotations|labels))\['(?<key>.*)'\]$/;
 
 const RESOURCES = [

@@ -98,6 +98,7 @@ function handlerErrors(
   fieldPath: string,
   handlers: readonly (readonly [string, ObjectCheck])[],
 ): readonly FieldError[] {
+  // `sleep` counts as a handler type. `lifecycleErrors` validates its value.
   return oneOfErrors(parent, fieldPath, [...handlers, ["sleep", () => []]], "handler type");
 }
 

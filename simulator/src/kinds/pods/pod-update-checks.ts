@@ -27,7 +27,8 @@ export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
   }
   const images = [...imageErrors(spec, "containers"), ...imageErrors(spec, "initContainers")];
   const deadline = deadlineErrors(spec, previous);
-  // The real server stops validating after an increased deadline.
+  // If the deadline was increased, the real server skips the remaining checks. Only that error has
+  // a value.
   if (deadline.some((error) => error.value !== undefined)) return [...images, ...deadline];
   const errors = [
     ...images,

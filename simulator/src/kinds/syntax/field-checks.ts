@@ -32,7 +32,10 @@ function syntaxErrors(
   return validate(value).map((detail) => invalid(path, value, detail));
 }
 
-/** Validates a required string. */
+/**
+ * Validates a required string. Here and below, the last segment of `path` names the field in
+ * `parent`.
+ */
 export function requiredStringErrors(
   parent: JsonObject,
   path: string,
@@ -62,10 +65,7 @@ export function objectErrors(
   return child === undefined ? [] : check(child, path);
 }
 
-/**
- * Validates each object in a list.
- * @param path The list's field path, whose last part is its name in `parent`.
- */
+/** Validates each object in a list. */
 export function itemErrors(
   parent: JsonObject,
   path: string,

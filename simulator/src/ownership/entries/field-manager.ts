@@ -78,9 +78,9 @@ const UPDATERS_MAX = 10;
 const BUCKET_NAME = "ancient-changes";
 
 /**
- * Keeps at most ten Update entries, by merging the oldest of each API version into
- * `ancient-changes`. Merging starts at the second-oldest entry of a version, because a single entry
- * would only be renamed.
+ * Keeps at most ten Update entries, by merging the oldest of each API version into one "bucket"
+ * entry named `ancient-changes`. Merging starts at the second-oldest entry of a version, because a
+ * single entry would only be renamed.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function capUpdateManagers(managers: Managers): Managers {
@@ -104,6 +104,7 @@ export function capUpdateManagers(managers: Managers): Managers {
   return result;
 }
 
+/** Merges an entry into its bucket. A new bucket also absorbs `first`, the oldest entry. */
 function moveToBucket(
   result: Map<string, Manager>,
   { first, identity, manager }: { first: string; identity: string; manager: Manager },
@@ -175,7 +176,10 @@ function formatManager({ name, operation, subresource, apiVersion }: Manager): s
   return `${JSON.stringify(name)}${subresourcePhrase}${versionPhrase}`;
 }
 
-/** The paths of a set in the real server's order: all members of one level, then their children. */
+/**
+ * The paths of a set in the real server's order: all paths that end at one level, then the deeper
+ * ones.
+ */
 function membersFirst(set: FieldSet, prefix: FieldPath): readonly FieldPath[] {
   const nodes = sortedNodes(set);
   return [

@@ -15,7 +15,10 @@ import { classifyValue, fieldTypeOf, itemElement, type TypedValue } from "./type
 
 type ChangeKind = "added" | "modified" | "removed";
 
-/** The paths at which two values differ. Added and removed containers are members too. */
+/**
+ * The paths at which two values differ. Each set also has the paths of added or removed lists and
+ * maps themselves.
+ */
 export type Comparison = Readonly<Record<ChangeKind, FieldSet>>;
 
 /** The changes to one value (`selfChanges`) and to its descendants. */
@@ -91,6 +94,7 @@ function diffFields(before: TypedValue, after: TypedValue): readonly ChildDiffer
     const [oldValue, newValue] = [valueAt(live, name), valueAt(next, name)];
     if (oldValue === newValue) return [];
     const difference = diffValues(oldValue, newValue, fieldTypeOf(schema, name).schema);
+    // `f:<name>` is the key of a named field, as in `fieldsV1`.
     return difference === UNCHANGED
       ? []
       : [{ element: { kind: "field", name }, key: `f:${name}`, difference }];
@@ -173,7 +177,7 @@ function collectChanges(children: readonly ChildDifference[], changeKind: Change
   return nodes.size === 0 ? EMPTY_SET : { nodes };
 }
 
-/** All paths below a value, including containers. */
+/** All paths below a value, including those of lists and maps themselves. */
 export function allPaths(value: Json, schema: Schema | undefined): FieldSet {
   const typedValue = classifyValue(value, schema);
   if (typedValue.kind === "leaf") return EMPTY_SET;

@@ -42,6 +42,7 @@ function fieldsSet(fields: JsonObject, schema: Schema): FieldSet {
     const children = isLeaf ? EMPTY_SET : toFieldSet(value, type.schema);
     // An empty list has no owner.
     if (!isMember && isEmptySet(children)) continue;
+    // `f:<name>` is the key of a named field, as in `fieldsV1`.
     nodes.set(`f:${name}`, { element: { kind: "field", name }, isMember, children });
   }
   return nodes.size === 0 ? EMPTY_SET : { nodes };

@@ -59,8 +59,9 @@ function membersOf(object: JsonObject, schema: Schema): FieldSet {
 }
 
 /**
- * Adds each declared field above a member to the set. A struct is then pruned with its last field,
- * while map keys and list items are pruned only if they are owned themselves.
+ * Adds to the set each struct field that is an ancestor of one of its paths. A struct is then
+ * pruned with its last field, while map keys and list items are pruned only if they are owned
+ * themselves.
  */
 function ensureNamedFieldsAreMembers(set: FieldSet, schema: Schema | undefined): FieldSet {
   if (set.nodes.size === 0) return EMPTY_SET;
@@ -112,6 +113,7 @@ function removeChildPaths(value: Json, set: FieldSet, schema: Schema | undefined
 
 function removeFields(fields: JsonObject, set: FieldSet, schema: Schema): Json {
   const kept = Object.entries(fields).flatMap(([name, value]): (readonly [string, Json])[] => {
+    // `f:<name>` is the key of a named field, as in `fieldsV1`.
     const node = set.nodes.get(`f:${name}`);
     if (node === undefined) return [[name, value]];
     if (node.isMember) return [];

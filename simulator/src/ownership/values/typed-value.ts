@@ -56,7 +56,8 @@ export function fieldTypeOf(schema: Schema, name: string): FieldType {
 
 /** Whether the schema allows any type, so that the structure is deduced from the value. */
 export function isDeduced(schema: Schema): boolean {
-  // Raw content of the built-in kinds is owned as a whole, that of a CRD by its fields.
+  // Untyped content is owned field by field in a CRD. In a built-in kind it has a type name, such
+  // as `RawExtension`, and is owned as a whole.
   return schema.type === "any" && schema.typeName === "";
 }
 

@@ -85,8 +85,8 @@ export function objectOrEmpty(value: Json): JsonObject {
 }
 
 /**
- * The body limit, which is twice the storage limit. It only avoids work on huge objects, so it need
- * not be exact.
+ * The size limit of a request body in bytes, twice that of a stored object. It only avoids work on
+ * huge objects, so it need not be exact.
  */
 const SIZE_MAX = 3 * 1024 * 1024;
 

@@ -17,7 +17,7 @@ export interface ObjectCall {
   /** Without parameters, lower case: `application/apply-patch+yaml`. Empty without a body. */
   readonly contentType: string;
   readonly body: string;
-  /** Its part before the first `/` is the default field manager. */
+  /** The `User-Agent` header. Its part before the first `/` is the default field manager. */
   readonly userAgent: string;
 }
 

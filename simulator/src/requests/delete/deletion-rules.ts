@@ -25,7 +25,10 @@ export interface DeleteOptions {
   readonly resourceVersion: string;
   /** `undefined` selects the kind's default. */
   readonly propagation: Propagation | undefined;
-  /** The deprecated way to request `Background`, which changes the response's status code. */
+  /**
+   * Whether the request has `orphanDependents: false`. This deprecated way to request `Background`
+   * changes the response's status code.
+   */
   readonly hasOrphanDependentsFalse: boolean;
 }
 
@@ -72,10 +75,12 @@ function markObject(live: JsonObject, deletion: DeletionContext): JsonObject {
   const current = setPropagationFinalizer(live, deletion);
   if (isTerminating(live)) return shortenGracePeriod(current, deletion);
   const graceSeconds = gracePeriodSeconds({ object: live, resource }, options.graceSeconds);
-  const end = { deletionTimestamp: formatTimestamp(now + graceSeconds * 1_000) };
   const generation = numberAt(current, "metadata", "generation") ?? 0;
-  const next = generation > 0 ? { generation: generation + 1 } : {};
-  return withMetadata(current, { ...end, ...next, deletionGracePeriodSeconds: graceSeconds });
+  return withMetadata(current, {
+    deletionTimestamp: formatTimestamp(now + graceSeconds * 1_000),
+    ...(generation > 0 ? { generation: generation + 1 } : {}),
+    deletionGracePeriodSeconds: graceSeconds,
+  });
 }
 
 /**

@@ -52,7 +52,7 @@ export function checkMetadata(object: JsonObject, resource: Resource): readonly 
 export function nameErrors(metadata: JsonObject, rule: NameRule): readonly FieldError[] {
   const prefix = textAt(metadata, "generateName") ?? "";
   const name = textAt(metadata, "name") ?? "";
-  // A prefix may end in a dash, because a suffix follows.
+  // A prefix may end in a dash, because a suffix follows. The "a" stands in for that suffix.
   const prefixErrors = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
   return [
     ...prefixErrors.map((detail) => invalid("metadata.generateName", prefix, detail)),

@@ -17,7 +17,8 @@ const COPIED_VALUES_MAX = 500_000;
 /** The total size of those values, in characters. */
 const COPIED_SIZE_MAX = 3 * 1024 * 1024;
 /**
- * The work limit of one patch, in compared keys and moved blocks of items. It takes about a second.
+ * The CPU budget of one patch, about a second's worth. One unit is comparing a key, or shifting
+ * `BLOCK_ITEMS` list items.
  */
 const WORK_MAX = 4_000_000;
 /** Moving this many list items costs about as much as comparing one key. */

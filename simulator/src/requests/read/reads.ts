@@ -160,6 +160,7 @@ const MATCHES = ["Exact", "NotOlderThan", ""];
  */
 function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOptions {
   const limit = Math.max(0, parseInteger(query.get("limit") ?? "0"));
+  // Only validated: the value is not used.
   parseInteger(query.get("timeoutSeconds") ?? "0");
   const errors = validateOptions(query);
   if (errors.length > 0) {

@@ -146,8 +146,10 @@ function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
   );
   const serverFields = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
   const { generation: _generation, ...otherFields } = metadata;
-  const writable = pickFields(previous, [...preservedFields, ...serverFields]);
-  return { ...next, metadata: { ...otherFields, ...writable } };
+  return {
+    ...next,
+    metadata: { ...otherFields, ...pickFields(previous, [...preservedFields, ...serverFields]) },
+  };
 }
 
 function isAbsent(value: JsonObject[string] | undefined): boolean {
@@ -177,6 +179,7 @@ function resetFields(next: JsonObject, live: JsonObject, call: ObjectCall): Json
   return hasStatus ? withField(next, "status", live["status"]) : next;
 }
 
+/** The request's metadata, with the live value of each field that a status update cannot change. */
 function statusMetadata(next: JsonObject, live: JsonObject, { resource }: ObjectCall): JsonObject {
   const previous = objectAt(live, "metadata") ?? {};
   const preservedFields = resource.isCustom

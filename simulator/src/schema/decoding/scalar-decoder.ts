@@ -17,6 +17,7 @@ type ScalarResult =
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT64_MAX = 2 ** 63;
+/** Go's zero time, which counts as unset. */
 const ZERO_TIME = "0001-01-01T00:00:00";
 
 /** The position for errors of a Go type with its own `UnmarshalJSON`, which reports none. */
@@ -32,6 +33,7 @@ const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
   string: decodeString,
 };
 
+/** `zero: "kept"` means that a zero is serialized if it was sent. */
 const BYTE = { type: "integer", format: "uint8", go: { type: "uint8", zero: "kept" } } as const;
 const BYTE_MAX = 255;
 const INT32 = { type: "integer", format: "int32", go: { type: "int32", zero: "kept" } } as const;
@@ -86,6 +88,7 @@ function decodeString(value: Json, schema: Schema, position: DecodePosition): Sc
 
 /** Decodes a quantity from a string or a number. */
 function decodeQuantity(value: Json): ScalarResult {
+  // "{}" stands in for any object or list, to get the parse error.
   const parsed = parseQuantity(typeof value === "object" ? "{}" : String(value));
   if (parsed.kind === "parsed") return decodedScalar(parsed.text);
   return decodeError(fatalError(parsed.message));
@@ -170,8 +173,9 @@ export function findBase64Error(text: string): number | undefined {
 }
 
 /**
- * The offset of a padding error, or `undefined`. `stop` is the first character outside the
- * alphabet, which must start valid padding.
+ * The offset of a padding error, or `undefined`. `offsets` has the position of each byte that is
+ * not a line break. `offsets[stop]` is that of the first non-base64 character, which must start
+ * valid padding.
  */
 function findPaddingError(
   bytes: string,

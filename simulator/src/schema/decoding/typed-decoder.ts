@@ -117,7 +117,7 @@ function decodeList(value: Json, { schema, position, findings }: WalkContext): J
   });
 }
 
-/** `PodSpec` of `io.k8s.api.core.v1.PodSpec`. */
+/** Returns `PodSpec` for the type `io.k8s.api.core.v1.PodSpec`. */
 function structNameOf(schema: Schema): string {
   return schema.typeName.split(".").at(-1) ?? "";
 }

@@ -6,7 +6,7 @@ import {
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
 
-/** From this power of ten, Go prints a float with an exponent. */
+/** Go prints a float without an exponent from 1e-4 up to, but not including, 1e6. */
 const EXPONENT_MIN = 6;
 const FRACTION_EXPONENT_MIN = -4;
 

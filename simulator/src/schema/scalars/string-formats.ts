@@ -29,6 +29,7 @@ const FORMAT_CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["cidr", isCidr],
   ["mac", (text: string) => MAC.test(text)],
   ["uuid", (text: string) => UUID.test(text)],
+  // The digit at index 12 is the UUID's version.
   ["uuid3", (text: string) => UUID.test(text) && text.replaceAll("-", "")[12] === "3"],
   ["uuid4", (text: string) => UUID.test(text) && text.replaceAll("-", "")[12] === "4"],
   ["uuid5", (text: string) => UUID.test(text) && text.replaceAll("-", "")[12] === "5"],
@@ -73,6 +74,7 @@ function withoutLeadingZeros(text: string): string {
  */
 export function compilePattern(pattern: string): RegExp | undefined {
   const [, flags = "", source = ""] = /^(?:\(\?([is]+)\))?(.*)$/s.exec(pattern) ?? [];
+  // Tries Unicode mode first, which rejects some escapes that RE2 allows.
   for (const each of [`${flags}u`, flags]) {
     try {
       return new RegExp(source, each);

@@ -14,7 +14,10 @@ interface ParseState {
 }
 
 interface LayoutElement {
-  /** Its name in Go's layout, which error texts mention. */
+  /**
+   * The element in Go's reference time, as error messages quote it: `2006` is the year, `01` the
+   * month, `02` the day, and `15:04:05` the time.
+   */
   readonly name: string;
   readonly pattern: RegExp;
   /** The name and bounds of a numeric element. */
@@ -56,6 +59,7 @@ const LAYOUTS: Readonly<
 const MINUTES_PER_HOUR = 60;
 const MS_PER_MINUTE = 60_000;
 const ZONE_HOURS_MAX = 24;
+/** A dot and six digits. */
 const MICROS_LENGTH = 7;
 
 /**
@@ -135,7 +139,10 @@ function formatUtc(parts: readonly string[], precision: TimePrecision): string {
   return precision === "micros" ? `${wholeSeconds}${micros}Z` : `${wholeSeconds}Z`;
 }
 
-/** The number at an index of the layout, in which every second element is a separator. */
+/**
+ * A parsed part as a number: 0 is the year, 2 the month, 4 the day, 6 the hour, 8 the minute and 10
+ * the second. Odd indices are separators.
+ */
 function numberAt(parts: readonly string[], index: number): number {
   return Number(parts[index] ?? 0);
 }

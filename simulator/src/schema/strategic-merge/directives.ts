@@ -11,8 +11,8 @@ import { formatGoValue, goTypeName } from "../scalars/go-format.ts";
 export const PATCH_DIRECTIVE = "$patch";
 
 /**
- * Prepares a patch value for a missing field, by dropping nulls and objects with a directive.
- *
+ * Prepares a patch value for a field that the live object lacks, by dropping nulls and objects with
+ * a `$patch` directive.
  * @returns `undefined` if the value itself has a directive.
  */
 export function stripDirectives(value: Json): Json | undefined {

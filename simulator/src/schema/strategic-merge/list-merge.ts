@@ -255,6 +255,7 @@ class ItemIndex {
   indexOf(item: Json): number {
     const index = this.#indices.get(canonicalText(keyOf(item, this.#mergeKey)));
     if (index === undefined && this.#firstKeylessItem !== undefined) {
+      // Throws the error for the item without a key.
       keyOf(this.#firstKeylessItem, this.#mergeKey);
     }
     return index ?? -1;

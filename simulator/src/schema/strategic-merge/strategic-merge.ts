@@ -149,7 +149,7 @@ function deleteItems(fields: Map<string, Json>, { key, value }: FieldPatch): voi
   );
 }
 
-/** `spec` of `$setElementOrder/spec`. */
+/** Returns `containers` for the directive `$setElementOrder/containers`. */
 function fieldOf(directive: string, prefix: string, directiveName: string): string {
   if (!directive.startsWith(`${prefix}/`)) throw badDirectiveError(directiveName);
   return directive.slice(prefix.length + 1);

@@ -59,6 +59,7 @@ function hasCelRules(schema: Schema): boolean {
   return childSchemas.some((each) => each !== undefined && hasCelRules(each));
 }
 
+/** A DNS-1035 label. */
 const KIND = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
 const KIND_LENGTH_MAX = 63;
 const KIND_DETAIL =

@@ -17,8 +17,8 @@ export function checkType(value: Json, schema: Schema, path: string): readonly F
   const actual = typeOf(value);
   if (schema.type === "any" || (value === null && schema.isNullable)) return [];
   if (value !== null && isCheckedFormat(schema.format)) {
-    // As on the real server, a list passes for a formatted string, and other values are named by
-    // their format.
+    // As on the real server, a list is accepted where a formatted string is expected. The error
+    // names other values by their format instead of their type.
     if (typeof value === "string" || isJsonList(value)) return [];
     return [wrongTypeError(path, { expected: schema.format, actual: formatOf(value) })];
   }

@@ -96,6 +96,7 @@ function checkProperty(value: Json, field: Schema, path: string): CheckResult {
   if (!isJsonObject(value)) return NOTHING_CHECKED;
   return mergeResults(
     [...field.properties].map(([name, inner]) => {
+      // `first` is the value of a metadata field, and `inner` is its schema.
       const first = value[name];
       const hasRules = Object.keys(inner.rules).length > 0;
       if (first === undefined || !hasRules) return NOTHING_CHECKED;
