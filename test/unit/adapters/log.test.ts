@@ -99,7 +99,7 @@ describe("masking", () => {
   });
 
   test("masks any secret in messages and fields, in both formats", () => {
-    // The marker cannot occur in a line by chance.
+    // The delimiter `Q~` cannot occur in a log line by chance.
     const secret = fc.string({ unit: "grapheme", maxLength: 30 }).map((text) => `Q~${text}~Q`);
     fc.assert(
       fc.property(secret, fc.constantFrom("json", "text"), (value, format) => {

@@ -44,6 +44,7 @@ test("resets the gauge of a phase that has become empty", async () => {
 test("a fight has a gauge until it ends", async () => {
   const metrics = createMetrics();
   const field = { object: "ConfigMap/shop/a", path: "/data/x", manager: "k9s" };
+  // `contested` sets the fields that are in a fight; `count` is the number of reverts.
   metrics.contested("shop", [{ ...field, count: 5 }]);
   metrics.contested("other", [{ ...field, count: 9 }]);
   metrics.contested("shop", [{ ...field, count: 6 }]);

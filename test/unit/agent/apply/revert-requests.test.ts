@@ -72,6 +72,7 @@ test.each<[string, Options, string]>([
   [
     "an admission denial is an error, not a conflict",
     { error: "invalid" },
+    // The outcome `refused` means that the API server rejected the request.
     "refused, patch ConfigMap/shop/a",
   ],
   ["a forbidden patch is an error", { error: "forbidden" }, "refused, patch ConfigMap/shop/a"],
@@ -86,8 +87,10 @@ test("removes only the annotation, and only from the version that was read", asy
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const plan = planOf(objectPlan(ID, { acknowledge: { ref, live } }));
   const options = { cluster, concurrency: 1, mayWrite: () => true };
-  const [outcomes] = (await acknowledgeRevertRequests(plan.objects, new Map(), options)).values();
-  const object = outcomes?.object ?? {};
+  const [firstOutcome] = (
+    await acknowledgeRevertRequests(plan.objects, new Map(), options)
+  ).values();
+  const object = firstOutcome?.object ?? {};
   expect(annotationOf(object, "lockstep.dev/revert")).toBeUndefined();
   expect(annotationOf(object, "lockstep.dev/revision")).toBe(NEW);
   const [secondOutcome] = (

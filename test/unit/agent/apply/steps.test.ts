@@ -36,8 +36,8 @@ async function execute(
 }
 
 /**
- * Formats a step's outcome, such as `a written`, `b refused forbidden` or, for two requests, `c
- * written in 2`.
+ * Formats a step's outcome, such as `a written`, `b refused forbidden` (an API error) or `c
+ * written in 2 requests`.
  */
 function brief(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome === undefined) return "no outcome";
@@ -47,7 +47,7 @@ function brief(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome.kind === "refused") return `${name} refused ${outcome.error.code}${halfDoneSuffix}`;
   if (outcome.kind === "conflict") return `${name} conflict${halfDoneSuffix}`;
   const hasSeveralWrites = outcome.kind === "written" && countWrites(step, outcome) > 1;
-  return `${name} ${outcome.kind}${hasSeveralWrites ? ` in ${countWrites(step, outcome)}` : ""}`;
+  return `${name} ${outcome.kind}${hasSeveralWrites ? ` in ${countWrites(step, outcome)} requests` : ""}`;
 }
 
 /** A cluster that rejects this request with the error code. */
@@ -119,14 +119,19 @@ describe("executeSteps, API errors", () => {
   const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
 
   test.each([
-    { code: "forbidden", a: "a refused forbidden" },
-    { code: "unreachable", a: "a refused unreachable" },
-    { code: "conflict", a: "a conflict" },
+    { code: "forbidden", outcomeOfA: "a refused forbidden" },
+    { code: "unreachable", outcomeOfA: "a refused unreachable" },
+    { code: "conflict", outcomeOfA: "a conflict" },
   ] as const)(
     "$code: dependent steps are skipped, and the others continue",
-    async ({ code, a }) => {
+    async ({ code, outcomeOfA }) => {
       const cluster = clusterRejecting("apply ConfigMap/shop/a", code);
-      expect(await execute(steps, { cluster })).toEqual([a, "b skipped", "c skipped", "d written"]);
+      expect(await execute(steps, { cluster })).toEqual([
+        outcomeOfA,
+        "b skipped",
+        "c skipped",
+        "d written",
+      ]);
       expect(cluster.requests).not.toContain("apply ConfigMap/shop/b");
     },
   );
@@ -171,7 +176,7 @@ describe("executeSteps, existing objects", () => {
     const cluster = new FakeCluster();
     const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
     cluster.put(edited);
-    expect(await execute([revertStep(edited)], { cluster })).toEqual(["a written in 2"]);
+    expect(await execute([revertStep(edited)], { cluster })).toEqual(["a written in 2 requests"]);
     expect(cluster.requests).toEqual(["patch ConfigMap/shop/a", "apply ConfigMap/shop/a"]);
     expect(cluster.objects.get(keyFrom("ConfigMap/shop/a"))?.["data"]).toEqual({ x: "1" });
   });

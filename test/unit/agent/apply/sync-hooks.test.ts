@@ -34,7 +34,7 @@ function secret(value: string, annotations: JsonObject = {}): JsonObject {
   };
 }
 
-test("hooks for other occasions are named and never applied, and Skip prunes nothing", async () => {
+test("test, delete and failure hooks get a warning and are never applied, and a Skip hook is not pruned", async () => {
   const stack = new FakeHookStack();
   stack.commit(
     app(1),
@@ -68,7 +68,7 @@ test("weights, waves and phases order hooks, and a hook runs in each of its phas
   ]);
 });
 
-test("what a pre hook needs is applied before it, whatever its wave", async () => {
+test("the dependencies of a PreSync hook are applied before it, whatever their wave", async () => {
   const stack = new FakeHookStack();
   const pod = { serviceAccountName: "runner", imagePullSecrets: [{ name: "login" }] };
   stack.commit(
@@ -80,7 +80,7 @@ test("what a pre hook needs is applied before it, whatever its wave", async () =
   expect((await stack.sync()).slice(4)).toEqual(["+jobs/migrate", "+configmaps/app"]);
 });
 
-test("helm.sh/resource-policy: keep prevents prunes and policy deletes", async () => {
+test("helm.sh/resource-policy: keep prevents pruning, and deletion by a hook's delete policy", async () => {
   const stack = new FakeHookStack();
   const keep = { "helm.sh/resource-policy": "keep" };
   const setup = hookJob("setup", { ...helmHook("pre-install", "hook-succeeded"), ...keep });
@@ -90,7 +90,7 @@ test("helm.sh/resource-policy: keep prevents prunes and policy deletes", async (
   expect(await stack.sync()).toEqual([]);
 });
 
-test("generateName leaves one Job, however often it runs", async () => {
+test("a hook with generateName leaves one Job, however often it runs", async () => {
   const stack = new FakeHookStack();
   stack.commit(hookJob("migrate-", PRE));
   expect(await stack.sync()).toEqual(["+jobs/migrate-pre"]);

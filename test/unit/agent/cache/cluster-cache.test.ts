@@ -34,6 +34,7 @@ function objectOf(kind: string, name: string, app: string) {
   );
 }
 
+/** What the cache holds for each object key. `members` are the objects with the stack's label. */
 function entries({ observations, rollouts, members, sources }: ObservedState) {
   const keys = [
     ...observations.keys(),

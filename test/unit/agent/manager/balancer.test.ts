@@ -13,6 +13,7 @@ function openGroup(stacks: number) {
   const holders = new Map<string, string>();
   const replicas: ReturnType<typeof add>[] = [];
 
+  /** Adds a replica. `readable` is the number of stacks whose repository it can read. */
   function add(
     id: string,
     options: { group?: string; readable?: number; isStuck?: boolean; isForbidden?: boolean } = {},
@@ -85,7 +86,7 @@ test.each([
 );
 
 test.each([{ readable: 3 }, { group: "other" }])(
-  "nothing is handed to a replica with %j",
+  "no stack is handed to a replica that reads fewer repositories or is in another group: %j",
   async (options) => {
     const { add, run } = openGroup(4);
     add("a");

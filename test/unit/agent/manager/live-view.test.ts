@@ -41,13 +41,16 @@ function step(name: string, why: PassStep["why"], kind: PassStep["kind"] = "writ
   return { id: `ConfigMap/shop/${name}`, why, kind };
 }
 
-/** Formats a record as `revision state [steps] applied/reverted/refused/held +idle passes`. */
+/**
+ * Formats a record as `revision state [steps] counts +idlePasses`. The counts are of objects
+ * applied/reverted/rejected/held.
+ */
 function brief({ revision, inSync, steps, counts, quietPasses }: PassRecord): string {
   const stepList = steps
     .map((each) => `${each.id.split("/").at(-1) ?? ""} ${each.done}`)
     .join(", ");
   const { applied, reverted, refused, held } = counts;
-  return `${revision} ${inSync ? "in sync" : "open"} [${stepList}] ${applied}/${reverted}/${refused}/${held} +${quietPasses}`;
+  return `${revision} ${inSync ? "in sync" : "out of sync"} [${stepList}] ${applied}/${reverted}/${refused}/${held} +${quietPasses}`;
 }
 
 function history(...passes: readonly Pass[]): readonly string[] {
@@ -67,12 +70,12 @@ test.each<[string, readonly Pass[], readonly string[]]>([
   [
     "a change in the number of held objects starts a record",
     [{ held: 1 }, { held: 1 }, { held: 2 }],
-    ["c1 open [] 0/0/0/2 +0", "c1 open [] 0/0/0/1 +1"],
+    ["c1 out of sync [] 0/0/0/2 +0", "c1 out of sync [] 0/0/0/1 +1"],
   ],
   [
     "going out of sync without a write starts a record",
     [{}, { inSync: false }],
-    ["c1 open [] 0/0/0/0 +0", "c1 in sync [] 0/0/0/0 +0"],
+    ["c1 out of sync [] 0/0/0/0 +0", "c1 in sync [] 0/0/0/0 +0"],
   ],
   [
     "each kind of write is listed and counted",

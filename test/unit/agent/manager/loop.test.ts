@@ -154,7 +154,7 @@ describe("runStack", () => {
     expect(valueOf(fake)).toEqual({ x: "2" });
   });
 
-  test("passes that lose every race slow down, up to ten seconds apart", async () => {
+  test("passes whose writes always conflict slow down, up to ten seconds apart", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     fake.cluster.onRequest = (line) => {
@@ -223,6 +223,7 @@ describe("runStack and the Lease", () => {
     };
     run(fake, fakeLease(leaseState));
     await fake.clock.pass(1_000);
+    // The API server becomes unreachable.
     leaseState.now = undefined;
     fake.source.commit(twoConfigMaps("2"));
     await fake.clock.pass(9_000);
@@ -262,6 +263,7 @@ describe("runStack and the Lease", () => {
     );
     before.source.commit(twoConfigMaps("2"));
     const trigger = new Trigger();
+    // "tip" is the request for the newest commit of the branch.
     before.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
     const fake = openFakeStack({ like: before });
     run(fake, fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }));

@@ -14,12 +14,14 @@ describe("Lease ownership", () => {
     const running = run(fake, fakeLease(leaseState));
     await fake.clock.pass(20_000);
     expect(running.holders).toEqual(["other"]);
+    // The API server becomes unreachable.
     leaseState.now = undefined;
     await fake.clock.pass(10_000);
     leaseState.now = { kind: "taken", holder: "third", expiresAtMs: 0 };
     await fake.clock.pass(10_000);
     leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
     await fake.clock.pass(10_000);
+    // "none": no other agent holds the Lease.
     expect(running.holders).toEqual(["other", "third", "none"]);
     expect(fake.infos.filter((each) => each.includes("Lease"))).toEqual([
       "another agent holds the stack's Lease: this agent is on standby and takes over when the leader stops",

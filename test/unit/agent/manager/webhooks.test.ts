@@ -33,17 +33,19 @@ describe("a webhook", () => {
     ["another repository", ["https://git.example/team/other"], 0],
     ["no repository", [], 1],
     ["something that is not a URL", ["team/stack"], 1],
-  ])("that names %s (%j) triggers a fetch only for matching stacks", async (_, urls, count) => {
+  ])("that names %s (%j) triggers a fetch in %i stack(s)", async (_, urls, count) => {
     const { router, source } = await openRouted();
     expect(router.trigger(urls)).toBe(count);
     await settle();
+    // "tip" is the request for the newest commit of the branch.
     expect(source.requests).toEqual(count === 0 ? [] : ["tip"]);
   });
 
   test("does not trigger a stack that was removed", async () => {
     const { stack } = openFakeStack();
     const router = new WebhookRouter();
-    router.add(stack)();
+    const removeStack = router.add(stack);
+    removeStack();
     expect(router.trigger([])).toBe(0);
   });
 
@@ -80,6 +82,7 @@ describe("a webhook", () => {
     const readTimesMs: number[] = [];
     const startMs = clock.now();
     forge.onRequest = (name) => {
+      // "find" is the request for the drift pull request.
       if (name === "find") readTimesMs.push(clock.now() - startMs);
     };
     for (let count = 0; count < 50; count += 1) {

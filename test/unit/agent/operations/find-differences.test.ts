@@ -6,9 +6,10 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 
 test.each([
   ["edited", []],
+  // "past": the difference was reverted earlier.
   ["other", ["past"]],
 ])(
-  "after a reverted edit and a commit of the value %j, the differences have the states %j",
+  "after an edit is reverted and the value %j is committed, the differences have the states %j",
   async (value, states) => {
     const fake = openFakeStack();
     const { clock, cluster, source } = fake;

@@ -27,6 +27,7 @@ test("a preview that cannot read Git lists no objects, rather than those of an e
   fake.source.onRequest = () => {
     throw new SourceError("unreachable", "down");
   };
+  // `refusals` are the errors from the API server, Git or the forge.
   const { objects, refusals, revision } = await previewStack(fake.stack);
   expect(fake.stack.status.objects).toHaveLength(1);
   expect([revision, objects, refusals.map(({ code }) => code)]).toEqual(["", [], ["unreachable"]]);
@@ -35,6 +36,7 @@ test("a preview that cannot read Git lists no objects, rather than those of an e
 test("a preview of a missing ref lists no objects, even if a revision is active", async () => {
   const fake = await reopen();
   fake.source.onRequest = (line) => {
+    // "tip" is the request for the newest commit of the branch.
     if (line === "tip") throw new SourceError("no-such-branch", "no branch topic");
   };
   const defaultPreview = await previewStack(fake.stack);

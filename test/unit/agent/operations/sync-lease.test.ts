@@ -13,6 +13,7 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
   const slowRead = new Promise<void>((resolve) => {
     clock.after(30_000, resolve);
   });
+  // "blob" is the request for the content of a file.
   source.onRequest = async (line) => (line === "blob" ? slowRead : undefined);
   const lease = fakeLease({
     get now(): LeaseState {
@@ -38,7 +39,7 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
 
 // The result is the error, whether the ConfigMap exists, and whether the Lease was released.
 test.each([true, false])(
-  "a slow sync renews its Lease and writes (one pass: %s)",
+  "a slow one-shot sync renews its Lease and writes (one pass: %s)",
   async (isOnePass) => {
     expect(await syncSlowly(isOnePass)).toEqual(["", "present", "released"]);
   },

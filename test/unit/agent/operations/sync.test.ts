@@ -25,7 +25,7 @@ async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState) {
   return result;
 }
 
-test("an event during a slow status write does not end a sync as out of sync", async () => {
+test("a watch event during a slow status write does not make a one-shot sync end out of sync", async () => {
   const fake = openFakeStack();
   const { stack, source, cluster, clock } = fake;
   cluster.namespaces.add("shop");
@@ -46,12 +46,13 @@ test("an event during a slow status write does not end a sync as out of sync", a
   expect([slowWrites, status.inSync]).toEqual([1, true]);
 });
 
-test("a sync waits for a running agent that is slow to read the new commit", async () => {
+test("a one-shot sync waits for a running agent that is slow to read the new commit", async () => {
   const agent = openFakeStack();
   const { source, clock } = agent;
   source.commit({ "a.yaml": configMapText("a", "1") });
   runFakeStack(agent);
   await clock.pass(10_000);
+  // "blob" is the request for the content of a file.
   source.onRequest = async (line) => (line === "blob" ? pause(clock, 10_000) : undefined);
   const revision = source.commit({ "a.yaml": configMapText("a", "2") });
   const status = await sync(openFakeStack({ like: agent }), () => ({
@@ -62,7 +63,7 @@ test("a sync waits for a running agent that is slow to read the new commit", asy
   expect(status).toMatchObject({ inSync: true, revision });
 });
 
-test("a sync that times out beside a running agent returns that agent's status", async () => {
+test("a one-shot sync that times out while an agent holds the Lease returns that agent's status", async () => {
   const agent = openFakeStack();
   const { source, clock } = agent;
   const annotations = { "lockstep.dev/after": "ConfigMap/missing" };

@@ -103,7 +103,7 @@ test("an error in one pull request does not affect the others, and is retried af
   expect([...shop.comments.keys()]).toEqual([2, 1]);
 });
 
-test("a forge that hangs does not block the sync", async () => {
+test("a forge that hangs does not block reconciliation", async () => {
   const shop = await open();
   shop.propose({ "a.yaml": configMapText("a", "new") });
   await new Promise((resolve) => {

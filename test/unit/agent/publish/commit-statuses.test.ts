@@ -99,7 +99,7 @@ test("a rate limit delays all commits", async () => {
 });
 
 test.each([false, true])(
-  "a superseded commit does not stay pending; restart: %s",
+  "a superseded commit does not stay pending (agent restart: %s)",
   async (restarts) => {
     const { publish, states, restart, forge } = open();
     await publish("a", "ApplyingChanges");

@@ -43,7 +43,7 @@ test("Events describe in sentences what a held object waits for, and who changed
       "a: Held: waits for ConfigMap/shop/gone: it is neither in the cluster nor in Git (TargetNotFound)",
     ],
   ]);
-  // Events contain neither field values nor fragments of data structures.
+  // Events contain neither the edited value nor terse notes such as "(wants …)" or "by kubectl".
   expect(JSON.stringify(fake.cluster.events)).not.toMatch(/"9"|\(wants|\(unknown|by kubectl/);
 });
 

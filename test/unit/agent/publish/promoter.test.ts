@@ -27,7 +27,7 @@ function open({ config = [], ...options }: NonNullable<Parameters<typeof openFak
   };
 }
 
-test("a commit is promoted after the healthy time, and not again after a restart", async () => {
+test("a commit is promoted once it has been healthy for promote.after, and not again after a restart", async () => {
   const fake = open();
   const running = runFakeStack(fake);
   await fake.clock.pass(59_000);

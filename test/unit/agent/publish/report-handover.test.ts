@@ -58,6 +58,7 @@ async function openTakenOver(): ReturnType<typeof openReplicas> {
 test("after a hand-over, only the new leader pushes the queued entries", async () => {
   const { first } = await openTakenOver();
   const { reportBranch, clock } = first;
+  // The summary starts with whether the last pass found drift (`found` or `none`).
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   await clock.pass(2 * EVERY_MS);
   await first.stack.reports.flush();
@@ -71,7 +72,7 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
   reportBranch.error = new SourceError("unreachable", "the remote is down");
   first.stack.reports.publish(revertedDrifts("a"));
   await first.stack.reports.settle();
-  // This stands for the pass that the error triggers.
+  // Simulates the pass that the error triggers.
   first.stack.reports.publish(revertedDrifts("a"));
   await handOver(first.stack, second.stack);
   reportBranch.error = undefined;

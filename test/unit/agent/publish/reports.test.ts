@@ -29,6 +29,7 @@ describe("ReportPublisher", () => {
     stack.reports.publish(revertedDrifts("a"));
     expect(reportBranch.requests).not.toContain("commit");
     await stack.reports.settle();
+    // `found` means that the last pass found drift. The entries of the report follow.
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 

@@ -55,6 +55,7 @@ test("a report that an earlier release queued is pushed, and its status stored, 
 
   await runOnce(fake);
 
+  // `none` means that the last pass found no drift. The entries of the report follow.
   expect(summarizeStoredReport(fake.reportBranch)).toBe("none: a reverted, a reverted, a reverted");
   expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["harmless"]);
   expect(valuesIn(JSON.stringify((await fake.stack.state.read()).content))).toEqual(["harmless"]);

@@ -111,6 +111,7 @@ test.each([
     expect(status.fights.map(explainFight)).toEqual([
       `${FIVE_CHANGES}: no longer reverted: ${reason}`,
     ]);
+    // The state "left" means that the field is no longer reverted.
     expect(status.fights).toMatchObject([{ count: 5, contested: false, state: "left" }]);
     expect(status.fights[0]).not.toHaveProperty("nextRevertAt");
     expect(conditionsOf(status)).not.toContain("Contested");

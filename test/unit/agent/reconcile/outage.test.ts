@@ -17,6 +17,7 @@ test("a running agent keeps enforcing its revision while Git is down", async () 
   source.error = new SourceError("unreachable", "down");
   await stack.source.fetch();
   const { status } = await stack.pass();
+  // `refusals` are the errors from the API server, Git or the forge.
   expect(status.refusals).toMatchObject([{ service: "repository" }]);
   expect(status.notEnforcing).toBeUndefined();
 });

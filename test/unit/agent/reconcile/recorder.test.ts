@@ -32,7 +32,7 @@ function edit({ cluster }: FakeStack, patch: string): void {
 }
 
 describe("the kinds in the inventory", () => {
-  test("a kind stays while it cannot be listed, and is dropped once it has no members", async () => {
+  test("a kind stays while it cannot be listed, and is dropped once it has no managed objects", async () => {
     const fake = await openSynced();
     fake.source.commit(SECRET);
     fake.cluster.remove(A);
@@ -55,7 +55,7 @@ describe("the kinds in the inventory", () => {
 });
 
 describe("a stack that another process leads", () => {
-  test("drift is reported as open, and nothing is written", async () => {
+  test("drift is reported as open (not reverted yet), and nothing is written", async () => {
     const fake = await openSynced();
     setLeader(fake.stack, false);
     edit(fake, "data: {x: '9'}");
@@ -87,6 +87,7 @@ test("the first pass after an outage clears the error", async () => {
     throw new ClusterError("unreachable", "down");
   };
   fake.stack.state.invalidate();
+  // `refusals` are the errors from the API server, Git or the forge.
   expect((await pass(fake)).status.refusals.map(({ code }) => code)).toEqual(["unreachable"]);
   fake.cluster.onRequest = () => undefined;
   expect((await pass(fake)).status.refusals).toEqual([]);

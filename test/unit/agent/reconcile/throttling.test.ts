@@ -7,7 +7,7 @@ test.each([
   ["lockstep-shop", "throttled", false],
   ["ConfigMap/shop/a", "forbidden", true],
 ] as const)(
-  "after a write of %s fails as %s, the sync has finished: %s",
+  "after a write of %s fails as %s, a one-shot sync has finished: %s",
   async (name, code, hasFinished) => {
     const { stack, source, cluster } = openFakeStack();
     source.commit({ "a.yaml": configMapText("a", "1") });
@@ -16,6 +16,7 @@ test.each([
     };
     await stack.source.fetch();
     await stack.pass();
+    // `refusals` are the errors from the API server, Git or the forge.
     expect(stack.status.refusals).toMatchObject([{ code }]);
     expect(stack.hasFinished).toBe(hasFinished);
   },

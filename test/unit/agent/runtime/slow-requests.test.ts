@@ -15,6 +15,7 @@ const X = "ConfigMap/shop/x";
 function files(value: string) {
   return {
     "x.yaml": configMapText("x", value),
+    // An unquoted `y` is a boolean in YAML 1.1.
     "y.yaml": configMapText('"y"', value),
     "z.yaml": configMapText("z", value, `{ lockstep.dev/after: ${X} }`),
   };
@@ -139,7 +140,7 @@ test("an object that leaves Git during its slow create is pruned", async () => {
   expect(fake.cluster.writes()).toContain("delete Secret/shop/s");
 });
 
-test("a slow delete is sent once and holds no revert", async () => {
+test("a slow delete is sent once and delays no revert", async () => {
   const fake = await openSynced();
   delay(fake, "delete", 30_000);
   fake.source.commit({ ...files("1"), "z.yaml": "" });
@@ -156,7 +157,7 @@ test.each([
   ["is pruned", {}, "11-"],
   ["has moved there and stays", { "z.yaml": configMapText("z", "1") }, "111"],
 ])(
-  "a slow repository of another stack holds no revert, and the orphan %s",
+  "a slow repository of another stack delays no revert, and the orphan %s",
   async (_, otherStackFiles, finalValues) => {
     const source = new FakeSource();
     const fake = openFakeStack({ sibling: { name: "other", source } });
@@ -164,6 +165,7 @@ test.each([
     runFakeStack(fake);
     await fake.clock.pass(10_000);
     source.commit({ "other.yaml": configMapText("other", "1"), ...otherStackFiles });
+    // "tip" is the request for the newest commit of the branch.
     source.onRequest = async (line) => (line === "tip" ? pause(fake.clock, 60_000) : undefined);
     fake.source.commit({ ...files("1"), "z.yaml": "" });
     await fake.clock.pass(1_000);
@@ -189,7 +191,7 @@ test("a slow search for dependents holds only the downgrade", async () => {
   expect(fake.cluster.writes().join()).toContain("/db");
 });
 
-test("a slow list of a kind that left Git holds no revert, and the kind stays recorded until one succeeds", async () => {
+test("a slow list of a kind that left Git delays no revert, and the kind stays in the inventory until a list succeeds", async () => {
   const fake = await openSynced();
   const secret = "{ apiVersion: v1, kind: Secret, metadata: { name: s } }";
   fake.source.commit({ ...files("1"), "s.yaml": secret });
@@ -210,7 +212,7 @@ test("a slow list of a kind that left Git holds no revert, and the kind stays re
   expect(fake.stack.state.current?.content.scope.kinds).not.toContain("Secret");
 });
 
-test("a slow Event holds no revert", async () => {
+test("a slow Event write delays no revert", async () => {
   const fake = await openSynced();
   delay(fake, "event", 60_000);
   edit(fake, "x");

@@ -42,7 +42,7 @@ async function problemsOf(files: Readonly<Record<string, string>>): Promise<read
   if (checked.ok) return ["no problem"];
   return [
     ...checked.problems.map(({ where, what }) => `${where} ${what}`),
-    ...checked.skippedInputs.map(({ where }) => `left out ${where}`),
+    ...checked.skippedInputs.map(({ where }) => `skipped ${where}`),
   ];
 }
 
@@ -64,7 +64,7 @@ describe("all validation errors of a revision are reported at once", () => {
       expect.stringMatching(/^a\.yaml:1:1 ConfigMap\/shop\/a is in a dependency cycle/),
       expect.stringMatching(/^b\.yaml:1:1 ConfigMap\/shop\/b is in a dependency cycle/),
       expect.stringMatching(/^c\.yaml:1:1 ConfigMap\/shop\/c: .* has the item "nonsense"/),
-      "left out stray.yaml",
+      "skipped stray.yaml",
     ]);
   });
 

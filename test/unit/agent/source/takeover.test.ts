@@ -6,6 +6,7 @@ import { configMapText, type FakeStack, openFakeStack } from "../../../support/a
 import { setLeader } from "../../../support/agent/leadership.ts";
 
 const DOWN = new SourceError("unreachable", "503");
+// An unquoted `y` is a boolean in YAML 1.1.
 const OLD = { "x.yaml": configMapText("x", "1"), "y.yaml": configMapText('"y"', "1") };
 
 async function sync({ stack }: FakeStack) {
@@ -46,6 +47,7 @@ test("a new leader writes no object until it can read the recorded commit", asyn
   await sync(standby);
   expect(objectWrites(standby)).toEqual([]);
   expect(standby.stack.state.current?.content.revision).toBe(standby.recorded);
+  // `refusals` are the errors from the API server, Git or the forge.
   expect(standby.stack.status.refusals[0]?.message).toContain("which the cluster records");
   standby.source.readCommit = readCommit;
   standby.source.commit(standby.newer);
@@ -85,15 +87,15 @@ test("a new leader waits for a mirror that lacks the recorded commit, and warns 
 });
 
 test.each([
-  { relation: "descendant", tipMs: 2, isApplied: false },
-  { relation: "diverged", tipMs: 1, isApplied: false },
-  { relation: "unknown", tipMs: 1, isApplied: false },
-  { relation: "diverged", tipMs: 2, isApplied: true },
-  { relation: "unknown", tipMs: 2, isApplied: true },
-  { relation: "ancestor", tipMs: 0, isApplied: true },
+  { relation: "descendant", tipCommittedAtMs: 2, isApplied: false },
+  { relation: "diverged", tipCommittedAtMs: 1, isApplied: false },
+  { relation: "unknown", tipCommittedAtMs: 1, isApplied: false },
+  { relation: "diverged", tipCommittedAtMs: 2, isApplied: true },
+  { relation: "unknown", tipCommittedAtMs: 2, isApplied: true },
+  { relation: "ancestor", tipCommittedAtMs: 0, isApplied: true },
 ])(
   "a new leader applies a mirror's tip only if it is newer than the recorded commit: %j",
-  async ({ relation, tipMs, isApplied }) => {
+  async ({ relation, tipCommittedAtMs, isApplied }) => {
     const standby = await openReplicas({ mirror: true });
     const { source, stack, recorded } = standby;
     source.commit(standby.newer);
@@ -101,7 +103,7 @@ test.each([
     source.relation = relation;
     source.readCommit = async (commit) => ({
       message: "",
-      committedAtMs: commit === recorded ? 1 : tipMs,
+      committedAtMs: commit === recorded ? 1 : tipCommittedAtMs,
     });
     setLeader(stack, true);
     await stack.pass();

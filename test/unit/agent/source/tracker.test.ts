@@ -21,14 +21,15 @@ async function pass({ stack }: FakeStack): Promise<void> {
 }
 
 /**
- * Formats the active revision and the errors, such as `1a2b3c4, 1 problem, refused: unreachable`.
+ * Formats the active revision, the validation errors and the source error, such as `1a2b3c4, 1
+ * problem, error: unreachable`.
  */
 function describeSource({ stack }: FakeStack): string {
   const source = stack.errors.get("source");
   return [
     stack.source.desired?.revision.slice(0, 7) ?? "nothing",
     ...(stack.source.problems.length === 0 ? [] : [`${stack.source.problems.length} problem`]),
-    ...(source === undefined ? [] : [`refused: ${source.code}`]),
+    ...(source === undefined ? [] : [`error: ${source.code}`]),
   ].join(", ");
 }
 
@@ -54,7 +55,7 @@ describe("SourceTracker.fetch", () => {
       false,
     ]);
     expect([describeSource(fake), fake.warnings]).toEqual([
-      "nothing, refused: unreachable",
+      "nothing, error: unreachable",
       [REMOTE_DOWN.message],
     ]);
     fake.source.error = undefined;
@@ -124,7 +125,7 @@ describe("SourceTracker.activate", () => {
     fake.source.commit(NEWER_FILES);
     fake.source.error = REMOTE_DOWN;
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(`${short(good)}, refused: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(good)}, error: unreachable`);
   });
 
   test("the active revision stays if the remote fails between fetching the tip and reading its files", async () => {
@@ -135,7 +136,7 @@ describe("SourceTracker.activate", () => {
     await fake.stack.source.fetch();
     fake.source.error = REMOTE_DOWN;
     await fake.stack.source.activate();
-    expect(describeSource(fake)).toBe(`${short(good)}, refused: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(good)}, error: unreachable`);
   });
 });
 
@@ -159,10 +160,11 @@ describe("SourceTracker.activate after a restart", () => {
   test("a failed fetch activates the recorded revision if its commit is still readable", async () => {
     const { fake, good } = await restarted();
     fake.source.onRequest = (line) => {
+      // "tip" is the request for the newest commit of the branch.
       if (line === "tip") throw REMOTE_DOWN;
     };
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(`${short(good)}, refused: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(good)}, error: unreachable`);
   });
 
   test("nothing is active if the recorded commit is lost too, and the error reports that", async () => {
@@ -170,7 +172,7 @@ describe("SourceTracker.activate after a restart", () => {
     await fake.stack.state.write(() => ({ revision: "f".repeat(40) }));
     fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    expect(describeSource(fake)).toBe("nothing, 1 problem, refused: lost-commit");
+    expect(describeSource(fake)).toBe("nothing, 1 problem, error: lost-commit");
   });
 
   test("a valid tip becomes active", async () => {
@@ -188,7 +190,7 @@ describe("a tip that does not descend from the active revision", () => {
     { relation: "descendant", warnings: ["the branch was reset to an earlier commit"] },
     { relation: "diverged", warnings: ["the branch's history was rewritten"] },
   ] as const)(
-    "a previous revision that is $relation causes the warnings $warnings",
+    "relation of the previous revision to the tip: $relation; warnings: $warnings",
     async ({ relation, warnings }) => {
       const fake = openFakeStack();
       const good = fake.source.commit(VALID_FILES);

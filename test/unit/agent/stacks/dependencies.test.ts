@@ -67,63 +67,71 @@ async function start(where: string) {
   };
 }
 
-describe.each(["this process", "another replica"])("a dependency in %s", (where) => {
-  test("rolls out first, even if the dependent fetches the commit earlier", async () => {
-    const { apps, clock, commit, loops, writes } = await start(where);
-    commit("2");
-    await clock.pass(10_000);
-    loops.infra.tick();
-    await clock.pass(10_000);
-    expect(writes()[0]).toBe("apply ConfigMap/shop/db");
-    expect(writes()).toContain("delete ConfigMap/shop/only-1");
-    expect(apps.stack.status).toMatchObject({ inSync: true, revision: apps.source.tip });
-  });
+describe.each(["this process", "another replica"])(
+  "a stack's dependsOn target that runs in %s",
+  (where) => {
+    test("rolls out first, even if the dependent fetches the commit earlier", async () => {
+      const { apps, clock, commit, loops, writes } = await start(where);
+      commit("2");
+      await clock.pass(10_000);
+      loops.infra.tick();
+      await clock.pass(10_000);
+      expect(writes()[0]).toBe("apply ConfigMap/shop/db");
+      expect(writes()).toContain("delete ConfigMap/shop/only-1");
+      expect(apps.stack.status).toMatchObject({ inSync: true, revision: apps.source.tip });
+    });
 
-  test.each([
-    ["rejected", "Stalled"],
-    ["invalid", "Refused"],
-    ["unreachable", "Unreadable"],
-    ["slow", "NotObserved"],
-  ])("holds changes and prunes, but not reverts, while its commit is %s", async (fault, reason) => {
-    const { apps, infra, cluster, clock, commit, loops, reasons, writes } = await start(where);
-    commit("2");
-    if (fault === "invalid") {
-      infra.source.commit({ "db.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
-    }
-    if (fault === "unreachable") infra.source.error = new SourceError("unreachable", "down");
-    if (fault === "slow") {
-      infra.source.onRequest = async () => new Promise((resolve) => clock.after(30_000, resolve));
-    }
-    cluster.onRequest = (line) => {
-      if (line === "dry-run ConfigMap/shop/db") throw new ClusterError("invalid", "no");
-    };
-    loops.infra.tick();
-    await clock.pass(10_000);
-    expect(writes()).toEqual([]);
-    expect(reasons()).toEqual([`Stack/infra ${reason}`]);
-    expect(apps.stack.hasFinished).toBe(fault !== "slow");
+    test.each([
+      ["rejected", "Stalled"],
+      // The reason `Refused` means that the commit failed validation.
+      ["invalid", "Refused"],
+      ["unreachable", "Unreadable"],
+      ["slow", "NotObserved"],
+    ])(
+      "holds changes and prunes, but not reverts, while its commit is %s",
+      async (fault, reason) => {
+        const { apps, infra, cluster, clock, commit, loops, reasons, writes } = await start(where);
+        commit("2");
+        if (fault === "invalid") {
+          infra.source.commit({ "db.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
+        }
+        if (fault === "unreachable") infra.source.error = new SourceError("unreachable", "down");
+        if (fault === "slow") {
+          infra.source.onRequest = async () =>
+            new Promise((resolve) => clock.after(30_000, resolve));
+        }
+        cluster.onRequest = (line) => {
+          if (line === "dry-run ConfigMap/shop/db") throw new ClusterError("invalid", "no");
+        };
+        loops.infra.tick();
+        await clock.pass(10_000);
+        expect(writes()).toEqual([]);
+        expect(reasons()).toEqual([`Stack/infra ${reason}`]);
+        expect(apps.stack.hasFinished).toBe(fault !== "slow");
 
-    cluster.put(editObject(cluster.objects.get(WEB) ?? {}, "person", { data: { x: "edit" } }));
-    await clock.pass(5_000);
-    expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("1");
+        cluster.put(editObject(cluster.objects.get(WEB) ?? {}, "person", { data: { x: "edit" } }));
+        await clock.pass(5_000);
+        expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("1");
 
-    infra.source.error = undefined;
-    infra.source.onRequest = () => undefined;
-    cluster.onRequest = () => undefined;
-    infra.source.commit({ "db.yaml": configMapText("db", "3") });
-    loops.infra.tick();
-    await clock.pass(30_000);
-    expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("2");
-  });
+        infra.source.error = undefined;
+        infra.source.onRequest = () => undefined;
+        cluster.onRequest = () => undefined;
+        infra.source.commit({ "db.yaml": configMapText("db", "3") });
+        loops.infra.tick();
+        await clock.pass(30_000);
+        expect(textAt(cluster.objects.get(WEB), "data", "x")).toBe("2");
+      },
+    );
 
-  test("is not read while the dependent has nothing to write", async () => {
-    const { cluster, clock, infra, loops } = await start(where);
-    infra.source.requests.length = 0;
-    loops.apps.tick();
-    await clock.pass(120_000);
-    expect([...cluster.requests, ...infra.source.requests]).toEqual([]);
-  });
-});
+    test("is not read while the dependent has nothing to write", async () => {
+      const { cluster, clock, infra, loops } = await start(where);
+      infra.source.requests.length = 0;
+      loops.apps.tick();
+      await clock.pass(120_000);
+      expect([...cluster.requests, ...infra.source.requests]).toEqual([]);
+    });
+  },
+);
 
 test("a dependency that waits for a held object is reported as a cycle", async () => {
   const { infra, clock, commit, reasons } = await start("this process");
@@ -178,14 +186,17 @@ test.each([
 test.each([
   [10_000, true],
   [20_000, false],
-])("%i ms after the rollout, a sync still waits for a kind: %s", async (delayMs, isWaiting) => {
-  const { apps, cluster, clock, reasons } = await start("this process");
-  cluster.unservedKinds.add("Boat.sea.example");
-  apps.source.commit({
-    "web.yaml": configMapText("web", "1"),
-    "boat.yaml": "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }",
-  });
-  await clock.pass(delayMs);
-  expect(reasons()).toEqual([]);
-  expect(apps.stack.hasFinished).toBe(!isWaiting);
-});
+])(
+  "%i ms after the rollout, a one-shot sync still waits for an unserved kind: %s",
+  async (delayMs, isWaiting) => {
+    const { apps, cluster, clock, reasons } = await start("this process");
+    cluster.unservedKinds.add("Boat.sea.example");
+    apps.source.commit({
+      "web.yaml": configMapText("web", "1"),
+      "boat.yaml": "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }",
+    });
+    await clock.pass(delayMs);
+    expect(reasons()).toEqual([]);
+    expect(apps.stack.hasFinished).toBe(!isWaiting);
+  },
+);

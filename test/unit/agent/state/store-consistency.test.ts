@@ -52,6 +52,7 @@ describe("a prune confirmation", () => {
     agent.source.requests.length = 0;
     await agent.stack.pass();
     await agent.stack.pass();
+    // "tip" is the request for the newest commit of the branch.
     expect(agent.source.requests).not.toContain("tip");
   });
 
@@ -101,22 +102,22 @@ describe("a state ConfigMap that has not been read", () => {
 
 describe("watch updates of the state ConfigMap", () => {
   test.each([
-    ["9007199254740993", "9007199254740992", "seen"],
-    ["9007199254740992", "9007199254740993", "known"],
-    ["9007199254740993", "9007199254740993", "known"],
-    ["10", "9", "seen"],
+    ["9007199254740993", "9007199254740992", "watched"],
+    ["9007199254740992", "9007199254740993", "cached"],
+    ["9007199254740993", "9007199254740993", "cached"],
+    ["10", "9", "watched"],
   ])(
     "with version %s from the watch and %s in the cache, the %s content is used",
     async (watchedVersion, cachedVersion, expectedContent) => {
       const { stack, cluster } = openFakeStack();
-      await stack.state.write(() => ({ revision: "known" }));
+      await stack.state.write(() => ({ revision: "cached" }));
       const live = withVersion(stack.state.current?.live, cachedVersion);
       cluster.read = async () => ({ kind: "present", object: live });
       stack.state.invalidate();
       await stack.state.read();
       stack.state.onWatchUpdate({
         ...withVersion(live, watchedVersion),
-        data: { revision: "seen" },
+        data: { revision: "watched" },
       });
       expect(stack.state.current?.content.revision).toBe(expectedContent);
     },
@@ -124,7 +125,7 @@ describe("watch updates of the state ConfigMap", () => {
 
   test("a ConfigMap of another ApplySet is rejected", async () => {
     const { stack, cluster } = openFakeStack();
-    await stack.state.write(() => ({ revision: "known" }));
+    await stack.state.write(() => ({ revision: "cached" }));
     const live = cluster.objects.get(keyFrom(STATE));
     const labels = { "applyset.kubernetes.io/id": "applyset-other-v1" };
     const foreign = {
@@ -138,7 +139,7 @@ describe("watch updates of the state ConfigMap", () => {
   });
 });
 
-describe("the state ConfigMap of an earlier name", () => {
+describe("the state ConfigMap of a stack's previous name", () => {
   test("is deleted after its content is taken over", async () => {
     const fake = await rename((live) => live);
     await fake.stack.state.deleteEarlierStates(() => true);
@@ -202,6 +203,7 @@ function withVersion(live: JsonObject | undefined, resourceVersion: string): Jso
   return { ...live, metadata: { ...metadataOf(live), resourceVersion } };
 }
 
+/** A stack renamed from `store`, whose old state ConfigMap is modified by `change`. */
 async function rename(change: (live: JsonObject) => JsonObject): Promise<FakeStack> {
   const fake = openFakeStack({ config: ["renamedFrom: [store]"] });
   const [applySetId = ""] = fake.stack.setup.rules.earlierApplySetIds;

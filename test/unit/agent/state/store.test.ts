@@ -102,8 +102,9 @@ describe("StateStore.write", () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
     causeConflicts(cluster, 4);
-    await stack.state.write(() => ({ revision: "facade" }));
-    expect(summarizeState(cluster)).toBe(" in  at facade");
+    await stack.state.write(() => ({ revision: "abc123" }));
+    // No kinds and no namespaces are recorded.
+    expect(summarizeState(cluster)).toBe(" in  at abc123");
   });
 
   test("gives up with a conflict after five attempts", async () => {
@@ -111,7 +112,7 @@ describe("StateStore.write", () => {
     await stack.state.write(() => ({ revision: "c0ffee" }));
     const before = cluster.writes().length;
     causeConflicts(cluster, 1_000);
-    await expect(stack.state.write(() => ({ revision: "facade" }))).rejects.toMatchObject({
+    await expect(stack.state.write(() => ({ revision: "abc123" }))).rejects.toMatchObject({
       code: "conflict",
     });
     expect(cluster.writes().length - before).toBe(5);
@@ -121,8 +122,8 @@ describe("StateStore.write", () => {
     const { stack, cluster } = openFakeStack();
     await stack.state.write(() => ({ revision: "c0ffee" }));
     cluster.remove(STATE);
-    await stack.state.write(() => ({ revision: "facade" }));
-    expect(summarizeState(cluster)).toBe(" in  at facade");
+    await stack.state.write(() => ({ revision: "abc123" }));
+    expect(summarizeState(cluster)).toBe(" in  at abc123");
   });
 
   test("a missing namespace of the agent is created first", async () => {

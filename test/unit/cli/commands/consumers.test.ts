@@ -25,12 +25,12 @@ spec:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: { name: calm, namespace: shop, annotations: { lockstep.dev/restart: "off" } }
+metadata: { name: opted-out, namespace: shop, annotations: { lockstep.dev/restart: "off" } }
 spec:
-  selector: { matchLabels: { app: calm } }
+  selector: { matchLabels: { app: opted-out } }
   template:
-    metadata: { labels: { app: calm } }
-    spec: { containers: [{ name: main, image: "calm:1.0.0", envFrom: [{ secretRef: { name: login } }] }] }
+    metadata: { labels: { app: opted-out } }
+    spec: { containers: [{ name: main, image: "opted-out:1.0.0", envFrom: [{ secretRef: { name: login } }] }] }
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -48,7 +48,7 @@ spec:
 const LISTING = `shop: 3 workloads use Secret/shop/login
   CronJob.batch/shop/nightly picks up changes on its next run: its next run reads the current content
       envFrom of container main
-  Deployment.apps/shop/calm does not restart: lockstep.dev/restart is off
+  Deployment.apps/shop/opted-out does not restart: lockstep.dev/restart is off
       envFrom of container main
   Deployment.apps/shop/user restarts when it changes: it has the label lockstep.dev/watched-by: lockstep
       env USER of container main
@@ -64,10 +64,11 @@ test("lists the workloads that use a Secret, where, and the effect of a change, 
   expect([text.code, text.stdout]).toEqual([0, LISTING]);
   const consumers = [
     { id: "CronJob.batch/shop/nightly", effect: "next-run" },
-    { id: "Deployment.apps/shop/calm", effect: "none" },
+    { id: "Deployment.apps/shop/opted-out", effect: "none" },
     { id: "Deployment.apps/shop/user", effect: "restart" },
   ];
   expect(checkSchema("consumers", json.stdout)).toMatchObject({
+    // `source` is whether the Secret exists.
     stacks: [{ id: "Secret/shop/login", source: "present", consumers }],
   });
   for (const value of ["hunter1", btoa("hunter1")]) {

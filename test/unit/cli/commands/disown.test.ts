@@ -18,6 +18,7 @@ test("a missing Secret is reported as absent", async () => {
   const stack = { name: "shop", id: "Secret/shop/nowhere", dryRun: false, source: "absent" };
   expect([code, checkSchema("disown-document", stdout)]).toEqual([
     0,
+    // `kept` lists the owner references that are not removed.
     { stacks: [{ ...stack, disowned: [], finalizers: [], kept: [] }] },
   ]);
 });

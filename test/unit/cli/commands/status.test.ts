@@ -8,6 +8,7 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 test.each([
   { url: "https://git.example/team/stack", requests: [], errorCodes: [] },
   { url: "HTTP://localhost:3000/team/stack", requests: [], errorCodes: [] },
+  // "tip" is the request for the newest commit of the branch.
   { url: ".lockstep/repository", requests: ["tip"], errorCodes: ["not-found"] },
 ])(
   "`status` before the first sync sends $requests to the repository $url",
@@ -22,6 +23,7 @@ test.each([
     );
     const status = await statusBeforeFirstSync(unsyncedStack);
     expect(source.requests).toEqual(requests);
+    // `refusals` are the errors from the API server, Git or the forge.
     expect(status.refusals.map(({ code }) => code)).toEqual(errorCodes);
   },
 );

@@ -70,8 +70,8 @@ test("a stale group without resources is reported as unavailable", async () => {
   const boats = { resource: "boats", responseKind: { kind: "Boat" } };
   const items = [
     group("fresh.example", { resources: [boats] }),
-    group("known.example", { resources: [boats], freshness: "Stale" }),
-    group("silent.example", { freshness: "Stale" }),
+    group("stale.example", { resources: [boats], freshness: "Stale" }),
+    group("stale-empty.example", { freshness: "Stale" }),
   ];
   const api = await startScriptedApi((request, response) => {
     const isCore = request.url === "/api";
@@ -81,10 +81,10 @@ test("a stale group without resources is reported as unavailable", async () => {
   const { kinds, unavailableGroups } = await discovery.all();
   expect(kinds.map(({ group: groupName }) => groupName)).toEqual([
     "fresh.example",
-    "known.example",
+    "stale.example",
   ]);
-  expect(unavailableGroups).toEqual(["silent.example"]);
-  expect(await discovery.find({ group: "silent.example", kind: "Boat" })).toBeUndefined();
+  expect(unavailableGroups).toEqual(["stale-empty.example"]);
+  expect(await discovery.find({ group: "stale-empty.example", kind: "Boat" })).toBeUndefined();
 });
 
 test("a kind without the verbs list and patch cannot be managed", async () => {
@@ -119,13 +119,14 @@ test("a failed discovery throws and is not cached", async () => {
   expect((await discovery.find({ group: "", kind: "Pod" }))?.plural).toBe("pods");
 });
 
-test("fifty missing kinds cause one reload, and repeating them within a second causes none", async () => {
+test("fifty missing kinds cause one reload, and repeating the lookups within a second causes none", async () => {
   const api = await startScriptedApi((_, response) => {
     sendJson(response, { body: { kind: "APIGroupDiscoveryList", items: [] } });
   });
   const discovery = new Discovery(api.client);
   const kinds = Array.from({ length: 50 }, (_, n) => ({ group: "x.example", kind: `Kind${n}` }));
   await Promise.all(kinds.map(async (kind) => discovery.find(kind)));
+  // The first load and one reload, each of /api and /apis.
   expect(api.requests).toHaveLength(4);
   await Promise.all(kinds.map(async (kind) => discovery.find(kind)));
   expect(api.requests).toHaveLength(4);

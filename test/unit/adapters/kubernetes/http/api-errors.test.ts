@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { readApiError, translate } from "../../../../support/network/api-error-fixtures.ts";
 
+// In the recorded responses, `refusals` is just the name of a namespace and of a policy.
 const MODIFIED =
   "the object has been modified; please apply your changes to the latest version and try again";
 
@@ -18,6 +19,7 @@ describe("translateApiError", () => {
       message: `Operation cannot be fulfilled on configmaps "a": ${MODIFIED}`,
     },
     {
+      // The request has both preconditions: a uid and a resource version.
       fixture: "both-of-missing-object",
       expectedCode: "conflict",
       message: `Operation cannot be fulfilled on configmaps "missing": ${MODIFIED}`,
@@ -57,6 +59,7 @@ describe("translateApiError", () => {
     },
     // The manifest is wrong.
     {
+      // A CRD validation rule whose message does not mention immutability.
       fixture: "custom-rule-other-words",
       expectedCode: "invalid",
       message: "spec.d: Forbidden: nope",
@@ -216,6 +219,7 @@ describe("translateApiError", () => {
     "the recorded response $fixture has the code $expectedCode",
     ({ fixture, expectedCode, message }) => {
       const error = translate(readApiError(fixture), { isSecret: false });
+      // `X/ns/a` is the id of the object in the request.
       expect(`${error.code}: ${error.message}`).toBe(`${expectedCode}: X/ns/a: ${message}`);
     },
   );

@@ -22,6 +22,7 @@ describe("ApiClient", () => {
       sendJson(response, { status: 401, body: {} }),
     );
     expect((await api.client.send(GET)).status).toBe(401);
+    // `loads` counts how often the credentials were loaded.
     expect([api.requests.length, api.loads()]).toEqual([2, 2]);
   });
 

@@ -47,6 +47,7 @@ test.each([
     message: 'spec.a: Invalid value: "string": a is set once',
   },
   {
+    // A CRD validation rule without a message.
     fixture: "custom-rule-without-words",
     message: 'spec.b: Invalid value: "string": failed rule: self == oldSelf',
   },
@@ -77,5 +78,6 @@ test.each([
   },
 ])("the recorded response $fixture is classified as immutable", ({ fixture, message }) => {
   const error = translate(readApiError(fixture), { isSecret: false });
+  // `X/ns/a` is the id of the object in the request.
   expect(`${error.code}: ${error.message}`).toBe(`immutable: X/ns/a: ${message}`);
 });

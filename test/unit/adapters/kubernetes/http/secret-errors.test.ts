@@ -19,6 +19,7 @@ test.each([
 ])("keeps only the path and code for a Secret: $fixture", ({ fixture, expectedCode, location }) => {
   const error = translate(readApiError(fixture), { isSecret: true });
   expect(error.message).toBe(
+    // `X/ns/a` is the id of the object in the request.
     `X/ns/a: rejected by the server${location} (${expectedCode}; message redacted because it may contain Secret values)`,
   );
 });

@@ -51,7 +51,7 @@ test("404 and 405 mean that a kind has no objects, and 403 that it is forbidden"
 });
 
 test.each([429, 500, 503])(
-  "a kind whose list returns %i is reported as failed, and hides no other",
+  "a kind whose list returns %i is reported as unavailable, and the other kinds are still searched",
   async (status) => {
     const headers = { "retry-after": "0" };
     const errorResponse = { status, body: { message: "not now" }, headers };
@@ -70,7 +70,7 @@ test.each([400, 401])("status %i fails the whole search", async (status) => {
   ).rejects.toThrow(/list of K1/);
 });
 
-test("many stacks that search at once list an empty kind twice, and each gets its own result", async () => {
+test("ten concurrent searches share two lists of an empty kind, and each gets its own result", async () => {
   const paths: string[] = [];
   const api = await startScriptedApi((request, response) => {
     const url = decodeURIComponent(request.url ?? "");

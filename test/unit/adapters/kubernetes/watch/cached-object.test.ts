@@ -41,7 +41,7 @@ test("a pod keeps what the rollout rules read, and nothing else", () => {
   });
 });
 
-test("sharing never changes a value", () => {
+test("shareEqualParts changes the value of neither argument", () => {
   const json = fc.oneof(
     fc.json({ maxDepth: 3 }),
     fc.constantFrom("[]", "{}", "[1]", '{"0":1}', '{"0":1,"1":2}', '{"__proto__":{}}'),

@@ -28,7 +28,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "." }, ...settings }];
   const text = JSON.stringify({
     cluster: { name: "a", connect: "in-cluster" },
-    agent: { namespace: "own" },
+    agent: { namespace: "agents" },
     stacks,
   });
   const { config } = parseConfig(text, "config").value;
@@ -42,6 +42,7 @@ function grantedPermissions({ settings = {}, inGit = [], targets = [], orphans =
   const content = {
     stack: config.stacks[0],
     desired,
+    // `ownMode` is the orphan's mode annotation.
     orphans: orphans.map((each) => ({ ...parseObjectId(each), ownMode: extra.ownMode })),
     recordedKinds: extra.recordedKinds,
   };
@@ -72,7 +73,7 @@ test.each([
   [
     { inGit: CLAIM, settings: { prune: { protected: ["PersistentVolumeClaim"] } } },
     "delete shop/persistentvolumeclaims/",
-    "create own/secrets/",
+    "create agents/secrets/",
   ],
   [
     { inGit: ["Secret/shop/db"], settings: { mode: "observe" } },
@@ -92,15 +93,19 @@ test.each([
     "watch shop/secrets/vars",
     "get shop/secrets/",
   ],
-  [{ settings: { substitute: {} } }, "patch own/secrets/lockstep-shop-inputs", "get own/secrets/"],
+  [
+    { settings: { substitute: {} } },
+    "patch agents/secrets/lockstep-shop-inputs",
+    "get agents/secrets/",
+  ],
   [
     { settings: { renamedFrom: ["store"] } },
-    "delete own/configmaps/lockstep-store",
-    "delete own/configmaps/lockstep-shop",
+    "delete agents/configmaps/lockstep-store",
+    "delete agents/configmaps/lockstep-shop",
   ],
   [
     { inGit: [{ group: "*", kind: "Pod", namespace: "shop", name: "a" }] },
-    "patch own/configmaps/lockstep-shop",
+    "patch agents/configmaps/lockstep-shop",
     "get shop/pods/",
   ],
   [

@@ -71,7 +71,7 @@ describe("a pull request whose creation was not confirmed", () => {
   test.each([
     ["after a crash", restartAgent],
     ["after a lost response", async (fake: FakeStack) => await Promise.resolve(fake)],
-  ])("%s: a user's close is respected until the drift changes", async (_, resume) => {
+  ])("%s: once a user closes it, no other is opened until the drift changes", async (_, resume) => {
     const fake = await openProposalStack();
     loseResponse(fake);
     await publishReverted(fake, "2");
@@ -90,7 +90,7 @@ describe("a pull request whose creation was not confirmed", () => {
     expect(restarted.forge.pulls).toHaveLength(2);
   });
 
-  test("the close of an earlier pull request is not mistaken for a close of this one", async () => {
+  test("an earlier closed pull request is not mistaken for this one", async () => {
     const fake = await openProposalStack();
     await publishReverted(fake, "2");
     fake.forge.editPullRequest(1, { state: "closed" });
@@ -110,7 +110,7 @@ describe("a pull request whose creation was not confirmed", () => {
   });
 });
 
-test("after a crash following our own close, recurring drift does not count as declined", async () => {
+test("after a crash that follows the agent closing its pull request, recurring drift does not count as declined", async () => {
   const fake = await openProposalStack();
   await publishObserved(fake, proposedDrift("x"));
   fake.forge.onRequest = (name) => {

@@ -44,7 +44,7 @@ describe("forge errors", () => {
     await publishObserved(fake, proposedDrift("x"));
     const { branchTip } = fake.forge;
     if (branchTip !== undefined) {
-      fake.forge.branchTip = { ...branchTip, commit: "theirs", isOurs: false };
+      fake.forge.branchTip = { ...branchTip, commit: "foreign-commit", isOurs: false };
     }
     await fake.clock.pass(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
@@ -69,7 +69,7 @@ describe("forge errors", () => {
     const rebuiltTip = restarted.forge.branchTip;
     expect(rebuiltTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     if (rebuiltTip !== undefined) {
-      restarted.forge.branchTip = { ...rebuiltTip, commit: "theirs", isOurs: false };
+      restarted.forge.branchTip = { ...rebuiltTip, commit: "foreign-commit", isOurs: false };
     }
     await restarted.clock.pass(REPORT_INTERVAL_MS);
     await publishObserved(restarted, proposedDrift("x", { live: "4" }));
@@ -83,7 +83,7 @@ describe("forge errors", () => {
     await publishObserved(fake, proposedDrift("x"));
     const { branchTip } = fake.forge;
     if (branchTip !== undefined) {
-      fake.forge.branchTip = { ...branchTip, commit: "theirs", isOurs: false };
+      fake.forge.branchTip = { ...branchTip, commit: "foreign-commit", isOurs: false };
     }
     fake.forge.editPullRequest(1, { state: "merged" });
     await fake.clock.pass(REPORT_INTERVAL_MS);

@@ -65,6 +65,7 @@ test("labels are not added again after the state is lost, because a user may hav
   fake.stack.pullRequests.restore(
     serializeProposals({
       ...fake.stack.pullRequests.pullRequestState,
+      // `notes` is the agent's stored record of its pull request.
       notes: EMPTY_PULL_REQUEST_RECORD,
     }),
   );

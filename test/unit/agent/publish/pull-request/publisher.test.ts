@@ -26,6 +26,7 @@ describe("the drift pull request", () => {
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "2"));
     expect(fake.forge.labels).toEqual(["drift"]);
     await pass(fake);
+    // `offered` is the number of proposed changes.
     expect(fake.stack.status.pullRequest).toMatchObject({ number: 1, offered: 1 });
   });
 
@@ -74,7 +75,7 @@ describe("the drift pull request", () => {
     expect(fake.forge.pulls).toHaveLength(2);
   });
 
-  test("a user's close is remembered after a restart", async () => {
+  test("a restarted agent remembers that a user closed it", async () => {
     const fake = await openProposalStack();
     fake.stack.pullRequests.publish({
       proposalCandidates: [proposalCandidate(proposedDrift("x"), "reverted")],
@@ -86,6 +87,7 @@ describe("the drift pull request", () => {
     await fake.stack.pullRequests.settle();
     await fake.clock.pass(2_000);
     await pass(fake);
+    // The key `offers` of the state ConfigMap holds the proposals.
     const text = fake.stack.state.current?.content.offers ?? "";
     expect(parseProposals(text).proposals).toMatchObject([{ isDeclined: true, pullRequest: 1 }]);
     const restarted = openFakeStack({ config: PROPOSAL_CONFIG, like: fake });

@@ -43,6 +43,7 @@ describe("the rate limit of pull requests", () => {
       await publishObserved(fake, proposedDrift("x"));
       await fake.clock.pass(100 * REPORT_INTERVAL_MS);
       await fake.stack.pullRequests.settle();
+      // `offered` is the number of proposed changes.
       expect(fake.stack.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 1 });
     },
   );
@@ -126,7 +127,7 @@ async function simulateFlappingDrift(
   }
 }
 
-test("a webhook reveals a user's close even while an update is deferred", async () => {
+test("after a webhook, the agent notices that a user closed the pull request, even while an update is deferred", async () => {
   const fake = await openProposalStack();
   await publishObserved(fake, proposedDrift("x"));
   const other = proposedDrift("y", { path: "/data/y", class: "added", desired: undefined });
@@ -185,6 +186,7 @@ describe("after another process takes the Lease", () => {
     await fake.stack.pullRequests.settle();
     await fake.clock.pass(2_000);
     await pass(fake);
+    // The key `offers` of the state ConfigMap holds the proposals.
     await fake.stack.state.write(() => ({ offers: "" }));
     setLeader(fake.stack, false);
     setLeader(fake.stack, true);

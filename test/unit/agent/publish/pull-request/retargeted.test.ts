@@ -49,6 +49,7 @@ describe("a pull request that a user retargeted to another branch", () => {
     expect(fake.stack.pullRequests.pullRequestState.pullRequest).toEqual({
       number: 1,
       url: fake.forge.pulls[0]?.url,
+      // `offered` is the number of proposed changes.
       offered: 1,
     });
   });

@@ -19,12 +19,12 @@ const DRIFT = proposedDrift("x", {
 });
 
 test.each([
-  { keys: [], files: [] },
-  { keys: ["includeRights: true"], files: ["role.yaml"] },
+  { config: [], files: [] },
+  { config: ["includeRights: true"], files: ["role.yaml"] },
 ])(
-  "RBAC changes are proposed only with includeRights: $keys gives $files",
-  async ({ keys, files }) => {
-    const fake = await openProposalStack(...keys);
+  "RBAC changes are proposed only with includeRights: $config changes the files $files",
+  async ({ config, files }) => {
+    const fake = await openProposalStack(...config);
     fake.source.commit({ "role.yaml": ROLE });
     await pass(fake);
     await publishObserved(fake, DRIFT);

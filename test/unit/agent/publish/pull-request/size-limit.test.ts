@@ -50,6 +50,7 @@ describe("more drift than fits in one pull request", () => {
   test("drift that cannot be adopted does not displace older drift that can", async () => {
     const fake = await openLargeStack(2);
     await publishObserved(fake, ...driftsOf("a", 2), ...driftsOf("b", 150));
+    // `offered` is the number of proposed changes.
     expect(fake.stack.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 2 });
     expect([...(fake.forge.branchTip?.files.keys() ?? [])]).toContain("a.yaml");
     const body = fake.forge.pulls[0]?.body ?? "";
@@ -98,6 +99,7 @@ describe("more drift than fits in one pull request", () => {
     const fake = await openLargeStack(PROPOSALS_MAX);
     fake.source.requests.splice(0);
     await publishObserved(fake, ...driftsOf("b", 150), ...driftsOf("a", PROPOSALS_MAX));
+    // "blob" is the request for the content of a file.
     const blobReads = fake.source.requests.filter((line) => line === "blob");
     expect(blobReads).toHaveLength(1);
   });

@@ -78,6 +78,7 @@ describe("polling of external targets", () => {
     };
     const { objects } = await previewStack(fake.stack);
     expect([new Set(fake.external.queriedSecrets).size, maxRunningPolls]).toEqual([100, 16]);
+    // A blocker's `have` is the target's current state.
     const tooMany = objects.filter(({ blockers }) => blockers[0]?.have.includes("more than 100"));
     expect(tooMany).toHaveLength(3);
   });
@@ -101,7 +102,7 @@ describe("polling of external targets", () => {
     fake.external.setVersion("8.19.2");
     const running = runFakeStack(fake);
     await fake.clock.pass(1_000);
-    const resolvers: ((resolvePoll: ExternalResult) => void)[] = [];
+    const resolvers: ((result: ExternalResult) => void)[] = [];
     fake.external.respond = async () =>
       new Promise((resolve) => {
         resolvers.push(resolve);

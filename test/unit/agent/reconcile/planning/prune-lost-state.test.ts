@@ -75,7 +75,7 @@ describe("after the state ConfigMap is lost", () => {
     ]);
   });
 
-  test("an unreachable kind may have members, so it holds every prune until it can be listed", async () => {
+  test("an unreachable kind may have managed objects, so it holds every prune until it can be listed", async () => {
     const fake = restartWithoutState(await installStack(WITH_SECRET), "unreachable");
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([]);
@@ -133,7 +133,7 @@ describe("after the state ConfigMap is lost", () => {
     expect(listDeleteRequests(fake)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
   });
 
-  test("an API group that was removed has no members", async () => {
+  test("an API group that was removed has no managed objects", async () => {
     const before = await installStack(A_AND_C);
     before.cluster.unavailableGroups.add("sea.example");
     before.cluster.put(BOAT_API_SERVICE);
@@ -147,7 +147,7 @@ describe("after the state ConfigMap is lost", () => {
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 
-  test("a stack without any members counts as new, so a forbidden kind holds no prune", async () => {
+  test("a stack without managed objects counts as new, so a forbidden kind holds no prune", async () => {
     const fake = openFakeStack();
     fake.cluster.unlistableKinds.add("Secret");
     await commitAndRunPasses(fake, A_AND_C);

@@ -93,7 +93,7 @@ describe("with another configured stack that does not run in this process", () =
       },
     },
   ])(
-    "a repository that $title holds the prune, is retried twice a minute, and releases it once fixed",
+    "a repository that $title holds the prune until it is fixed, and is retried twice a minute",
     async (row) => {
       const { fake, billing } = await installWithOtherStack({ "readme.md": "nothing" });
       row.breakSource(billing);
@@ -103,6 +103,7 @@ describe("with another configured stack that does not run in this process", () =
       expect(describeOrphans(fake)).toEqual([
         expect.stringMatching(/^hold .*may be moving to stack billing/),
       ]);
+      // "tip" is the request for the newest commit of the branch.
       const requestCount = billing.requests.filter((line) => line === "tip").length;
       await fake.clock.pass(300_000);
       expect(billing.requests.filter((line) => line === "tip").length - requestCount).toBe(10);
@@ -195,7 +196,7 @@ describe("with another stack that runs in this process", () => {
     expect(writes.slice(-2)).toEqual([`apply ${DEPENDENT}`, `delete ${CONFIG_MAP_A}`]);
   });
 
-  test("a lasting hold names the dependent, and neither stack keeps requeueing the other", async () => {
+  test("a held prune names the dependent, and the two stacks do not keep requeueing each other", async () => {
     const { shop, billing, passes } = await installBoth();
     shop.source.commit(C_ONLY);
     await shop.clock.pass(10_000);
@@ -240,6 +241,7 @@ describe("with another stack that runs in this process", () => {
     expect(describeOrphans(shop)).toEqual([
       expect.stringMatching(/^hold .*may be moving to stack billing/),
     ]);
+    // `refusals` are the errors from the API server, Git or the forge.
     expect(shop.stack.status.refusals).toEqual([]);
     expect(shop.cluster.writes().filter((line) => line === "apply ConfigMap/shop/c")).toHaveLength(
       2,

@@ -79,7 +79,7 @@ describe("a stack that is renamed", () => {
     expect(listDeleteRequests(await rename(store))).toEqual([`delete ${SECRET}`, `delete ${A}`]);
   });
 
-  test("keeps the old state ConfigMap while any member has the old name", async () => {
+  test("keeps the old state ConfigMap while any object is marked with the old stack name", async () => {
     const store = await installStore(WITH_PRUNE_DISABLED);
     store.source.commit(C_ONLY);
     const shop = await rename(store);

@@ -119,7 +119,7 @@ describe("the prune limit", () => {
   });
 });
 
-test("a sync waits for the retry of a write that was rejected just after a prune", async () => {
+test("a one-shot sync waits for the retry of a write that was rejected just after a prune", async () => {
   const { clock, cluster, source, stack } = openFakeStack();
   async function syncTo(name: string) {
     source.commit({ "k.yaml": configMapText("keep", "1"), "a.yaml": configMapText(name, "1") });

@@ -42,7 +42,7 @@ describe("a kind that is not served", () => {
     { title: "a CRD defines it", provider: DEFINITION },
     { title: "CRDs may not be listed", forbiddenRequest: "list CustomResourceDefinition" },
     { title: "APIServices may not be listed", forbiddenRequest: "list APIService" },
-  ])("may have members: $title", async ({ provider, forbiddenRequest }) => {
+  ])("may still have managed objects if $title", async ({ provider, forbiddenRequest }) => {
     const fake = await installStack(WITH_BOAT);
     if (provider !== undefined) fake.cluster.put(provider);
     fake.cluster.onRequest = (line) => {
@@ -61,7 +61,7 @@ describe("a kind that is not served", () => {
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
   });
 
-  test("has no members once no CRD or APIService provides it", async () => {
+  test("has no managed objects once no CRD or APIService provides it", async () => {
     const fake = await installStack(WITH_BOAT);
     fake.cluster.unservedKinds.add("Boat.sea.example");
     await commitAndRunPasses(fake, C_ONLY);
@@ -89,7 +89,7 @@ describe("a kind that was unknown at checkout", () => {
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
-  test("prevents ruling out that an orphan of that kind is moving to the other stack", async () => {
+  test("an orphan of that kind may be moving to the other stack, so that stack's objects count as unknown", async () => {
     const [shop, other] = [await installStack(C_ONLY), openFakeStack()];
     other.cluster.unservedKinds.add("Boat.sea.example");
     await commitAndRunPasses(other, WITH_BOAT);

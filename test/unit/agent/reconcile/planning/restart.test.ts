@@ -82,7 +82,7 @@ test.each<[string, (fake: FakeStack) => void]>([
   expect(fake.cluster.objects.get(A)?.["data"]).toEqual({ x: "1" });
 });
 
-test("the removal of a field that an allowed manager held is reverted", async () => {
+test("the removal of a field that an allowed manager owned is reverted", async () => {
   const fake = await install({}, ALLOW);
   edit(fake, A, "data: { x: '9' }", "tuner");
   await settle(fake);
@@ -91,8 +91,9 @@ test("the removal of a field that an allowed manager held is reverted", async ()
   expect(fake.cluster.objects.get(A)?.["data"]).toEqual({ x: "1" });
 });
 
+// A receipt is a stored digest that spares an unchanged object its dry run after a restart.
 test.each(["null", "not receipts"])(
-  "state whose receipts are %s costs one dry run for each object, once",
+  "stored receipts of `%s` cause one dry run per object, on the first restart only",
   async (value) => {
     const fake = await install();
     edit(fake, STATE, `data: { receipts: ${value} }`);
@@ -104,13 +105,14 @@ test("changed rules invalidate the receipts", async () => {
   expect(await restart(await install(), ALLOW)).toEqual(["a", "b"]);
 });
 
-test("without a key, nothing derived from a Secret is stored", async () => {
+test("without a digest key, nothing derived from a Secret is stored", async () => {
   const fake = await install({ "db.yaml": SECRET });
+  // Ten characters for each of the two ConfigMaps.
   expect(textAt(fake.cluster.objects.get(STATE), "data", "receipts")).toHaveLength(20);
   expect(await restart(fake)).toEqual(["db"]);
 });
 
-test("the receipt of a Secret matches only under its key", async () => {
+test("the receipt of a Secret matches only with the digest key that created it", async () => {
   const web = manifest("Deployment.apps/shop/web", {
     spec: "template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } }",
   });
@@ -124,7 +126,7 @@ test.each([
   [10_000, 400_000],
   [700_005, 299_990],
 ])(
-  "beside %i bytes of status, the receipts of 40,000 objects take %i bytes",
+  "with %i bytes of status, the receipts of 40,000 objects are limited to %i bytes",
   (statusBytes, expected) => {
     const state = {
       ...EMPTY_STORED_STATE,

@@ -129,6 +129,7 @@ describe("changes that restart nothing, and do not hide the next change", () => 
     const stack = await openRestartStack();
     const id = "StatefulSet.apps/shop/web";
     const keys = Object.keys(objectAt(stack.live(id), "metadata", "annotations") ?? {});
+    // The baseline is the digest of the Secret content that the pods last started with.
     const baselineKey = keys.find((key) => key.startsWith("lockstep.dev/seen-")) ?? "";
     expect(baselineKey).not.toBe("");
     for (const value of [null, "absent", "k1-00.forged", ""]) {
@@ -161,16 +162,16 @@ describe("changes that restart nothing, and do not hide the next change", () => 
 
   test("a Secret in Git is edited in the cluster, and reverted", async () => {
     const stack = await openRestartStack(undefined, [
-      secret("own", { a: "one" }),
-      consumer("web", "own"),
+      secret("in-git", { a: "one" }),
+      consumer("web", "in-git"),
     ]);
-    stack.edit("Secret/shop/own", { data: { a: btoa("two") } });
+    stack.edit("Secret/shop/in-git", { data: { a: btoa("two") } });
     await stack.settle();
-    expect([stack.live("Secret/shop/own")["data"], stack.rollouts()]).toEqual([
+    expect([stack.live("Secret/shop/in-git")["data"], stack.rollouts()]).toEqual([
       { a: btoa("one") },
       0,
     ]);
-    await stack.commit(secret("own", { a: "three" }), consumer("web", "own"));
+    await stack.commit(secret("in-git", { a: "three" }), consumer("web", "in-git"));
     expect(stack.rollouts()).toBe(1);
   });
 });
@@ -214,7 +215,7 @@ describe("an optional Secret that is missing when the pods start", () => {
     ["a commit", async (stack) => stack.commit(optionalConsumer("second"))],
     ["another Secret", async (stack) => stack.changeSecret("db", "two")],
   ])(
-    "pods that %s replaced after its creation do not restart for the label",
+    "pods that %s replaced after its creation do not restart when it is labelled",
     async (_, replace) => {
       const stack = await openRestartStack(undefined, [optionalConsumer()]);
       stack.putSecret("late", "one", NO_LABELS);
@@ -226,7 +227,7 @@ describe("an optional Secret that is missing when the pods start", () => {
     },
   );
 
-  test("it is read once when the pods are replaced without it, and its creation restarts them", async () => {
+  test("it is read once when the pods are replaced while it is missing, and its creation restarts them", async () => {
     const stack = await openRestartStack(undefined, [optionalConsumer()]);
     stack.cluster.requests.length = 0;
     await stack.changeSecret("db", "two");

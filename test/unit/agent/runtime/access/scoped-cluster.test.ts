@@ -102,7 +102,7 @@ test("the watch of each namespace catches up with a write independently", () => 
   expect([hasCaughtUp(watch.state(), inA), hasCaughtUp(watch.state(), inB)]).toEqual([true, false]);
 });
 
-test("a tenant gets only the object keys of a stack with other permissions", async () => {
+test("a tenant sees the object keys of a stack with other permissions, but not its manifests or rollouts", async () => {
   const bank = openFakeStack({ name: "bank" });
   bank.source.commit({ "a.yaml": configMapText("a", "1") });
   await bank.stack.source.fetch();
@@ -142,5 +142,6 @@ test("a read that the policy forbids marks the blocker as denied, and is reporte
   await fake.stack.source.fetch();
   const { status } = await fake.stack.pass({ isPreview: true });
   expect(status.objects[0]?.blockers).toMatchObject([{ reason: "Unreadable", denied: true }]);
+  // `refusals` are the errors from the API server, Git or the forge.
   expect(status.refusals).toMatchObject([{ code: "forbidden" }]);
 });

@@ -27,7 +27,7 @@ test.each([
   expect(fake.cluster.writes()).toEqual([]);
 });
 
-test("a deleted object is refused while Git manages it, and needs no release once it is off", async () => {
+test("releasing a deleted object is rejected while Git manages it, and unnecessary once its mode is off", async () => {
   const fake = await openSyncedStack(FILES);
   fake.cluster.remove(SKY);
   expect(await runFakeCommand(fake, `release ${SKY}`)).toMatchObject({
@@ -37,6 +37,7 @@ test("a deleted object is refused while Git manages it, and needs no release onc
   fake.source.commit({ "sky.yaml": configMapText("sky", "blue", '{ lockstep.dev/mode: "off" }') });
   const { code, stdout } = await runFakeCommand(fake, `release ${SKY} --output json`);
   expect(code).toBe(0);
+  // "gone": the object is not in the cluster.
   expect(checkSchema("release-document", stdout)).toMatchObject({ objects: [{ outcome: "gone" }] });
 });
 
