@@ -31,6 +31,7 @@ describe("querying a target outside the cluster", () => {
   test("sends an API key to Kibana's status endpoint, below the URL's path", async () => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
+    // `keys` is the data of the Secret that has the address and credentials of the target.
     const keys = { url: `https://127.0.0.1:${server.port}/kibana/`, "api-key": "aGVsbG8=\n" };
     expect(await queryServer(server, { kind: KIBANA, keys })).toEqual(VERSION_RESULT);
     expect(server.requests).toEqual(["/kibana/api/status ApiKey aGVsbG8="]);
@@ -226,7 +227,7 @@ function respondWithText(text: string): VersionServer["handle"] {
 }
 
 function largeBody(kibibytes: number): string {
-  return JSON.stringify({ version: { number: "9.1.0" }, rest: "x".repeat(kibibytes * 1024) });
+  return JSON.stringify({ version: { number: "9.1.0" }, padding: "x".repeat(kibibytes * 1024) });
 }
 
 function respondWithUnfinishedBody(_request: unknown, response: ServerResponse): void {

@@ -16,6 +16,7 @@ test("a port is handed out only once, even if nothing listens on it", async () =
 
 test("another process cannot reserve the same port", async () => {
   const [port] = await freePorts(1);
+  // A TCP port is reserved by binding the UDP port with the same number.
   const bind = `require("node:dgram").createSocket("udp4").bind(${port}, "127.0.0.1").on("listening", process.exit)`;
   await expect(promisify(execFile)(process.execPath, ["-e", bind])).rejects.toThrow("EADDRINUSE");
 });

@@ -182,6 +182,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
       events: JSON.stringify(await admin().list({ apiVersion: "v1", kind: "Event", namespace })),
       cache: await contentOf(join(folder, ".lockstep")),
     };
+    // Searches the outputs for the password in plain and encoded forms.
     expect(findLeaks(needlesOf("password", PASSWORD), outputs)).toEqual([]);
   });
 });

@@ -25,6 +25,7 @@ const DB = deployment("db");
 const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
+// `problems` lists errors in the manifests, and `refusals` errors from Git or the cluster.
 const IN_SYNC = {
   code: 0,
   stack: { name: "shop", inSync: true, problems: [], refusals: [] },

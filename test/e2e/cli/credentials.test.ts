@@ -11,7 +11,7 @@ import { pathWith } from "../../support/real/programs.ts";
 import { chart, folderWith, runTool } from "../../support/stack/render-stack.ts";
 
 describeReal("credentials in the output of commands", () => {
-  test("no command shows or adopts a password, or a value from the SOPS file of a stack that it does not run", async () => {
+  test("no command shows or adopts a password, or a value from another stack's SOPS file", async () => {
     const [password, decrypted] = ["typed-by-hand-4711", "decrypted-for-billing"];
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());

@@ -26,7 +26,7 @@ async function openTwoStacks({ onTestFinished }: TestContext) {
 }
 
 describeReal("stacks[].dependsOn", () => {
-  test.concurrent("one sync installs a CRD and a Namespace, then the stack that needs them", async (context) => {
+  test.concurrent("one `sync` installs a CRD and a Namespace, then the stack that needs them", async (context) => {
     const { expect } = context;
     const { workspace, run } = await openTwoStacks(context);
     const [group, namespace] = [`${workspace.namespace}.example.com`, `${workspace.namespace}-new`];

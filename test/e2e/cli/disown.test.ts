@@ -19,6 +19,7 @@ describeReal("lockstep disown", () => {
     await admin().create({ ...DB, metadata });
     await run("sync");
     const web = targetIn(workspace.namespace, WEB);
+    // Imitates Wave, a restart controller that makes a Deployment an owner of its Secrets.
     const finalizers = ["wave.pusher.com/finalizer"];
     const live = await admin().patch(
       web,

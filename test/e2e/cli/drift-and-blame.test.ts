@@ -77,6 +77,7 @@ describe("`drift` and `blame`", () => {
     expect([drift.code, json.code, blame.code, secret.code]).toEqual([1, 1, 0, 0]);
     expect(withoutAges(drift.stdout)).toBe(DRIFT);
     const [stack] = listAt(checkSchema("differences", json.stdout), "stacks");
+    // `words.where` is the field path as the text output shows it.
     expect(listAt(stack, "differences").map((each) => textAt(each, "words", "where"))).toEqual([
       "data.banner",
       "data.pin",

@@ -98,6 +98,7 @@ describe("`cluster`", () => {
   test("runs until Ctrl-C, and prints commands that work", async () => {
     const { folder } = await openEmbeddedWorkspace();
     const cluster = startLockstep(["cluster"], { folder });
+    // The hint mentions the example image tag `broken-3.0.0`.
     await eventually("the cluster prints its usage hint", () =>
       cluster.output().includes("broken-3.0.0"),
     );

@@ -108,7 +108,7 @@ describeReal("errors from Git, the cluster and the machine", () => {
     suiteSize({ sample: ERROR_CASES.filter(({ what }) => SAMPLE.has(what)), soak: ERROR_CASES }),
   )(
     "$what: exit code 3, one sentence with advice, and nothing is written",
-    async ({ change, code: refusal, message, advice }) => {
+    async ({ change, code, message, advice }) => {
       await workspace.commit(CHANGED_FILES, goodCommit);
       await workspace.configure(await change(workspace));
       const mark = await auditMark();
@@ -118,10 +118,11 @@ describeReal("errors from Git, the cluster and the machine", () => {
 
       const document = checkSchema("status-document", asJson.stdout);
       expect([asJson.code, asText.code]).toEqual([3, 3]);
+      // `refusals` lists the errors in the status. An empty `id` means that no object is at fault.
       const refusals = [document, ...listAt(document, "stacks")].flatMap((each) =>
         listAt(each, "refusals"),
       );
-      expect(refusals).toMatchObject([{ id: "", code: refusal }]);
+      expect(refusals).toMatchObject([{ id: "", code }]);
       expect(textAt(refusals[0] ?? null, "message")).toMatch(message);
       const line = asText.stdout.split("\n").find((each) => each.includes("error: "));
       expect(line).toMatch(message);
@@ -155,7 +156,7 @@ describeReal("errors from Git, the cluster and the machine", () => {
   });
 
   test.each(suiteSize({ sample: ["probes"], soak: ["page", "probes"] }))(
-    "a port in use for the %s: `run` exits with 3, names the key to change, and writes nothing",
+    "the %s port is in use: `run` exits with 3, names the configuration key to change, and writes nothing",
     async (listener) => {
       await workspace.commit(CHANGED_FILES, goodCommit);
       const blocker = createServer();

@@ -18,7 +18,7 @@ describeReal("webhooks in a running agent", () => {
   });
   afterAll(async () => workspace.close());
 
-  test("logs the address, counts webhooks, follows a configuration change, and never shows the secret", async () => {
+  test("logs its listen address, counts webhooks, moves to a reconfigured port, and never logs the secret", async () => {
     const [firstPort = 0, secondPort = 0] = await freePorts(2);
     await workspace.configure({ agent: hooksAt(firstPort) });
     const agent = startLockstep(["run"], {
@@ -38,13 +38,14 @@ describeReal("webhooks in a running agent", () => {
     });
     expect(forged.status).toBe(401);
     const metrics = await (await fetch(`${workspace.probes}/metrics`)).text();
+    // `rung`: the webhook triggered a fetch. `forged`: its secret was wrong.
     expect(metrics.split("\n").filter((line) => line.startsWith("lockstep_hooks_total"))).toEqual([
       'lockstep_hooks_total{outcome="rung"} 1',
       'lockstep_hooks_total{outcome="forged"} 1',
     ]);
 
     await workspace.configure({ agent: hooksAt(secondPort) });
-    await eventually("the next address answers", async () => {
+    await eventually("the new port accepts webhooks", async () => {
       const response = await sendWebhook(secondPort, { body: "{}", headers });
       return response.status === 202;
     });

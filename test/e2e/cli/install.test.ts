@@ -159,7 +159,7 @@ describeReal("init, check and install", () => {
     );
   }
 
-  test("the three commands write nothing to the cluster, and kubectl accepts the result", async () => {
+  test("the three commands write nothing to the cluster, and kubectl applies the manifests from `install`", async () => {
     const mark = await auditMark();
     expect(
       await run(`init ${git.url}/repository.git --token-env GIT_TOKEN -n ${workspace.namespace}`),
@@ -223,6 +223,7 @@ describeReal("init, check and install", () => {
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(NEW_WEB)));
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(WEB)));
     const { stacks } = await (await fetch(`${workspace.page}/status.json`)).json();
+    // `lints` lists the warnings, and `where` is the subject of each.
     expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
@@ -238,7 +239,7 @@ describeReal("init, check and install", () => {
   });
 
   test.each(suiteSize({ sample: [0], soak: [0, 1] }))(
-    "check names exactly the rules that were removed (every second rule, from index %i)",
+    "`check` lists exactly the RBAC rules that were removed (every second rule, from index %i)",
     async (parity) => {
       const roles = installedObjects.filter(({ rules }) => rules !== undefined);
       function selectRules(role, isRemoved) {

@@ -78,7 +78,7 @@ describeReal("input that could be misread", () => {
     expect([code, reportedPaths, await liveConfigMapNames()]).toEqual([2, new Set(pointers), []]);
   });
 
-  test("warnings about rendered output name the object, and repeated warnings share one line", async () => {
+  test("warnings about kustomize output name the object, and repeated warnings share one line", async () => {
     const roles = ["one", "two", "three"].map(
       (name) =>
         `apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: ${name}, namespace: shop, creationTimestamp: null}\nstatus: {}\n`,

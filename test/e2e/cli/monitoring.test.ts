@@ -62,7 +62,7 @@ describeReal("Monitoring", () => {
         "it is blue",
         async () => textAt(await admin().get(target), "data", "colour") === "blue",
       );
-      await admin().patch(target, { merge: { data: { colour } } }, { as: "painter" });
+      await admin().patch(target, { merge: { data: { colour } } }, { as: "other-manager" });
     }
     for (const each of await dashboardQueries()) {
       await eventually(each, async () => (await query(each)).length > 0);

@@ -7,11 +7,11 @@ import { describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { manifestFiles, settings } from "../../support/manifests/kube-manifests.ts";
 
-const [KEPT, REMOVED, MOVED] = ["kept", "gone", "moved"].map((name) =>
+const [KEPT, REMOVED, MOVED] = ["kept", "deleted", "moved"].map((name) =>
   manifestFiles(settings(name, {})),
 );
 
-/** The action for each orphan, such as `prune gone`. */
+/** The action for each orphan, such as `prune deleted`. */
 function orphansIn({ stdout }: LockstepResult): readonly string[] {
   const document: unknown = JSON.parse(stdout);
   const [stack]: readonly Json[] = isJsonObject(document) ? listAt(document, "stacks") : [];
@@ -50,12 +50,12 @@ describeReal("running one of two stacks that share a repository", () => {
     const topic = await commitFiles(workspace.repository, {
       branch: "topic",
       files: {
-        "shop/configmap-gone.yaml": null,
+        "shop/configmap-deleted.yaml": null,
         "shop/configmap-moved.yaml": null,
         ...inFolder("billing", { ...MOVED }),
       },
     });
-    const expected = ["prune gone", "keep moved"];
+    const expected = ["prune deleted", "keep moved"];
     expect(orphansIn(await run("plan", "--ref", "topic"))).toEqual(expected);
     await git(workspace.repository, ["update-ref", "refs/heads/main", topic]);
     expect(orphansIn(await run("plan"))).toEqual(expected);

@@ -26,7 +26,7 @@ const WEB = withMetadata(deployment("web"), {
   annotations: { "lockstep.dev/after": "Deployment.apps/db" },
 });
 const COLOURS = settings("colours", { sky: "blue" });
-const REMOVED = settings("gone", { a: "1" });
+const REMOVED = settings("removed", { a: "1" });
 /** The branch changes two objects, adds one and removes one. */
 const TOPIC: Files = {
   ...manifestFiles(
@@ -34,10 +34,10 @@ const TOPIC: Files = {
     settings("colours", { sky: "grey" }),
     settings("new", {}),
   ),
-  "configmap-gone.yaml": null,
+  "configmap-removed.yaml": null,
 };
 
-const TOPIC_ACTIONS = ["apply colours", "apply db", "apply new", "prune gone"];
+const TOPIC_ACTIONS = ["apply colours", "apply db", "apply new", "prune removed"];
 
 function documentOf(stdout: string): JsonObject {
   const document: unknown = JSON.parse(stdout);

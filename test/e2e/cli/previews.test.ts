@@ -40,8 +40,8 @@ function colours(a: string, c: string) {
 
 function chart(data: string): string {
   return [
-    '{{ $made := printf "hidden%s" (randAlpha 16) }}',
-    manifestText(secret("made", { a: "{{ $made }}", b: "{{ .Values.password }}" })),
+    '{{ $generated := printf "hidden%s" (randAlpha 16) }}',
+    manifestText(secret("generated", { a: "{{ $generated }}", b: "{{ .Values.password }}" })),
     `---\n{ apiVersion: v1, kind: ConfigMap, metadata: { name: chart }, data: { ${data} } }`,
   ].join("\n");
 }
@@ -134,6 +134,7 @@ describeReal("Previews on Gitea", () => {
     expect(await fixture().statusesOf(shop.repository, head)).toEqual([
       "lockstep/test/shop/preview success 2 to change",
     ]);
+    // Pull request 1 is the one from the fork.
     for (const number of [1, unrelatedPull.number]) {
       expect(await fixture().commentsOf(shop.repository, number)).toEqual([]);
     }
@@ -194,7 +195,7 @@ describeReal("Previews on Gitea", () => {
       "shop/plain.yaml": manifestText(secret("plain", { a: "hidden-changed" })),
       "shop/login.yaml": await encrypt(secret("login", { a: "hidden-new" }), dataOnly),
       "shop/chart/templates/all.yaml": chart(
-        `a: "{{ $made | trimPrefix "hidden" }}", b: "{{ .Values.password | replace "-" " " | trunc 8 }}"`,
+        `a: "{{ $generated | trimPrefix "hidden" }}", b: "{{ .Values.password | replace "-" " " | trunc 8 }}"`,
       ),
       "shop/more.yaml": manifestText(
         settings("foreign", { a: "mine" }),
@@ -207,11 +208,12 @@ describeReal("Previews on Gitea", () => {
       apiVersion: "v1",
       kind: "Secret",
       namespace,
-      name: "made",
+      name: "generated",
     });
     const published = [text, ...(await fixture().statusesOf(shop.repository, pull.head))].join(
       "\n",
     );
+    // Every secret value starts with "hidden", which is `aGlkZGVu` in base64.
     expect(published).not.toMatch(/hidden|aGlkZGVu|untouched|Would fail/);
     expect(published).not.toContain(atob(generatedSecret.data.a).slice(6));
     expect(text).toContain("-   web:1.0.0\n+   web:1.1.0\n");

@@ -91,7 +91,7 @@ describeReal("Promotion through Gitea", () => {
     return { repository, person, forge, openCluster, bump };
   }
 
-  test.concurrent("production follows a previewed and merged bump, and never gets a commit that stalls in staging", async (context) => {
+  test.concurrent("production gets a version bump that was previewed and merged, and never a commit that stalls in staging", async (context) => {
     const { expect } = context;
     const { repository, person, forge, openCluster, bump } = await openRepository(context);
     const first = await bump("main", "1.0.0");

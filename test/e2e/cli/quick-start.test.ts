@@ -47,8 +47,8 @@ test("on the embedded cluster, one report commit records a drift, and a second r
 
   await quickStart.cluster.patch(
     settings,
-    { merge: { data: { [key]: "odd" } } },
-    { as: "painter" },
+    { merge: { data: { [key]: "edited" } } },
+    { as: "other-manager" },
   );
 
   await eventually(
@@ -56,7 +56,7 @@ test("on the embedded cluster, one report commit records a drift, and a second r
     async () => (await reportBranchOf(quickStart)).length === 2,
   );
   expect(await reportBranchOf(quickStart)).toEqual([
-    `Drift of example on demo: ConfigMap/shop/settings data.${key} by painter`,
+    `Drift of example on demo: ConfigMap/shop/settings data.${key} by other-manager`,
     expect.stringContaining("No drift of example on demo"),
   ]);
   const first: unknown = JSON.parse(
@@ -66,7 +66,7 @@ test("on the embedded cluster, one report commit records a drift, and a second r
     ]),
   );
   expect(first).toMatchObject({
-    entries: [{ path: `/data/${key}`, live: "odd", manager: "painter" }],
+    entries: [{ path: `/data/${key}`, live: "edited", manager: "other-manager" }],
   });
 });
 
@@ -97,6 +97,7 @@ test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch,
 
   await eventually("all run 9.1.0", () => versions.changes().includes("ApmServer runs 9.1.0"));
   await versions.stop();
+  // "wants" is the version in the spec, and "runs" the version in the status.
   const steps = ["Elasticsearch", "Kibana", "ApmServer"].flatMap((kind) => [
     `${kind} wants 9.1.0`,
     `${kind} runs 9.1.0`,

@@ -73,6 +73,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     return JSON.stringify(review["status"]).includes('"allowed":true');
   }
 
+  // Each entry is `<manager> <operation>`, such as `lockstep Apply`.
   async function managedFieldsEntries(manifest: JsonObject): Promise<readonly string[]> {
     return entriesOf(await admin().get(targetIn(workspace.namespace, manifest)));
   }
@@ -102,6 +103,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     const released = await run("release", "shop", "--output", "json");
     expect(released.code).toBe(1);
     const objects = listAt(checkSchema("release-document", released.stdout), "objects");
+    // `refused` means that the API server rejected the write.
     expect(objects.map((each) => [textAt(each, "id"), textAt(each, "outcome")])).toEqual([
       [idIn(workspace.namespace, SKY), "refused"],
       [idIn(workspace.namespace, WEB), "released"],

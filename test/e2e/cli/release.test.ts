@@ -138,7 +138,7 @@ describeReal("lockstep release", () => {
     expect((await live(SKY))["data"]).toEqual({ colour: "blue" });
   });
 
-  test("releases a stack that was removed from the configuration, except in a dry run; adding it again restarts nothing", async () => {
+  test("releases a stack that is no longer configured; a dry run writes nothing, and adding the stack again restarts no pod", async () => {
     await workspace.commit(manifestFiles(SKY, WEB));
     await run("sync");
     const pods = await eventually("it runs", async () => {

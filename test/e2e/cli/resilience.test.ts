@@ -67,7 +67,8 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
   });
 }
 
-// Not concurrent: if a replica is starved of CPU and misses a hand-over, the others stop handing over for five minutes.
+// Not concurrent: if a replica is starved of CPU and misses a Lease hand-over, the others stop
+// handing over Leases for five minutes.
 test(
   "three replicas share the stacks, with one writer each through SIGKILL and SIGSTOP",
   LONG_TEST,
@@ -117,6 +118,7 @@ test(
       .filter(({ user, code }) => users.has(user) && code < 300)
       .toSorted((a, b) => a.at.localeCompare(b.at));
     expect(writesWithoutLease(writes)).toEqual([]);
+    // The values written to a ConfigMap, in order, such as "create 1, 2, delete".
     function historyOf(object: string): string {
       return writes
         .filter(({ name }) => name === object)
@@ -182,7 +184,7 @@ test
 test
   .runIf(IS_SOAK)
   .concurrent(
-    "a new leader does not go back to a mirror's older commit until that is confirmed",
+    "a new leader does not roll back to a mirror's older commit until a user confirms the rollback",
     LONG_TEST,
     async (context) => {
       const set = await openReplicaSet(context);
@@ -202,6 +204,7 @@ test
       await leader.exited;
 
       const next = await start("mirror.git");
+      // `refusals` lists the errors in the status.
       await untilEqual(async () => (await next.status())[0].refusals[0]?.code, "behind-cluster");
       expect(await set.values()).toEqual({ x: "2", z: "2" });
 
@@ -310,6 +313,7 @@ test
       };
       const mark = await auditMark();
       let agent: Replica | undefined;
+      // Each letter is the name of a ConfigMap, so each later round adds one and removes one.
       for (const [round, names] of ["abcdefgh", "bcdefghi", "cdefghij"].entries()) {
         const values = Object.fromEntries(names.split("").map((name) => [name, String(round)]));
         const commit = await set.commit({ "all.yaml": manifests(values) });

@@ -21,8 +21,9 @@ import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
-const WEB = secretConsumer("web", "live", "own");
-const API = secretConsumer("api", "live");
+// The Secret `managed` is in Git, and `external` is not.
+const WEB = secretConsumer("web", "external", "managed");
+const API = secretConsumer("api", "external");
 const KEYS = "lockstep-digest-keys";
 
 /** Generates random secret values, and finds them in outputs. */
@@ -68,15 +69,15 @@ describeReal("Secrets that restart workloads", () => {
     await workspace.configure({ stack: { secrets: { window: "300ms" } } });
     const canaries = new CanarySecrets();
     const outputs: Record<string, string> = {};
-    await applySecret(workspace, canaries.secret("live", "first"));
+    await applySecret(workspace, canaries.secret("external", "first"));
     const frozen = { ...canaries.secret("frozen", "immutable"), immutable: true };
-    await workspace.commit(manifestFiles(WEB, API, canaries.secret("own", "in Git"), frozen));
+    await workspace.commit(manifestFiles(WEB, API, canaries.secret("managed", "in Git"), frozen));
     const agent = startLockstep(["run"], { folder, env: { LOCKSTEP_DEBUG: "1" } });
     await until(workspace, ({ inSync }) => inSync === true);
 
     // Covers a changed Secret, drift, rejected Secrets and a new digest key.
     for (const what of ["second", "third"]) {
-      await applySecret(workspace, canaries.secret("live", what));
+      await applySecret(workspace, canaries.secret("external", what));
       await untilRestarted(workspace, what === "second" ? 1 : 2);
     }
     await editManagedSecret(workspace, {
@@ -93,14 +94,18 @@ describeReal("Secrets that restart workloads", () => {
     const k2 = randomBytes(32).toString("base64");
     await admin().patch(keysSecret, { merge: { data: { k2 } } }, { as: "person" });
     const invalidSecrets = [
-      { ...secret("wrong", {}), data: { token: [canaries.randomValue("of a wrong type")] } },
+      { ...secret("wrong-type", {}), data: { token: [canaries.randomValue("of a wrong type")] } },
       { ...secret("not-base64", {}), data: { token: `${canaries.randomValue("no base64")}!` } },
-      { ...secret("misspelt", {}), stringdata: { token: canaries.randomValue("in no field") } },
-      { ...canaries.secret("frozen", "of an immutable one"), immutable: true },
+      {
+        ...secret("misspelt", {}),
+        stringdata: { token: canaries.randomValue("in an unknown field") },
+      },
+      { ...canaries.secret("frozen", "changed immutable"), immutable: true },
     ];
     await workspace.commit(manifestFiles(...invalidSecrets));
+    // `refusals` lists the errors in the status.
     await until(workspace, ({ refusals }) => Array.isArray(refusals) && refusals.length >= 4);
-    await applySecret(workspace, canaries.secret("live", "under a newer key"));
+    await applySecret(workspace, canaries.secret("external", "under a newer key"));
     await untilRestarted(workspace, 3);
     outputs["page"] = await fetchText(`${workspace.page}/`);
     outputs["status.json"] = await fetchText(`${workspace.page}/status.json`);
@@ -111,15 +116,16 @@ describeReal("Secrets that restart workloads", () => {
 
     // Repeats the changes for the commands, while no agent reverts the drift.
     await editManagedSecret(workspace, {
-      password: base64(canaries.randomValue("left")),
-      other: base64(canaries.randomValue("left, too")),
+      password: base64(canaries.randomValue("not reverted")),
+      other: base64(canaries.randomValue("added, not reverted")),
     });
-    await applySecret(workspace, canaries.secret("live", "while none ran"));
+    await applySecret(workspace, canaries.secret("external", "while no agent ran"));
     await workspace.commit(
-      manifestFiles(canaries.secret("own", "next in Git"), secretConsumer("web", "live")),
+      manifestFiles(canaries.secret("managed", "next in Git"), secretConsumer("web", "external")),
     );
     Object.assign(outputs, await runCommands(workspace), await readCluster(workspace));
 
+    // Four outputs of the agent, one per command, one of `sync`, and five from the cluster and Git.
     expect(Object.keys(outputs)).toHaveLength(4 + COMMANDS.length + 1 + 5);
     expect(outputs["Events"]).toContain("Restart");
     expect(outputs["ReplicaSets"]).toContain("lockstep.dev/content-");
@@ -153,7 +159,7 @@ async function applySecret({ namespace }: Workspace, object: JsonObject): Promis
 }
 
 async function editManagedSecret({ namespace }: Workspace, data: JsonObject): Promise<void> {
-  const target: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "own" };
+  const target: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "managed" };
   await admin().patch(target, { merge: { data } }, { as: "kubectl-edit" });
 }
 
@@ -171,7 +177,7 @@ async function until(workspace: Workspace, check: (status: JsonObject) => boolea
 }
 
 async function untilRestarted(workspace: Workspace, count: number): Promise<void> {
-  const id = `Secret/${workspace.namespace}/live`;
+  const id = `Secret/${workspace.namespace}/external`;
   await until(workspace, (status) => {
     const restarts = listAt(status, "restarts").filter((each) => textAt(each, "source") === id);
     return restarts.length >= count;
@@ -189,9 +195,9 @@ const ALL_COMMANDS = [
   "status",
   "graph",
   "validate",
-  "consumers Secret/@/live",
-  "consumers Secret/@/own",
-  "blame Secret/@/own",
+  "consumers Secret/@/external",
+  "consumers Secret/@/managed",
+  "blame Secret/@/managed",
   "blame Deployment.apps/@/web",
 ].flatMap((command) => [`${command} --output text`, `${command} --output json`]);
 
@@ -200,8 +206,8 @@ const COMMANDS = suiteSize({
     "plan --output json",
     "drift --output text",
     "status --output json",
-    "consumers Secret/@/live --output json",
-    "blame Secret/@/own --output text",
+    "consumers Secret/@/external --output json",
+    "blame Secret/@/managed --output text",
   ],
   soak: ALL_COMMANDS,
 });

@@ -76,7 +76,8 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   /**
-   * Waits for the digest annotation on `web`: `k1-…`, or `none k1-…` if the Secret is not watched.
+   * Waits for the annotation on `web` that records the Secret's digest. Its value is `k1-…` (k1
+   * names the digest key), or `none k1-…` if the Secret is not watched.
    */
   async function untilDigest(pattern: RegExp): Promise<void> {
     await eventually(`the digest annotation matches ${pattern}`, async () => {

@@ -67,7 +67,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     return textAt(live, "metadata", "annotations", "deployment.kubernetes.io/revision");
   }
 
-  test("the rights suffice to restart a Secret's consumer, also in `sync`, and no request is denied", async () => {
+  test("the rights suffice for `sync` to restart a Secret's consumer, and no request is denied", async () => {
     expect(await run("sync")).toMatchObject({ code: 0 });
     expect(await revisionOf(WEB)).toBe("1");
     // The audit starts after the first pass, which tries to list every served kind and so has
@@ -111,7 +111,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     const mark = await auditMark();
     for (let round = 0; round < 12; round += 1) {
       // A different field each time, so that this is not a fight.
-      const cloud = `cloud-${round}`;
+      const cloud = `key-${round}`;
       await admin().patch(
         targetIn(workspace.namespace, SKY),
         { merge: { data: { [cloud]: "white" } } },
@@ -155,6 +155,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
   });
 });
 
+// The warnings in the status. The text of each is in `what`.
 function lintsIn({ stdout }: LockstepResult): readonly Json[] {
   return listAt(checkSchema("status-document", stdout), "stacks", 0, "lints");
 }
@@ -168,7 +169,10 @@ function secretIn({ namespace }: Workspace): Target {
   return { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
 }
 
-/** A Role from the shipped file, under the name that the tests give it. */
+/**
+ * A Role from rbac.yaml, under its name in tests. `lockstep-own` covers the agent's namespace, and
+ * `lockstep-sources` lets it read the Secrets and ConfigMaps that pods use.
+ */
 function roleIn(workspace: Workspace, name: "own" | "sources"): Target {
   const namespace = name === "own" ? workspace.agentNamespace : workspace.namespace;
   return {

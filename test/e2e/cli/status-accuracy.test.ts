@@ -24,7 +24,7 @@ const WEB = deployment("web");
 /** Rows of a title, the stack's settings, and the image name in Git. */
 const SOURCES: readonly [string, JsonObject, string][] = [
   ["plain manifests", {}, "web"],
-  ["rendered manifests", { substitute: { vars: { IMAGE: "web" } } }, "${IMAGE}"],
+  ["manifests with variables", { substitute: { vars: { IMAGE: "web" } } }, "${IMAGE}"],
 ];
 
 interface Fixture extends Workspace {
@@ -82,6 +82,7 @@ describeReal("status is either current or marked as stale", () => {
     git.intercept = (_, response) => Boolean(response.writeHead(503).end());
     await rm(join(workspace.folder, "work"), { recursive: true });
     startLockstep(["run"], { folder: workspace.folder });
+    // `refusals` lists the errors in the status.
     await workspace.until("the fetch fails", ({ refusals }) => refusals.length > 0);
     await kubectl(["-n", workspace.namespace, "delete", "deployment", "web"]);
     await workspace.run("suspend shop --reason incident-42");
@@ -114,7 +115,7 @@ describeReal("status is either current or marked as stale", () => {
     ).toBeUndefined();
   });
 
-  test("`suspend` is refused until the cluster has the stack, and `suspend` and `sync` name the context", async () => {
+  test("`suspend` fails until the stack has been synced, and `suspend` and `sync` print the kubeconfig context", async () => {
     const workspace = await openFixture();
     await workspace.commit(manifestFiles(settings("a", {})));
     const kubeconfig = JSON.parse(await readFile(workspace.user.kubeconfig, "utf8"));
@@ -152,7 +153,7 @@ describeReal("status is either current or marked as stale", () => {
   });
 
   test.each(suiteSize({ sample: SOURCES.slice(1), soak: SOURCES }))(
-    "kubectl rollout undo in a suspended stack of %s is one open drift",
+    "`kubectl rollout undo` in a suspended stack of %s is reported as one unresolved drift",
     async (_, stack, image) => {
       const workspace = await openFixture();
       await workspace.configure({ stack });
@@ -192,7 +193,7 @@ describeReal("status is either current or marked as stale", () => {
     },
   );
 
-  test("sync and wait report the timeout and the unschedulable pod", async () => {
+  test("`sync` and `wait` report the timeout and the unschedulable pod", async () => {
     const workspace = await openFixture();
     const pod = { nodeSelector: { disk: "none-has-this" } };
     const commit = await workspace.commit(manifestFiles(deployment("web", { pod })));
@@ -212,7 +213,7 @@ describeReal("status is either current or marked as stale", () => {
   });
 
   test.runIf(IS_SOAK)(
-    "a large stack has a short plan and short progress, and a merge request can confirm its prune",
+    "a large stack gets short plan and progress output, and a trailer in a merge commit confirms its prune",
     async () => {
       const workspace = await openFixture();
       const objects = Array.from({ length: 60 }, (_, index) =>

@@ -67,6 +67,7 @@ async function sync(workspace: Workspace) {
   return {
     ...result,
     stacks,
+    // `refusals` lists the errors in the status.
     errors: stacks.flatMap(({ refusals }) => refusals.map(({ message }) => message)).join("\n"),
   };
 }
@@ -83,6 +84,7 @@ describeReal("limited rights", () => {
     await workspace.commit(manifestFiles(SKY, DB, WEB));
     const first = await sync(workspace);
     expect([first.code, first.errors]).toEqual([0, ""]);
+    // `lints` lists the warnings, and `what` is the text of each.
     expect(first.stacks[0].lints.map(({ what }) => what)).toEqual([
       expect.stringContaining("in other namespaces are not seen"),
     ]);

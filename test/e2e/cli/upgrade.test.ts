@@ -69,6 +69,7 @@ function job(name: string, annotations: JsonObject = {}): JsonObject {
   };
 }
 
+// A manifest as exported from a cluster, with the revision annotation that its controller owns.
 function exportedDeployment(image: string): JsonObject {
   return deployment("exported", {
     metadata: { annotations: { "deployment.kubernetes.io/revision": "1" } },
@@ -131,12 +132,14 @@ async function workloads(workspace: Workspace): Promise<unknown> {
   ]);
 }
 
+// The Deployment name of each ReplicaSet, so a name appears once per rollout.
 async function rollouts(workspace: Workspace): Promise<string> {
   return (await identities(workspace, "apps/v1", "ReplicaSet"))
     .map((each) => each.split("-")[0])
     .join(" ");
 }
 
+// Edits the ConfigMap. The level is also the field manager, to identify the edit in reports.
 async function editLevel({ namespace }: Workspace, level: string): Promise<void> {
   await admin().patch(targetIn(namespace, SETTINGS), { merge: { data: { level } } }, { as: level });
 }

@@ -20,13 +20,13 @@ const TOKEN = "git-t0ken-of-the-test";
 
 /** Rows of a command, its exit code and its error. `URL` stands for the repository. */
 const FAILURES = [
-  ["sync URL --token-env BAD", 3, /token|credentials/],
+  ["sync URL --token-env WRONG_TOKEN", 3, /token|credentials/],
   [`sync https://me:${TOKEN}@localhost:1/shop.git`, 2, /contains credentials/],
-  ["init URL --token-env GOOD --ref main", 3, /existing branches: trunk/],
-  ["sync URL/other --token-env GOOD", 3, /not found|no repository/],
+  ["init URL --token-env VALID_TOKEN --ref main", 3, /existing branches: trunk/],
+  ["sync URL/other --token-env VALID_TOKEN", 3, /not found|no repository/],
   ["init URL", 3, /--token-env/],
-  ["sync URL --token-env GOOD --context prod", 3, /context "?prod/],
-  ["sync URL --token-env GOOD --path nowhere", 3, /no folder or file nowhere.*--path/],
+  ["sync URL --token-env VALID_TOKEN --context prod", 3, /context "?prod/],
+  ["sync URL --token-env VALID_TOKEN --path nowhere", 3, /no folder or file nowhere.*--path/],
   ["init --from argocd", 2, /nothing to import/],
 ];
 
@@ -56,8 +56,8 @@ describeReal("starting without a configuration file", () => {
   async function run(commandLine: string) {
     const env = {
       KUBECONFIG: "../kubeconfig",
-      GOOD: TOKEN,
-      BAD: `not-${TOKEN}`,
+      VALID_TOKEN: TOKEN,
+      WRONG_TOKEN: `not-${TOKEN}`,
       NODE_EXTRA_CA_CERTS: server.caFile,
     };
     return lockstep(commandLine.replace("URL", `${server.url}/repository.git`).split(" "), {
@@ -88,31 +88,34 @@ describeReal("starting without a configuration file", () => {
   test.each([
     [{ source: { url: "nowhere.git" } }, 3],
     [{ stack: { schedule: "0 0 31 2 *" } }, 2],
-  ])("the first sync of a file with %j exits with %i and writes nothing", async (change, code) => {
-    await workspace.configure(change);
-    const mark = await auditMark();
-    expect(await run("sync --config ../agent.config.yaml")).toMatchObject({ code });
-    expect(await auditSince(mark, { user: workspace.user.name, isWrite: true })).toEqual([]);
-  });
+  ])(
+    "the first sync with the configuration %j exits with %i and writes nothing",
+    async (change, code) => {
+      await workspace.configure(change);
+      const mark = await auditMark();
+      expect(await run("sync --config ../agent.config.yaml")).toMatchObject({ code });
+      expect(await auditSince(mark, { user: workspace.user.name, isWrite: true })).toEqual([]);
+    },
+  );
 
   test("`sync URL` applies the default branch to the context's namespace, and pushes nothing", async () => {
-    const plan = await run("plan URL --token-env GOOD");
+    const plan = await run("plan URL --token-env VALID_TOKEN");
     expect(plan.code).toBe(1);
     expect(plan.stderr).toContain(`context test (${realCluster().url})`);
-    expect(await run("sync URL --token-env GOOD")).toMatchObject({ code: 0 });
+    expect(await run("sync URL --token-env VALID_TOKEN")).toMatchObject({ code: 0 });
     await admin().patch(
       targetIn(workspace.namespace, settings("sky", {})),
       { merge: { data: { colour: "red" } } },
       { as: "kubectl-edit" },
     );
-    expect(await run("sync URL --token-env GOOD")).toMatchObject({ code: 0 });
+    expect(await run("sync URL --token-env VALID_TOKEN")).toMatchObject({ code: 0 });
     expect(await colourOf("sky")).toBe("blue");
     expect(server.requests.join()).not.toContain("receive-pack");
     expect(await readdir(folder)).toEqual([]);
   });
 
   test("`init` writes a configuration for the stack that `sync URL` created, and never replaces a file", async () => {
-    expect(await run("init URL --token-env GOOD")).toMatchObject({ code: 0 });
+    expect(await run("init URL --token-env VALID_TOKEN")).toMatchObject({ code: 0 });
     const written = await readFile(join(folder, "agent.config.yaml"), "utf8");
     expect(await run("plan repository")).toMatchObject({ code: 0 });
     expect(await run("init ../repository.git")).toMatchObject({

@@ -17,7 +17,8 @@ const LEADER = {
 };
 
 /**
- * The stale metrics of a former leader, which must raise no alert. A key is `<metric> <labels>`.
+ * The stale metrics of a former leader, which must raise no alert. A key is `<metric> <labels>`,
+ * without the `lockstep_` prefix.
  */
 const STANDBY = {
   stack_lease_held: 0,
@@ -44,6 +45,7 @@ function seriesOf(instance: string, values: object, minutes: number): object[] {
     const [name, labels = ""] = key.split(" ");
     return {
       series: `lockstep_${name}{stack="shop",instance="${instance}",${labels}}`,
+      // In promtool notation, `v+0xn` repeats the value v for n more samples.
       values: `${value}+0x${minutes}`,
     };
   });

@@ -26,13 +26,13 @@ function summarize(found: PullRequest | undefined): string {
 }
 
 describe.each([
-  { name: "Gitea", make: async () => await makeGiteaFixture() },
-  { name: "GitHub", make: makeGitHubFixture },
-  { name: "GitLab", make: makeGitLabFixture },
-])("a pull request on $name", ({ name, make }) => {
+  { name: "Gitea", createFixture: async () => await makeGiteaFixture() },
+  { name: "GitHub", createFixture: makeGitHubFixture },
+  { name: "GitLab", createFixture: makeGitLabFixture },
+])("a pull request on $name", ({ name, createFixture }) => {
   let fixture: ForgeFixture | undefined;
   beforeAll(async () => {
-    fixture = await make();
+    fixture = await createFixture();
   });
   afterAll(async () => {
     await fixture?.close();
@@ -247,6 +247,7 @@ describe.each([
     const missingBranchError = await errorOf(
       forge.createPullRequest({ ...request(), head: "nothing" }),
     );
+    // `refused` means that the forge rejected a valid request.
     expect(missingBranchError.split(":")[0]).toBe(name === "Gitea" ? "not-found" : "refused");
   });
 });

@@ -101,6 +101,7 @@ describe("behaviour of a real Gitea", () => {
     await git.close();
     expect(await host.gitea.admin.tipOf(repository, encodeURIComponent(BRANCH))).toBe(commit);
     await forge.setCommitStatus(commit, STATUS);
+    // The format is `<context> <state> <description>`.
     expect(await host.statusesOf(repository, commit)).toEqual(["c success d"]);
   });
 

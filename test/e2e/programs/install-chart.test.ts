@@ -27,6 +27,7 @@ const FULL_INSTALL = {
     { kind: "env", key: "HOOK" },
     { kind: "file", key: "token" },
   ],
+  // "" stands for cluster-wide rules. "123" must stay a string in YAML.
   rules: new Map(["", "gitops", "123"].map((namespace) => [namespace, RULES])),
 };
 

@@ -16,11 +16,13 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
+// The error from signing with the key, with "the signing key <path>" shortened to "…".
 async function signingErrorOf(path: string): Promise<string> {
   const message = await errorOf(openCommitSigner(path)("x"));
   return message.replace(`the signing key ${path} `, "… ");
 }
 
+// Key files are named after their ssh-keygen options, so `-a` only makes a name unique.
 describe("an unusable signing key", () => {
   test("a key with a passphrase is rejected, in each format", async () => {
     const keys = [

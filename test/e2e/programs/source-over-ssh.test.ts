@@ -23,7 +23,7 @@ let tip: string;
 
 beforeAll(async () => {
   server = await startSshServer();
-  const root = await mkdtemp(join(tmpdir(), "ssh-world-"));
+  const root = await mkdtemp(join(tmpdir(), "ssh-source-"));
   const { sshKeyFile, knownHostsFile } = server;
   fixture = makeFixture({
     name: "ssh",
@@ -34,8 +34,8 @@ beforeAll(async () => {
   shop = await fixture.makeRepository();
   tip = await commitFiles(shop.folder, { files: { a: "1", bulk: randomBytes(300_000) } });
   const other = await generateSshKey(join(root, "other"));
-  await generateSshKey(join(root, "locked"), "-N", "a passphrase");
-  await writeFile(join(root, "changed"), `[127.0.0.1]:${server.port} ${other}`);
+  await generateSshKey(join(root, "key-with-passphrase"), "-N", "a passphrase");
+  await writeFile(join(root, "changed-known-hosts"), `[127.0.0.1]:${server.port} ${other}`);
   await writeFile(join(root, "empty"), "");
 });
 afterEach(async () => server.intercept(""));
@@ -134,7 +134,7 @@ test("user@host:path takes its port from ssh_config, which cannot turn off the h
   expect(await errorOf(unknown.findTip())).toMatch(/^host-key-rejected: /);
 });
 
-test("shell characters in the path stay text", async () => {
+test("shell metacharacters in the path are not interpreted", async () => {
   const folder = await makeRepository(join(fixture.root, "it's $HOME; ok!.git"));
   const commit = await commitFiles(folder, { files: { a: "1" } });
   expect(await fixture.openSource(server.urlOf(folder)).findTip()).toBe(commit);
@@ -148,7 +148,7 @@ test.each([
   ],
   [
     "a changed host key",
-    { config: { knownHostsFile: "changed" } },
+    { config: { knownHostsFile: "changed-known-hosts" } },
     /^host-key-rejected: .*changed to SHA256:/,
   ],
   [
@@ -169,7 +169,7 @@ test.each([
   ["a public key", { config: { sshKeyFile: "other.pub" } }, /^unauthorized: .*is a public key/],
   [
     "a key with a passphrase",
-    { config: { sshKeyFile: "locked" } },
+    { config: { sshKeyFile: "key-with-passphrase" } },
     /^unauthorized: .*has a passphrase/,
   ],
   [

@@ -19,7 +19,7 @@ async function makeFolders({
   return { folder, temporary };
 }
 
-// The demo mostly waits for its own pauses.
+// The tests run concurrently, because the demo spends most of its time sleeping.
 describe.concurrent("`lockstep demo`", () => {
   test("runs its four acts, exits with 0, and leaves no files behind", async (context) => {
     const { folder, temporary } = await makeFolders(context);

@@ -101,6 +101,7 @@ test.each([
     code: "unauthorized",
     message: expect.stringContaining(advice),
   });
+  // Every JWT starts with "eyJ".
   expect(error.message).not.toContain("eyJ");
 });
 

@@ -19,19 +19,19 @@ async function makeFolder(files: Readonly<Record<string, string>>): Promise<stri
 }
 
 describe("`validate` of a folder without a configuration", () => {
-  test("uses the namespace default, notes that on stderr, and lists the skipped files", async () => {
+  test("uses the namespace `default`, notes that on stderr, and lists the skipped files", async () => {
     const folder = await makeFolder({
       "a.yaml": CONFIG_MAP,
       "twin.yaml": CONFIG_MAP.replace("name: a", "name: b, namespace: default"),
       "values.yaml": "hello: world\n",
-      "open.yaml": "a: [\n",
+      "unclosed.yaml": "a: [\n",
     });
     const { code, stdout, stderr } = await lockstep(["validate", "."], { folder });
     expect({ code, stdout }).toEqual({
       code: 0,
       stdout:
         "2 objects in 1 stack, no errors\n" +
-        "2 files skipped: open.yaml:2:1 (not read: not valid YAML: wrong indentation), values.yaml (no Kubernetes objects); pruning is held until unread files are fixed or listed in .lockstepignore\n",
+        "2 files skipped: unclosed.yaml:2:1 (not read: not valid YAML: wrong indentation), values.yaml (no Kubernetes objects); pruning is held until unread files are fixed or listed in .lockstepignore\n",
     });
     expect(stderr).toContain("agent.config.yaml not found");
     expect(stderr).toContain("namespace default");
@@ -45,19 +45,20 @@ describe("`validate` of a folder without a configuration", () => {
       document: {
         problems: [],
         objects: 1,
+        // The skipped files. `fault` is why a file could not be read, or null if it has no objects.
         leftOut: { count: 1, files: [{ where: "values.yaml", fault: null }] },
       },
     });
   });
 
-  test("replicas that an autoscaler in Git also sets cause a warning with the location, not an error", async () => {
+  test("a workload that sets replicas and has an autoscaler in Git gets a warning with its location, not an error", async () => {
     const template =
       "template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: 'a:1.0.0'}]}}";
     function workload(name: string, replicas: string): string {
       return `apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: ${name}}\nspec: {${replicas}selector: {matchLabels: {a: b}}, ${template}}\n`;
     }
     const folder = await makeFolder({
-      "web.yaml": `# two\n---\n${workload("web", "replicas: 2, ")}---\n${workload("free", "replicas: 2, ")}`,
+      "web.yaml": `# two\n---\n${workload("web", "replicas: 2, ")}---\n${workload("no-autoscaler", "replicas: 2, ")}`,
       "none.yaml": workload("none", ""),
       "hpa.yaml": ["web", "none"]
         .map(
@@ -108,7 +109,7 @@ ${CONFIG_MAP.replace("name: a", 'name: m, annotations: {lockstep.dev/after: "Con
   );
 });
 
-test("`validate` warns of a value that a configured autoscaler sets, only for the stack that configures it", async () => {
+test("`validate` warns about a field that a custom autoscaler sets, only in the stack that configures that autoscaler", async () => {
   const folder = await makeFolder({
     "agent.config.yaml": `cluster: {name: demo, connect: kubeconfig}
 stacks:

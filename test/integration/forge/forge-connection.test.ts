@@ -29,9 +29,9 @@ afterAll(async () => {
 });
 
 describe.each([
-  { name: "GitHub", make: makeGitHubFixture },
-  { name: "GitLab", make: makeGitLabFixture },
-])("the connection to $name", ({ name, make: createFixture }) => {
+  { name: "GitHub", createFixture: makeGitHubFixture },
+  { name: "GitLab", createFixture: makeGitLabFixture },
+])("the connection to $name", ({ name, createFixture }) => {
   let fixture: MockForgeFixture;
   let forge: ForgePort;
   let repository: string;
@@ -71,6 +71,7 @@ describe.each([
     ],
     [
       "a response of 5 MiB",
+      // The code for a response that is too large, malformed or wrongly redirected.
       "bad-answer",
       (_request, response) => {
         response.writeHead(200).end(`[${" ".repeat(5 * 1024 * 1024)}]`);

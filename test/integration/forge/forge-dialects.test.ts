@@ -24,7 +24,7 @@ describe("GitLab", () => {
     await fixture.close();
   });
 
-  test("a write to a renamed project names the setting to change", async () => {
+  test("the error for a write to a renamed project names the setting to change", async () => {
     const fixture = await makeGitLabFixture();
     const repository = await fixture.makeRepository();
     fixture.forge.intercept = (_, response) => {
@@ -62,6 +62,7 @@ describe("GitLab", () => {
     };
     const status = { context: "c", state: "pending", description: "d" } as const;
     expect(await errorOf(fixture.open(repository).setCommitStatus(commit, status))).toMatch(
+      // `refused` is the code for a valid request that the forge rejected.
       /^refused: .*400: name is too long/,
     );
     await fixture.close();

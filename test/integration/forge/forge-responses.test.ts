@@ -27,9 +27,9 @@ function epochSecondsIn(seconds: number): string {
 }
 
 describe.each([
-  { name: "GitHub", make: makeGitHubFixture },
-  { name: "GitLab", make: makeGitLabFixture },
-])("responses from $name", ({ make: createFixture }) => {
+  { name: "GitHub", createFixture: makeGitHubFixture },
+  { name: "GitLab", createFixture: makeGitLabFixture },
+])("responses from $name", ({ createFixture }) => {
   let fixture: MockForgeFixture;
   let forge: ForgePort;
   let repository: string;
@@ -59,6 +59,7 @@ describe.each([
     };
   }
 
+  // `refused`: the forge rejected a valid request. `bad-answer`: the response is malformed.
   test.each<[string, MockResponse, string]>([
     ["401", { status: 401, body: { message: "Bad credentials: TOKEN" } }, "unauthorized"],
     [
@@ -87,7 +88,7 @@ describe.each([
       "bad-answer",
     ],
     ["an empty body", { status: 200 }, "bad-answer"],
-  ])("%s", async (_title, mockResponse, code) => {
+  ])("%s is reported with its error code", async (_title, mockResponse, code) => {
     respondWith(mockResponse);
     const error = await forgeErrorOf(forge.createPullRequest(REQUEST), fixture.token);
     expect(error.code).toBe(code);

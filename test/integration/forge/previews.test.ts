@@ -9,7 +9,7 @@ const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
 function pull(number: number, repo: object | null, base = "main") {
   return {
     number,
-    html_url: "page",
+    html_url: "pull-request-url",
     head: { ref: "bump", sha: HEAD, repo },
     base: { ref: base, repo: { id: 1 } },
   };
@@ -18,7 +18,7 @@ function pull(number: number, repo: object | null, base = "main") {
 function mergeRequest(iid: number, project: number) {
   return {
     iid,
-    web_url: "page",
+    web_url: "pull-request-url",
     sha: HEAD,
     source_branch: "bump",
     target_branch: "main",
@@ -60,25 +60,26 @@ test.each([
     forge: "github",
     dialect: GITHUB,
     routes: { ...GITHUB_ROUTES, ...USER_ROUTE },
-    sent: "/merge",
+    expectedBody: "/merge",
   },
   {
     name: "GitHub as an app",
     forge: "github",
     dialect: GITHUB,
     routes: GITHUB_ROUTES,
-    sent: "/merge",
+    expectedBody: "/merge",
   },
   {
     name: "GitLab",
     forge: "gitlab",
     dialect: GITLAB,
     routes: { ...GITLAB_ROUTES, ...USER_ROUTE },
-    sent: "\\/merge",
+    // Escaped, because GitLab would run it as a quick action.
+    expectedBody: "\\/merge",
   },
 ])(
   "$name: forks are skipped, and only our own comment is edited",
-  async ({ forge, dialect, routes, sent }) => {
+  async ({ forge, dialect, routes, expectedBody }) => {
     const bodies: unknown[] = [];
     function respond({ method, path, body }) {
       if (method !== "GET") bodies.push(body);
@@ -97,10 +98,12 @@ test.each([
       await server.close();
     });
     const open = await port.previews.listOpen("main");
-    expect(open).toEqual([{ number: 1, url: "page", branch: "bump", headCommit: HEAD }]);
+    expect(open).toEqual([
+      { number: 1, url: "pull-request-url", branch: "bump", headCommit: HEAD },
+    ]);
     expect(await port.previews.findMergeBase(open[0], TIP)).toBe(BASE);
     expect(await port.previews.findComment(1, "marker")).toEqual({ id: 11, body: "marker ours" });
     await port.previews.editComment(1, { id: 11, body: "/merge" });
-    expect(bodies).toEqual([{ body: sent }]);
+    expect(bodies).toEqual([{ body: expectedBody }]);
   },
 );

@@ -39,6 +39,7 @@ test("after many pushes, a missing branch is reported as missing, not as an inco
   };
   const commit = { commit: "0".repeat(40), newObjectIds: new Set<string>() };
   for (let count = 0; count < PUSHES; count += 1) {
+    // `expected: undefined` means that the branch must not exist yet.
     expect(await errorOf(clone.push({ commit, expected: undefined }))).toMatch(/^forbidden/);
   }
   fixture.server.intercept = () => false;

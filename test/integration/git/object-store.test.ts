@@ -34,7 +34,7 @@ test("files that are stored as deltas are read whole", async () => {
   expect(read).toEqual(blobs.map(({ text }) => text));
 });
 
-test("an object that was unpacked is reused", async () => {
+test("an unpacked object is cached", async () => {
   const { store, blobs } = await openPacks();
   const [{ oid }] = blobs;
   await store.read(oid, "blob");

@@ -25,6 +25,7 @@ describe("The branch of a pull request", () => {
   test("is one commit on top of the synced branch, and changes nothing else", async () => {
     const { folder, base, branch } = await open();
     expect(await branch.findTip()).toBeUndefined();
+    // `expected` is the expected tip of the branch, or undefined if it must not exist.
     const rebuilt = await branch.rebuild({
       base,
       files: EDIT,
@@ -48,6 +49,7 @@ describe("The branch of a pull request", () => {
     const moreFiles = new Map([...EDIT, ["shop/db.yaml", "size: 2\n"]]);
     const second = await rebuild(branch, { base, files: moreFiles, expected: first });
     const newBase = await commitFiles(folder, { files: { README: "hello again\n" } });
+    // `lost`: this branch or its base has moved, so the caller must retry.
     expect(await branch.rebuild({ ...sameRequest, expected: second })).toEqual({ kind: "lost" });
     await rebuild(branch, { base: newBase, files: moreFiles, expected: second });
     expect(await logOf(folder)).toEqual([`${newBase} Adopt`]);

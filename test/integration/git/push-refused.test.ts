@@ -68,6 +68,7 @@ test.each(RULES)(
     const error = await errorOf(fixture.openReportBranch(url).commit(reportChange("1")));
     const quotedOutput = hookOutput.replaceAll("\n", " ").replace(/\.$/, "");
     expect(error).toBe(
+      // `ng` marks a rejected ref in the Git protocol.
       `push-refused: ${url}: the server rejected the push to ${BRANCH}: ng refs/heads/${BRANCH} pre-receive hook declined ${quotedOutput}; ${advice}`,
     );
     expect((await git(folder, ["for-each-ref", "--format=%(refname)"])).trim()).toBe(

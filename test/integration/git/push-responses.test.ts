@@ -11,10 +11,12 @@ function pktLine(text: string | Buffer): Buffer {
   return Buffer.concat([Buffer.from((data.length + 4).toString(16).padStart(4, "0")), data]);
 }
 
+// A sideband packet. Band 1 carries data, 2 progress messages, and 3 a fatal error.
 function sideband(number: number, data: string | Buffer): Buffer {
   return pktLine(Buffer.concat([Buffer.from([number]), Buffer.from(data)]));
 }
 
+// The server's status after a push. An `ng <ref> <reason>` line rejects a ref.
 function statusReport(...lines: readonly string[]): Buffer {
   return Buffer.concat([...lines.map((each) => pktLine(`${each}\n`)), Buffer.from("0000")]);
 }
@@ -55,9 +57,9 @@ describe("a server's response to a push", () => {
       "protected branch",
     ],
     ["a rejected pack", statusReport("unpack index-pack failed"), "index-pack failed"],
-    ["a report that omits our branch", statusReport("unpack ok"), "rejected the push"],
-  ])("%s: push-refused, with the server's message", async (_, responses, expectedText) => {
-    const bands = Buffer.concat([sideband(1, responses), FLUSH_PACKET]);
+    ["a push status that omits our branch", statusReport("unpack ok"), "rejected the push"],
+  ])("%s: push-refused, with the server's message", async (_, pushStatus, expectedText) => {
+    const bands = Buffer.concat([sideband(1, pushStatus), FLUSH_PACKET]);
     expect(await push({ post: bands })).toMatchObject({
       code: "push-refused",
       message: expect.stringContaining(expectedText) as unknown,
@@ -89,8 +91,8 @@ describe("a server's response to a push", () => {
   test.each<[string, { get?: Buffer; post?: Buffer }]>([
     ["an HTML page instead of the refs", { get: Buffer.from("<html>sign in</html>") }],
     ["an empty response instead of the refs", { get: Buffer.alloc(0) }],
-    ["an HTML page instead of the report", { post: Buffer.from("<html>sign in</html>") }],
-    ["a truncated report", { post: Buffer.from("00ff\u0001000eunp") }],
+    ["an HTML page instead of the push status", { post: Buffer.from("<html>sign in</html>") }],
+    ["a truncated push status", { post: Buffer.from("00ff\u0001000eunp") }],
   ])("%s: unreachable", async (_, responses) => {
     expect(await push(responses)).toMatchObject({ code: "unreachable" });
   });

@@ -78,7 +78,7 @@ describe("a report branch over HTTPS", () => {
     fixture.server.intercept = () => false;
   });
 
-  test("a read-only server is forbidden", async () => {
+  test("a push to a read-only server fails with `forbidden`", async () => {
     const readOnly = await makeServedFixture({ isReadOnly: true });
     const { url } = await readOnly.makeRepository();
     await expect(readOnly.openReportBranch(url).commit(reportChange("1"))).rejects.toMatchObject({

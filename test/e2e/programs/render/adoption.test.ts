@@ -43,8 +43,8 @@ interface Case {
 }
 
 /**
- * Adopts the drifts, and returns one line: the reasons for rejections, then each edited file's path
- * and added lines.
+ * Adopts the drifts, and returns one line: the rejection reason codes (see
+ * src/core/drift/adopt/adoption.ts), then each edited file's path and added lines.
  */
 async function adopt(
   file: string,
@@ -177,8 +177,9 @@ test.each<[string, Case, string]>([
     "side-effects",
   ],
   [
-    "a label that the overlay forces",
+    "a label that the overlay overwrites",
     { drifts: [webDrift("/metadata/labels/stage", "test")] },
+    // Reason code: no edit of the overlay renders the live value.
     "kustomize",
   ],
   [
@@ -189,7 +190,7 @@ test.each<[string, Case, string]>([
   ["an overlay behind a symlink", { files: { eu: { symlink: "prod" } } }, "shared-base"],
   ["an overlay of two stacks", { hasIdenticalStack: true }, "shared-base"],
   [
-    "a shared patch is overridden",
+    "a patch shared with another overlay is overridden, not edited",
     {
       files: { "staging/memory.yaml": { symlink: "../prod/memory.yaml" } },
       drifts: [webDrift(`${WEB}/resources/limits/memory`, "1Gi")],
@@ -203,6 +204,7 @@ test.each<[string, Case, string]>([
         "base/web.yaml": OVERLAYS["base/web.yaml"].replace("replicas: 1", "replicas: ${COUNT}"),
       },
     },
+    // Reason code: the value comes from a variable.
     "rendered",
   ],
   [

@@ -49,6 +49,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     const rendered = await renderOnce(files, { variables });
     expect(expected).toHaveLength(9);
     expect(rendered.objects).toEqual(expected);
+    // `secondText` is set if a second render gave different output.
     expect(rendered.files.filter((file) => "secondText" in file)).toEqual([]);
   });
 
@@ -110,7 +111,7 @@ test("applies values files in order, then inline values", async () => {
 });
 
 test.each([">=1.40.0-0", ">= 1.21.3, < 1.22.0"])(
-  "accepts kubeVersion %s without a cluster",
+  "renders a chart that requires kubeVersion %s, without a cluster",
   async (kubeVersion) => {
     expect((await renderOnce(chart("app", "words", { kubeVersion }))).errors).toEqual([]);
   },

@@ -80,6 +80,7 @@ test.each(["helm", "helm3"] as const)(
       { kubeVersion: "v1.30.1", apiVersions: ["a.test/v1"] },
     );
     expect(objects).toMatchObject([{ data: { value: "hi 30 true" } }]);
+    // `secondText` is set if a second render gave different output.
     expect(files[0]?.secondText).toContain("hi 30 true");
   },
 );

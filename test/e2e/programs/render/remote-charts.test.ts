@@ -31,11 +31,11 @@ function chartDependingOn(repository: string, version = "1.0.0"): Files {
 
 function loginOptions(
   host: string,
-  options: { others?: string[]; caFile?: string } = {},
+  options: { otherHosts?: string[]; caFile?: string } = {},
 ): { source: object; variables: Record<string, string> } {
   const credentials = [{ host, username: "robot", tokenEnv: "TOKEN", caFile: options.caFile }];
   return {
-    source: { allowHosts: [host, ...(options.others ?? [])], credentials },
+    source: { allowHosts: [host, ...(options.otherHosts ?? [])], credentials },
     variables: { TOKEN: "open-sesame" },
   };
 }
@@ -150,13 +150,13 @@ test("exchanges credentials for a registry token, and does not send it to a redi
   expect(
     await renderOnce(
       chartDependingOn(`oci://${host}`),
-      loginOptions(host, { others: [storage.host] }),
+      loginOptions(host, { otherHosts: [storage.host] }),
     ),
   ).toMatchObject(BOTH_CHARTS_RENDERED);
   expect(storage.authorizations).toEqual([undefined]);
 });
 
-test("pins a range by Chart.lock, and downloads again only if the cache is damaged", async () => {
+test("resolves a version range from Chart.lock, and downloads again only if the cache is corrupt", async () => {
   const { host, authorizations } = await serveRepository();
   const repository = `http://${host}/stable`;
   const { render, workDir } = await openRenderStack(loginOptions(host));
@@ -192,7 +192,7 @@ test("follows a redirect only to an allowed host, and without the credentials", 
       response.writeHead(302, { location: `http://${storage.host}/db` }).end();
   });
   const files = chartDependingOn(`http://${host}/stable`);
-  const options = loginOptions(host, { others: [storage.host] });
+  const options = loginOptions(host, { otherHosts: [storage.host] });
   expect((await renderOnce(files, loginOptions(host))).errors).toEqual([
     `app/Chart.yaml:5: downloads from ${storage.host} are not allowed`,
   ]);
@@ -206,8 +206,8 @@ test("follows a redirect only to an allowed host, and without the credentials", 
 
 test.each<[string, string, number, RequestListener]>([
   ["drops the connection", "unreachable", 60_000, (request) => request.destroy()],
-  ["answers 503", "unreachable", 60_000, (_, response) => response.writeHead(503).end()],
-  ["never answers", "timed-out", 100, () => undefined],
+  ["responds with 503", "unreachable", 60_000, (_, response) => response.writeHead(503).end()],
+  ["never responds", "timed-out", 100, () => undefined],
 ])("a registry that %s fails with %s", async (_, code, timeoutMs, listener) => {
   const { host } = await serve(listener);
   const rendering = renderOnce(chartDependingOn(`oci://${host}`), {

@@ -46,7 +46,7 @@ async function encrypt(
   );
 }
 
-test("decrypts manifests, and lists only the values that were encrypted", async () => {
+test("decrypts manifests, and records as secrets only the values that were encrypted", async () => {
   const text = `${configMap("a", PASSWORD)}---\n${configMap("b", "second")}`;
   const { objects, files } = await renderOnce(
     { "app/a.yaml": await encrypt("a.yaml", text, "^data$") },
@@ -60,6 +60,7 @@ test.each([
   ["login.json", `{\n\t"password": "${PASSWORD}"\n}\n`, PASSWORD],
   ["login.ini", `[db]\npassword = ${PASSWORD}\n`, PASSWORD],
   ["login.txt", PASSWORD, PASSWORD],
+  // A binary secret is recorded in base64.
   ["login.der", Buffer.from([0, 255, 254]), "AP/+"],
 ])("decrypts the generator input %s", async (name, content, secret) => {
   const { objects, files } = await renderOnce(
@@ -116,7 +117,7 @@ test("without a key, names each encrypted input and renders none of them", async
   expect(objects.filter((each) => "kind" in each)).toEqual([]);
 });
 
-test("names the key that is needed, and recovers when the key file is replaced", async () => {
+test("names the missing age recipient, and recovers when the key file is replaced", async () => {
   const matchingKey = await makeKey();
   const files = {
     "app/a.yaml": await encrypt("a.yaml", configMap("a"), ".", matchingKey.recipient),
@@ -181,7 +182,7 @@ test("rejects a file that was edited without sops", async () => {
   ]);
 });
 
-test("passes key variables of the environment to sops", async () => {
+test("passes SOPS_AGE_KEY from the environment to sops", async () => {
   const variables = { SOPS_AGE_KEY: await readFile(key.file, "utf8") };
   const files = { "app/a.yaml": await encrypt("a.yaml", configMap("a")) };
   expect(
