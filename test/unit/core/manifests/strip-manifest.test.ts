@@ -17,14 +17,18 @@ function brief(body: JsonObject): string {
 
 describe("stripManifest", () => {
   test.each<[string, JsonObject, string]>([
-    ["nothing to strip", { metadata: { name: "a" } }, '{"metadata":{"name":"a"}}'],
+    [
+      "a manifest with nothing to strip is unchanged",
+      { metadata: { name: "a" } },
+      '{"metadata":{"name":"a"}}',
+    ],
     [
       "status is stripped",
       { status: { a: 1 } },
       "{} | status: status is set by the server and is ignored",
     ],
     [
-      "empty values that generators write, without a warning",
+      "empty values that generators write are stripped without a warning",
       {
         metadata: { name: "a", creationTimestamp: null },
         status: { acceptedNames: { kind: "" }, conditions: [], numberReady: 0 },
@@ -61,7 +65,7 @@ describe("stripManifest", () => {
       '{"spec":{"status":1,"uid":"u"}}',
     ],
     [
-      "keys that are meant for live objects",
+      "keys that are meant for live objects are stripped",
       {
         metadata: {
           labels: { "lockstep.dev/skip-reconciliation": "true" },
@@ -84,7 +88,7 @@ describe("stripManifest", () => {
         .join(" | ")}`,
     ],
     [
-      "a restart annotation on any pod template, but not on the object itself",
+      "a restart annotation is stripped from any pod template, but not from the object itself",
       {
         metadata: { annotations: { "lockstep.dev/content-1": "k1-a" } },
         spec: {
@@ -109,12 +113,12 @@ describe("stripManifest", () => {
         )} | metadata.annotations.lockstep.dev/content-1: annotation "lockstep.dev/content-1" has no effect here`,
     ],
     [
-      "a build tool's annotation",
+      "a build tool's annotation is stripped",
       { metadata: { annotations: { "internal.config.kubernetes.io/index": "0", keep: "x" } } },
       '{"metadata":{"annotations":{"keep":"x"}}} | metadata.annotations.internal.config.kubernetes.io/index: annotation "internal.config.kubernetes.io/index" belongs to a build tool and is ignored',
     ],
     [
-      "annotations that become empty",
+      "annotations that become empty are removed",
       { metadata: { annotations: { "internal.config.kubernetes.io/index": "0" } } },
       '{"metadata":{}} | metadata.annotations.internal.config.kubernetes.io/index: annotation "internal.config.kubernetes.io/index" belongs to a build tool and is ignored',
     ],
@@ -144,12 +148,12 @@ describe("stripManifest", () => {
       '{"data":{"a":"aGk=","b":"eQ=="}} | stringData.a: key "a" is in data and in stringData: stringData wins',
     ],
     [
-      "stringData of another type",
+      "stringData that is not a map is an error",
       { stringData: ["a"] },
       "{} | stringData: stringData is not a map",
     ],
     [
-      "data of another type",
+      "data that is not a map is an error",
       { data: [], stringData: { a: "b" } },
       '{"data":[]} | data: data is not a map',
     ],

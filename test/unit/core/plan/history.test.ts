@@ -19,9 +19,11 @@ import {
 } from "../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
+const FAR_FUTURE_MS = 9e9;
 const a = manifest(ID);
 const b = manifest("ConfigMap/shop/b", { after: `${ID}@exists` });
 
+// `retry` is when a retry can succeed: after a wait, after the user changes something, or never.
 function writeErrorOf(retry: WriteError["retry"]): WriteError {
   return { code: "code", message: "no", retry };
 }
@@ -49,31 +51,31 @@ function historyAfterStep(
 describe("the backoff of a rejected write", () => {
   test.each<{
     readonly retry: WriteError["retry"];
-    readonly before: number;
+    readonly rejectionCount: number;
     readonly seconds: number;
   }>([
-    { retry: "after-wait", before: 0, seconds: 1 },
-    { retry: "after-wait", before: 1, seconds: 2 },
-    { retry: "after-wait", before: 5, seconds: 32 },
-    { retry: "after-wait", before: 6, seconds: 60 },
-    { retry: "after-wait", before: 2000, seconds: 60 },
-    { retry: "after-change", before: 0, seconds: 30 },
-    { retry: "after-change", before: 4, seconds: 480 },
-    { retry: "after-change", before: 5, seconds: 600 },
-    { retry: "never", before: 0, seconds: 600 },
-    { retry: "never", before: 3, seconds: 600 },
+    { retry: "after-wait", rejectionCount: 0, seconds: 1 },
+    { retry: "after-wait", rejectionCount: 1, seconds: 2 },
+    { retry: "after-wait", rejectionCount: 5, seconds: 32 },
+    { retry: "after-wait", rejectionCount: 6, seconds: 60 },
+    { retry: "after-wait", rejectionCount: 2000, seconds: 60 },
+    { retry: "after-change", rejectionCount: 0, seconds: 30 },
+    { retry: "after-change", rejectionCount: 4, seconds: 480 },
+    { retry: "after-change", rejectionCount: 5, seconds: 600 },
+    { retry: "never", rejectionCount: 0, seconds: 600 },
+    { retry: "never", rejectionCount: 3, seconds: 600 },
   ])(
-    "an error with retry $retry after $before rejections waits $seconds s",
-    ({ retry, before, seconds }) => {
+    "an error with retry $retry after $rejectionCount rejections waits $seconds s",
+    ({ retry, rejectionCount, seconds }) => {
       const writeError = writeErrorOf(retry);
-      const previousRejection = before === 0 ? undefined : rejectionAfter(before);
+      const previousRejection = rejectionCount === 0 ? undefined : rejectionAfter(rejectionCount);
       expect(
         historyAfterStep({ kind: "refused", error: writeError }, { refused: previousRejection })
           ?.refused,
       ).toEqual({
         desiredHash: "hash",
         error: writeError,
-        attempts: before + 1,
+        attempts: rejectionCount + 1,
         retryAtMs: NOW_MS + seconds * 1_000,
       });
     },
@@ -194,7 +196,7 @@ test("a rejected delete for a recreate backs off with its own error, not that of
 });
 
 describe("a rejection that a target's write may fix", () => {
-  const refused = { ...rejectionAfter(3), retryAtMs: 9e9 };
+  const refused = { ...rejectionAfter(3), retryAtMs: FAR_FUTURE_MS };
   const B = "ConfigMap/shop/b";
   const history = historyOf({ [B]: { refused } });
   const plan = planOf(
@@ -204,8 +206,8 @@ describe("a rejection that a target's write may fix", () => {
 
   test.each<{ readonly result: StepResult; readonly retryAtMs: number }>([
     { result: { kind: "written" }, retryAtMs: 0 },
-    { result: { kind: "conflict" }, retryAtMs: 9e9 },
-    { result: { kind: "refused", error: writeErrorOf("after-wait") }, retryAtMs: 9e9 },
+    { result: { kind: "conflict" }, retryAtMs: FAR_FUTURE_MS },
+    { result: { kind: "refused", error: writeErrorOf("after-wait") }, retryAtMs: FAR_FUTURE_MS },
   ])(
     "if the target's result is $result.kind, the retry time is $retryAtMs",
     ({ result, retryAtMs }) => {

@@ -111,7 +111,10 @@ describe("a converged object", () => {
       what: "the graph's validation errors",
       change: (snapshot) => {
         const { desired } = snapshot;
-        const refused = new Map([[keyFrom(ID), [{ where: ID, what: "bad", expected: "good" }]]]);
+        // The graph's `refused` holds the validation errors of each object.
+        const refused = new Map([
+          [keyFrom(ID), [{ where: ID, what: "invalid value", expected: "a valid one" }]],
+        ]);
         return { ...snapshot, desired: { ...desired, graph: { ...desired.graph, refused } } };
       },
     },
@@ -234,7 +237,7 @@ describe("an unreadable object", () => {
     ]);
   });
 
-  test("holds the pruning of what its live version may still use", () => {
+  test("holds the prune of an orphan that its live version may still use", () => {
     const web = "Deployment.apps/shop/web";
     const { plan } = decide(
       snapshotOf({

@@ -10,14 +10,14 @@ import { endpointOf, workload } from "../../../support/rollout/builders.ts";
 /** A copy of the object that counts the reads of one field. */
 function withReadCounter(
   object: JsonObject,
-  member: string,
+  field: string,
 ): { object: JsonObject; count: () => number } {
   let readCount = 0;
-  const copy = Object.defineProperty({ ...object }, member, {
+  const copy = Object.defineProperty({ ...object }, field, {
     enumerable: true,
     get() {
       readCount += 1;
-      return object[member];
+      return object[field];
     },
   });
   return { object: copy, count: () => readCount };

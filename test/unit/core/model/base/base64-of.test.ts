@@ -9,6 +9,7 @@ describe("base64Of", () => {
     ["foo", "Zm9v"],
     ["foob", "Zm9vYg=="],
     ["é€😀", "w6nigqzwn5iA"],
+    // A lone surrogate is encoded as U+FFFD.
     ["\u{D800}", "77+9"],
   ])("encodes %j as %s", (text, expected) => {
     expect(base64Of(text)).toBe(expected);

@@ -12,6 +12,7 @@ function makeItems(length: number) {
 }
 
 test("a memoized scan equals a plain one after any replacements, insertions and removals", () => {
+  // An edit is the start, removed count and added count of a splice. A slice has 256 items.
   const edit = fc.tuple(fc.nat(800), fc.constantFrom(0, 1, 256, 800), fc.constantFrom(0, 1, 256));
   fc.assert(
     fc.property(fc.array(edit), (edits) => {
@@ -34,6 +35,7 @@ test("replacing one item scans only its slice again", () => {
   const items = makeItems(10_000);
   scan(items);
   scan(items.with(5_000, { value: -1 }));
+  // All 10,000 items once, then one slice of 256.
   expect(scannedCount).toBe(10_256);
 });
 
@@ -59,7 +61,7 @@ test("memoizeLast keeps the result for the latest argument only", () => {
   expect(copy(one)).not.toBe(first);
 });
 
-test("memoizeByText keeps neither long texts nor more results than its limit", () => {
+test("memoizeByString keeps neither long strings nor more results than its limit", () => {
   const wrap = memoizeByString((text) => ({ text }), { countMax: 2, lengthMax: 3 });
   expect(wrap("long")).not.toBe(wrap("long"));
   const first = wrap("one");

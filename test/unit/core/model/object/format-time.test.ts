@@ -14,6 +14,7 @@ describe("formatTime", () => {
 
   test("parseTime reads the result back as the same second", () => {
     assert(
+      // The maximum is the last second of the year 9999.
       property(integer({ min: 0, max: 253_402_300_799 }), (seconds) => {
         expect(parseTime(formatTime(seconds * 1000))).toBe(seconds * 1000);
       }),

@@ -19,7 +19,7 @@ test.each([
   ["/data/", 'data[""]'],
   ["/data/name=web", 'data["name=web"]'],
   ["/data/a]b", 'data["a]b"]'],
-  ["no pointer", '["no pointer"]'],
+  ["not a pointer", '["not a pointer"]'],
 ])("%j is displayed as %j", (pointer, text) => {
   expect(readablePath(pointer)).toBe(text);
 });

@@ -14,12 +14,16 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. In plan
+// lines, a blocker is `<target> <reason> actual<required`. `refused <code>` is a rejected write or
+// dry run.
+
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
 const c = manifest("ConfigMap/shop/c", { extraFields: "data: {x: '1'}" });
 const shop = manifest("Namespace/shop");
 const liveNamespace = withStatus(appliedAt(shop, NEW), { phase: "Active" });
-const WEBHOOK_ID = "ValidatingWebhookConfiguration.admissionregistration.k8s.io/judge";
+const WEBHOOK_ID = "ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy";
 const webhook = manifest(WEBHOOK_ID);
 const BOAT_CRD_ID = "CustomResourceDefinition.apiextensions.k8s.io/boats.sea.example";
 const boatCrd = manifest(BOAT_CRD_ID, {

@@ -13,6 +13,9 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
+// `probe` is the dry run of a create.
+
 const ID = "Service/shop/x";
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const PREFLIGHT = `ask preflight ${ID}`;
@@ -25,7 +28,7 @@ function planImmutableChange(
 ): PlanningResult {
   const before = manifest(ID, { annotations, spec: "{tag: '1'}" });
   const after = manifest(ID, { annotations, spec: "{tag: '2'}" });
-  const live = editObject(appliedAt(before, OLD), "evil", yaml("metadata: {labels: {evil: x}}"));
+  const live = editObject(appliedAt(before, OLD), "anna", yaml("metadata: {labels: {team: x}}"));
   const rules = { isPreflighted: true };
   return decide(snapshotOf({ git: [after], before: [before], live: [live], rules }), queryResults);
 }
@@ -98,7 +101,7 @@ describe("an existing object that this stack never applied", () => {
 describe("an object that Lockstep deleted to recreate it", () => {
   const before = manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '1'}" });
   const after = manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '2'}" });
-  const git = { git: [after], before: [before] };
+  const change = { git: [after], before: [before] };
 
   /** The object after the delete request, while a finalizer holds it. */
   function terminatingObject(): JsonObject {
@@ -108,22 +111,22 @@ describe("an object that Lockstep deleted to recreate it", () => {
   }
 
   test("is not reported as missing once it is gone", () => {
-    const { plan } = decide(snapshotOf({ ...git, live: [terminatingObject()] }));
+    const { plan } = decide(snapshotOf({ ...change, live: [terminatingObject()] }));
     const [object] = plan.objects;
     expect([object?.appliedRevision, object?.nextHistory.uid]).toEqual(["", ""]);
     const history = historyOf({ [ID]: object?.nextHistory ?? {} });
-    const afterDeletion = decide(snapshotOf({ ...git, absent: [ID], history }));
+    const afterDeletion = decide(snapshotOf({ ...change, absent: [ID], history }));
     expect(afterDeletion.plan.objects[0]?.drifts).toEqual([]);
     expect(afterDeletion.plan.objects[0]?.step?.why).toBe("create");
   });
 
-  test("is reported as missing if another client deleted it", () => {
+  test("is reported as missing if it was another client that deleted it", () => {
     const initialHistory = historyOf({ [ID]: { appliedRevision: OLD, uid: "u" } });
     const { plan } = decide(
-      snapshotOf({ ...git, live: [terminatingObject()], history: initialHistory }),
+      snapshotOf({ ...change, live: [terminatingObject()], history: initialHistory }),
     );
     const history = historyOf({ [ID]: plan.objects[0]?.nextHistory ?? {} });
-    const afterDeletion = decide(snapshotOf({ ...git, absent: [ID], history }));
+    const afterDeletion = decide(snapshotOf({ ...change, absent: [ID], history }));
     expect(afterDeletion.plan.objects[0]?.drifts.map(({ drift }) => drift.class)).toEqual([
       "missing",
     ]);

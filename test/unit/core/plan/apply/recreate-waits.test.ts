@@ -19,6 +19,9 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `<target> <reason> actual<required`.
+
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
 const SERVICE = "Service/shop/web";
 const IMMUTABLE_REJECTION = { [`ask preflight ${SERVICE}`]: "immutable" };
@@ -106,21 +109,22 @@ describe("an object that cannot be recreated yet", () => {
         spec: `{version: ${version}, elasticsearchRef: {name: es}}`,
       }),
     );
-    if (old === undefined || downgraded === undefined) throw new Error("two are written");
+    if (old === undefined || downgraded === undefined)
+      throw new Error("a Kibana manifest is missing");
     const stalledTarget = withStatus(appliedAt(target, NEW), {
       observedGeneration: 1,
       health: "red",
       version: "9.0.0",
     });
-    const git = {
+    const options = {
       git: [target, downgraded],
       before: [old],
       live: [stalledTarget, runningAt(old, OLD, "9.0.0")],
     };
     const queryResults = { rejections: { "ask preflight Kibana/shop/kb": "immutable" } };
-    const first = decide(snapshotOf(git), queryResults);
+    const first = decide(snapshotOf(options), queryResults);
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
-    const second = decide(snapshotOf({ ...git, history }), queryResults);
+    const second = decide(snapshotOf({ ...options, history }), queryResults);
     const queries = [first, second].map((each) =>
       each.queries.filter((line) => line.includes("preflight")),
     );

@@ -14,6 +14,9 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
+// `probe` is the dry run of a create.
+
 const ID = "Job.batch/shop/migrate";
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
 const before = manifest(ID, { annotations: RECREATE, spec: "{tag: '1'}" });
@@ -118,18 +121,18 @@ const ROW_DEFAULTS = {
 /** The plan for the row's object, after Git changed its spec and the dry run was rejected. */
 function planRejectedChange(row: Row): {
   readonly summary: string;
-  readonly expectedMessage: string;
+  readonly message: string;
 } {
-  const { id, annotations, extraSpec, code, live: edit } = { ...ROW_DEFAULTS, ...row };
+  const { id, annotations, extraSpec, code, live: livePatch } = { ...ROW_DEFAULTS, ...row };
   const old = manifest(id, { annotations, spec: `{tag: '1'${extraSpec}}` });
   const next = manifest(id, { annotations, spec: `{tag: '2'${extraSpec}}` });
-  const live = editObject(appliedAt(old, OLD), "kubectl-edit", edit);
+  const live = editObject(appliedAt(old, OLD), "kubectl-edit", livePatch);
   const rules = { isPreflighted: true, neverRecreate: row.neverRecreate };
   const snapshot = snapshotOf({ git: [next], before: [old], live: [live], rules });
   const [object] = decide(snapshot, { rejections: { [`ask preflight ${id}`]: code } }).plan.objects;
   const parts = [object?.action, object?.phase, object?.error?.code];
   const summary = parts.filter((part) => part !== undefined).join(" ");
-  return { summary, expectedMessage: object?.cause?.message ?? "" };
+  return { summary, message: object?.cause?.message ?? "" };
 }
 
 describe("a change that the API server rejects", () => {
@@ -147,6 +150,7 @@ describe("a change that the API server rejects", () => {
     {
       title: "is held with an invalid recreate annotation",
       annotations: { "lockstep.dev/recreate": "true" },
+      // `refused-component` is the error code for a manifest that fails validation.
       expected: "hold Stalled refused-component",
       expectedMessage:
         'metadata.annotations["lockstep.dev/recreate"] is "true"; expected allowed, or none',
@@ -221,9 +225,9 @@ describe("a change that the API server rejects", () => {
       expected: "recreate ApplyingChanges",
     },
   ])("$title", (row) => {
-    const { summary, expectedMessage } = planRejectedChange(row);
+    const { summary, message } = planRejectedChange(row);
     expect(summary).toBe(row.expected);
-    expect(expectedMessage).toContain(row.expectedMessage ?? "");
+    expect(message).toContain(row.expectedMessage ?? "");
   });
 
   test("an immutable-field error on a create is reported as an invalid manifest", () => {
@@ -314,7 +318,7 @@ test.each<[string, boolean, Partial<Row>]>([
     false,
     { live: { metadata: { finalizers: ["percona.com/delete-pxc-pvc"] } } },
   ],
-])("whether a %s may be recreated is %s with %j", (kind, isAllowed, row) => {
+])("a %s may be recreated: %s, given %j", (kind, isAllowed, row) => {
   const expected = isAllowed ? "recreate ApplyingChanges" : "hold Stalled immutable";
   expect(
     planRejectedChange({

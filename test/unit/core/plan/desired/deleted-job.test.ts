@@ -26,37 +26,37 @@ describe("a Job that was deleted before a pass saw it finish", () => {
     {
       title: "is not run again if it completed",
       deletedJobs: [finishedJob("Complete")],
-      step: undefined,
+      stepReason: undefined,
       outcome: "complete",
     },
     {
       title: "is not run again if it failed",
       deletedJobs: [finishedJob("Failed")],
-      step: undefined,
+      stepReason: undefined,
       outcome: "failed",
     },
     {
       title: "runs again if it was still running",
       deletedJobs: [live],
-      step: "create",
+      stepReason: "create",
       outcome: undefined,
     },
     {
       title: "runs again if its last state is unknown",
       deletedJobs: [],
-      step: "create",
+      stepReason: "create",
       outcome: undefined,
     },
     {
       title: "runs again if the last state is of another Job with the same name",
       deletedJobs: [{ ...finishedJob("Complete"), metadata: { name: "migrate", uid: "other" } }],
-      step: "create",
+      stepReason: "create",
       outcome: undefined,
     },
-  ])("$title", ({ deletedJobs, step, outcome }) => {
+  ])("$title", ({ deletedJobs, stepReason, outcome }) => {
     const { plan } = decide(snapshotOf({ git: [job], absent: [ID], deletedJobs, history }));
     const [object] = plan.objects;
-    expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([step, outcome]);
+    expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([stepReason, outcome]);
   });
 
   test("runs again if its manifest changed", () => {

@@ -56,23 +56,23 @@ describe("building the desired object", () => {
   });
 
   test.each([
-    { title: "another commit", same: true, hash: hashWith({}, { revision: "facade" }) },
-    { title: "the same manifest parsed again", same: true, hash: hashWith({}) },
-    { title: "a label", same: false, hash: hashWith({ labels: { app: "a" } }) },
-    { title: "an annotation", same: false, hash: hashWith({ annotations: { note: "n" } }) },
-    { title: "a field", same: false, hash: hashWith({ extraFields: "data: {x: '1'}" }) },
+    { title: "another commit", isSame: true, hash: hashWith({}, { revision: "facade" }) },
+    { title: "the same manifest parsed again", isSame: true, hash: hashWith({}) },
+    { title: "a label", isSame: false, hash: hashWith({ labels: { app: "a" } }) },
+    { title: "an annotation", isSame: false, hash: hashWith({ annotations: { note: "n" } }) },
+    { title: "a field", isSame: false, hash: hashWith({ extraFields: "data: {x: '1'}" }) },
     {
       title: "another stack",
-      same: false,
+      isSame: false,
       hash: hashWith({}, { rules: rulesOf({ name: "other" }) }),
     },
     {
-      title: "another apply set",
-      same: false,
+      title: "another ApplySet",
+      isSame: false,
       hash: hashWith({}, { rules: rulesOf({ applySetId: "applyset-x-v1" }) }),
     },
-  ])("with $title, the hash is unchanged: $same", ({ same, hash }) => {
-    expect(hash === hashWith({})).toBe(same);
+  ])("with $title, the hash is unchanged: $isSame", ({ isSame, hash }) => {
+    expect(hash === hashWith({})).toBe(isSame);
   });
 
   test("the same manifest has another hash in another stack", () => {

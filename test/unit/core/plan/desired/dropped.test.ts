@@ -10,6 +10,8 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
+
 const before = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const live = appliedAt(before, OLD);
@@ -57,7 +59,7 @@ describe("a field that Git drops is removed", () => {
       entries: (ourEntry: JsonObject) => [ourEntry, { ...ourEntry, operation: "Update" }],
     },
     {
-      what: "although ancient-changes owns it",
+      what: "although the API server's merged entry ancient-changes owns it",
       entries: (ourEntry: JsonObject) => [
         ourEntry,
         { ...ourEntry, manager: "ancient-changes", operation: "Update" },
@@ -67,7 +69,7 @@ describe("a field that Git drops is removed", () => {
     expect(dataAfter(withManagedFields(entries))).toEqual({ x: "1" });
   });
 
-  test("if its co-owner uses another API version at which the path means the same", () => {
+  test("if its co-owner uses another API version in which the path has the same meaning", () => {
     const object = withManagedFields((ourEntry) => [
       ourEntry,
       { ...ourEntry, manager: "peer", apiVersion: "v0" },
@@ -93,8 +95,6 @@ describe("a field that Git drops is removed", () => {
       { ...ourEntry, manager: "peer", apiVersion: "v0" },
     ]);
     const snapshot = snapshotOf({ git: [before], before: [before], live: [object] });
-    expect(decide(snapshot).queries.filter((queries) => queries.includes("at-version"))).toEqual(
-      [],
-    );
+    expect(decide(snapshot).queries.filter((query) => query.includes("at-version"))).toEqual([]);
   });
 });

@@ -15,6 +15,9 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
+// Drift is shown with its outcome, as in `changed <path> by <manager> reverted`. `with transfer`
+// means that managedFields is patched first.
+
 const IGNORE: IgnoreRule = {
   kinds: [],
   names: [],
@@ -27,7 +30,7 @@ const withNewX = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: 
 const withNewXAndY = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: '2'}" });
 const rules = { ignore: [IGNORE] };
 const liveOwningPath = appliedAt(a, NEW);
-/** The object after Lockstep released the path and another client changed it. */
+/** The object after Lockstep gave up its ownership of the path and another client changed it. */
 const editedByTool = editObject(appliedAt(a, OLD), "tool", yaml("data: {x: '9'}"));
 
 describe("unmanaged paths", () => {
@@ -37,9 +40,10 @@ describe("unmanaged paths", () => {
     expect(valueAt(plan.objects[0]?.step?.desired, "data")).toEqual({ x: "1", y: "1" });
   });
 
-  test("our ownership is given up in a step that changes no value", () => {
+  test("Lockstep gives up its ownership of them in a step that changes no value", () => {
     const { plan, lines } = decide(snapshotOf({ git: [a], live: [liveOwningPath], rules }));
     const step = plan.objects[0]?.step;
+    // A `release` step gives up fields only. The object stays managed.
     expect([step?.why, lines]).toEqual([
       "release",
       ["apply ConfigMap/shop/a release with transfer [Ready]"],

@@ -14,6 +14,9 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// In plan lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome
+// (`open`: not reverted yet).
+
 const DB = "Deployment.apps/shop/db";
 const API = "Deployment.apps/shop/api";
 const WEB = "Deployment.apps/shop/web";

@@ -18,6 +18,13 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
+// `probe` is the dry run of a create. In plan lines, a blocker is
+// `<target> <reason> actual<required`. Drift is shown with its outcome, as in
+// `changed <path> by <manager> reverted`. `with transfer` means that managedFields is patched
+// first. `unsettled` means that the drift is unknown. `refused <code>` is a rejected write or dry
+// run.
+
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const changedA = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2'}" });
 const live = appliedAt(a, NEW);

@@ -21,6 +21,9 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// Drift is shown with its outcome, as in `changed <path> by <manager> reverted`. `with transfer`
+// means that managedFields is patched first.
+
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const changedA = manifest(ID, { extraFields: "data: {x: '2'}" });
@@ -176,5 +179,6 @@ function withAllPathsDrifted(objectFights: ObjectFights): ObjectFights {
   const paths = [...objectFights.paths].map(
     ([path, fight]) => [path, { ...fight, isDrifted: true }] as const,
   );
+  // `whole` counts the reverts of the object as a whole, whatever the path.
   return { whole: objectFights.whole, paths: new Map(paths) };
 }

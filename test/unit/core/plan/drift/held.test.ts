@@ -4,6 +4,9 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, hashOf, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// In plan lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome
+// (`open`: not reverted yet).
+
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const liveAtOldCommit = appliedAt(a, OLD);
 

@@ -36,19 +36,24 @@ function withRevertRequest(live: JsonObject, value: string): JsonObject {
 }
 
 /**
- * Formats a plan as `<step and data> | <answered or stays> | <message> | <drift and action>…`.
- * `answered` means that the request annotation is removed.
+ * Formats a plan as `<step and data> | <acknowledged or not> | <message> | <drift and action>…`.
+ * Acknowledging a request removes its annotation.
  */
 function formatPlan(plan: ObjectPlan | undefined): string {
   if (plan === undefined) return "no object";
   const { step, acknowledge, drifts, conditions } = plan;
   const data =
     step === undefined ? "no step" : `${step.why} ${JSON.stringify(step.desired["data"])}`;
-  const queries = conditions.find(({ type }) => type === "RevertRequested");
+  const requested = conditions.find(({ type }) => type === "RevertRequested");
   const notUnderstood = conditions.find(({ type }) => type === "NotUnderstood");
-  const reason = queries?.message ?? notUnderstood?.message ?? "no request";
+  const reason = requested?.message ?? notUnderstood?.message ?? "no request";
   const actions = drifts.map(({ drift, action }) => `${drift.path} ${action}`);
-  return [data, acknowledge === undefined ? "stays" : "answered", reason, ...actions].join(" | ");
+  return [
+    data,
+    acknowledge === undefined ? "not acknowledged" : "acknowledged",
+    reason,
+    ...actions,
+  ].join(" | ");
 }
 
 function planAndFormat(snapshot: SnapshotOptions): string {
@@ -69,7 +74,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
+        'revert {"x":"1","y":"1","z":"1"} | acknowledged | kubectl-annotate requested a revert of everything: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
       title: "in mode observe, a request for one manager keeps other and unattributed changes",
@@ -79,7 +84,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        'revert {"x":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b observed | /data/x reverted | /data/y observed | /data/z observed',
+        'revert {"x":"1"} | acknowledged | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b observed | /data/x reverted | /data/y observed | /data/z observed',
     },
     {
       title: "in mode observe, a request for a manager that owns nothing is reported as invalid",
@@ -89,7 +94,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        'no step | stays | annotation lockstep.dev/revert is "zoe", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
+        'no step | not acknowledged | annotation lockstep.dev/revert is "zoe", which owns no field of the object; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
       title: "in mode observe, a request for a manager that caused no drift is acknowledged",
@@ -99,13 +104,13 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        "no step | answered | kubectl-annotate requested a revert of the changes by kubectl-annotate: there is no drift to revert",
+        "no step | acknowledged | kubectl-annotate requested a revert of the changes by kubectl-annotate: there is no drift to revert",
     },
     {
       title: "in mode enforce, a request for a manager that owns nothing is acknowledged",
       snapshot: { git: [original], live: [withRevertRequest(appliedAt(original, NEW), "zoe")] },
       expected:
-        "no step | answered | kubectl-annotate requested a revert of the changes by zoe: there is no drift to revert",
+        "no step | acknowledged | kubectl-annotate requested a revert of the changes by zoe: there is no drift to revert",
     },
     {
       title: "in mode observe, the revert does not apply a pending change",
@@ -116,7 +121,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/y reverted',
+        'revert {"x":"1","y":"1","z":"1"} | acknowledged | kubectl-annotate requested a revert of everything: reverting now | /data/y reverted',
     },
     {
       title: "mode create-only reverts to the created state",
@@ -127,19 +132,19 @@ describe("a revert request", () => {
         rules: { mode: "create-only" },
       },
       expected:
-        'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of everything: reverting now | /data/x reverted',
+        'revert {"x":"1","y":"1","z":"1"} | acknowledged | kubectl-annotate requested a revert of everything: reverting now | /data/x reverted',
     },
     {
       title: "mode enforce reverts everything, whichever manager is named",
       snapshot: { git: [original], live: [withRevertRequest(edited, "anna")] },
       expected:
-        'revert {"x":"1","y":"1","z":"1"} | answered | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
+        'revert {"x":"1","y":"1","z":"1"} | acknowledged | kubectl-annotate requested a revert of the changes by anna: reverting now | /data/a reverted | /data/b reverted | /data/x reverted | /data/y reverted | /data/z reverted',
     },
     {
       title: "in mode enforce, a request without drift is acknowledged",
       snapshot: { git: [original], live: [withRevertRequest(appliedAt(original, NEW), "all")] },
       expected:
-        "no step | answered | kubectl-annotate requested a revert of everything: there is no drift to revert",
+        "no step | acknowledged | kubectl-annotate requested a revert of everything: there is no drift to revert",
     },
     {
       title: "mode off ignores the request",
@@ -148,7 +153,7 @@ describe("a revert request", () => {
         live: [withRevertRequest(edited, "all")],
         rules: { mode: "off" },
       },
-      expected: "no step | stays | no request",
+      expected: "no step | not acknowledged | no request",
     },
     {
       title: "a skipped object is not written",
@@ -162,7 +167,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        "no step | stays | kubectl-annotate requested a revert of everything: deferred while the object is skipped",
+        "no step | not acknowledged | kubectl-annotate requested a revert of everything: deferred while the object is skipped",
     },
     {
       title: "an empty annotation is reported as invalid",
@@ -172,7 +177,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        'no step | stays | annotation lockstep.dev/revert is empty; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
+        'no step | not acknowledged | annotation lockstep.dev/revert is empty; expected "all" or one of the object\'s field managers: anna, ben, kubectl-annotate | /data/a observed | /data/b observed | /data/x observed | /data/y observed | /data/z observed',
     },
     {
       title: "in mode observe, the request stays open if the last applied state is unknown",
@@ -183,7 +188,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        "no step | stays | kubectl-annotate requested a revert of everything: the last applied state is unknown, so there is nothing to revert to",
+        "no step | not acknowledged | kubectl-annotate requested a revert of everything: the last applied state is unknown, so there is nothing to revert to",
     },
   ])("$title", ({ snapshot, expected }) => {
     expect(planAndFormat(snapshot)).toBe(expected);
@@ -201,7 +206,7 @@ describe("a revert request", () => {
     );
     const next = { ...snapshotOf({ git: [original], live: [afterRevert], rules }), history };
     expect(formatPlan(decide(next).plan.objects[0])).toBe(
-      "no step | answered | kubectl-annotate requested a revert of the changes by anna: there is no drift to revert | /data/y observed",
+      "no step | acknowledged | kubectl-annotate requested a revert of the changes by anna: there is no drift to revert | /data/y observed",
     );
   });
 

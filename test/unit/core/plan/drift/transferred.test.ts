@@ -7,6 +7,9 @@ import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// Drift is shown with its outcome, as in `changed <path> by <manager> reverted`. `with transfer`
+// means that managedFields is patched first.
+
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const edited = editObject(appliedAt(a, NEW), "kubectl-edit", yaml("data: {y: '2'}"));

@@ -66,9 +66,9 @@ describe("the dependent of an object that is not enforced", () => {
       "VersionBehind 8.19.2; it is not updated in mode create-only (set by annotation)",
     ],
     ["off", "VersionBehind 8.19.2; its mode is off (set by annotation)"],
-  ])("is held, with a note, by a target in mode %s that needs an upgrade", (mode, held) => {
+  ])("is held, with a note, by a target in mode %s that needs an upgrade", (mode, blocker) => {
     expect(kibanaBlockers({ git: elasticPair("9.1.0", { mode }), before, live: running })).toEqual([
-      held,
+      blocker,
     ]);
   });
 
@@ -161,6 +161,7 @@ describe("orphans that are not enforced", () => {
       title: "an orphan is kept by a later mode annotation that the history records",
       snapshot: {
         before: [settings("1")],
+        // `ownMode` is the mode annotation of the object's last manifest in Git.
         history: historyOf({ "ConfigMap/shop/a": { ownMode: "observe" } }),
       },
       line: "keep orphan ConfigMap/shop/a: mode observe (set by annotation) disables pruning",

@@ -12,6 +12,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// Drift is shown with its outcome, as in `changed <path> by <manager> reverted`.
+
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" });
 const live = editObject(appliedAt(a, NEW), "anna", yaml("data: {x: null}"));
 
@@ -46,7 +48,7 @@ test("the manager that removed a field is named for the watched resourceVersion"
   ]);
 });
 
-test("no manager is named for a newer resourceVersion, because another may have removed the field again", () => {
+test("no manager is named if the watch saw another resourceVersion, because the field may have been removed again since", () => {
   expect(linesWithEditAt("1")).toEqual([
     "revert ConfigMap/shop/a: removed /data/x reverted [Ready]",
   ]);

@@ -23,6 +23,8 @@ import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
 const CYCLE_IDS = [NEW_CONFIG_MAP, ES, KB];
 
+// A message lists a cycle as `A → B (gate, origin of the edge) → …`, where A waits for B.
+// `9.1 - 9.3` is a gate on a version range.
 describe("a deadlock is reported on each of its objects", () => {
   test.each<{
     readonly title: string;

@@ -19,11 +19,15 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `<target> <reason> actual<required`.
+
 const KIND = "Elasticsearch.elasticsearch.k8s.elastic.co";
 const KEY = externalKey({ ref: { id: idFrom("Secret/shop/cloud"), apiVersion: "v1" }, kind: KIND });
 const SECRET = yaml(
   `{apiVersion: v1, kind: Secret, metadata: {name: cloud, namespace: shop, uid: u, resourceVersion: "7"}}`,
 );
+// The result for a target that has not been queried yet, or whose Secret cannot be read.
 const UNPOLLED = { kind: "unpolled" } as const;
 const EXTERNAL_QUERY = "ask external Secret/shop/cloud";
 const APPLIED = "apply Kibana/shop/kb change [ApplyingChanges]";
@@ -158,7 +162,7 @@ describe("a target outside the cluster", () => {
     [{ kind: "unreadable", reason: "forbidden" }, NEW_VERSION, APPLIED],
     [{ kind: "unreadable", reason: "forbidden" }, { kind: "unpolled" }, "Unreadable"],
   ])(
-    "is planned correctly with its Secret cached as %j and the query result %j",
+    "with its Secret cached as %j and the query result %j, the plan line contains %j",
     (observation, queryResult, line) => {
       const live = [runningAt(kibana("8.19.2"), OLD, "8.19.2")];
       const observations = { "Secret/shop/cloud": observation };

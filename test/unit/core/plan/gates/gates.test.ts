@@ -14,6 +14,9 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
+// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `<target> <reason> actual<required`.
+
 describe("only a fresh read opens a gate", () => {
   const options: SnapshotOptions = {
     git: [es("9.1.0"), kb("9.1.0")],

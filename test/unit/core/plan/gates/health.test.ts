@@ -8,6 +8,8 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// In plan lines, a blocker is `<target> <reason> actual<required`.
+
 const thing = manifest("Thing.example.com/shop/t", { spec: "{image: {tag: 1.5.0}}" });
 const dependent = manifest("ConfigMap/shop/c", { after: "Thing.example.com/t" });
 

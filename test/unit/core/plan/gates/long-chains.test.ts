@@ -4,6 +4,8 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends.
+
 const ABSENT = { kind: "absent" } as const;
 
 /** The length of the chain, which far exceeds the number of query rounds in a pass. */

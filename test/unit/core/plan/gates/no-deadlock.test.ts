@@ -28,6 +28,8 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
+// `ask <type> <id>` is a query that the planner sends.
+
 const BEAT = "Beat/shop/b";
 /** The spec of `BEAT`, with a version above Elasticsearch's in Git. */
 const BEAT_SPEC = "{version: 9.5.0, elasticsearchRef: {name: es}}";
@@ -39,7 +41,7 @@ describe("no deadlock is reported", () => {
     readonly queryResults?: QueryResults;
   }>([
     {
-      title: "while a member is still rolling out an earlier change",
+      title: "while a cycle member is still rolling out an earlier change",
       snapshot: deadlockSnapshot(
         {},
         {
@@ -51,18 +53,18 @@ describe("no deadlock is reported", () => {
       ),
     },
     {
-      title: "while a member's status is older than its spec",
+      title: "while a cycle member's status is older than its spec",
       snapshot: deadlockSnapshot(
         {},
         { live: [RUNNING_ES, withStatus(RUNNING_KB, yaml("{observedGeneration: 0}"))] },
       ),
     },
     {
-      title: "if a member's write is not held",
+      title: "if a cycle member's write is not held",
       snapshot: deadlockSnapshot({ newConfigMap: { after: `${withElasticGroup(ES)}@>=9.1` } }),
     },
     {
-      title: "if a member's downgrade waits for an object outside the cycle",
+      title: "if a cycle member's downgrade waits for an object outside the cycle",
       snapshot: deadlockSnapshot(
         { newConfigMap: { after: "Deployment.apps/shop/outside@9.1 - 9.3" } },
         { live: [...RUNNING, unmanagedDeployment("2.0.0")] },
@@ -92,16 +94,16 @@ describe("no deadlock is reported", () => {
       ),
     },
     {
-      title: "if the API server rejected a member's change",
+      title: "if the API server rejected a cycle member's change",
       snapshot: deadlockSnapshot({}, { history: historyWithRejection() }),
     },
     {
-      title: "if the API server rejects a member's dry run",
+      title: "if the API server rejects a cycle member's dry run",
       snapshot: deadlockSnapshot({}, { rules: { isPreflighted: true } }),
       queryResults: { rejections: { [`ask preflight ${KB}`]: "invalid" } },
     },
     {
-      title: "if a deleted member is restored once another object changes",
+      title: "if a deleted cycle member is restored once another object changes",
       snapshot: deletedMemberSnapshot(),
     },
     {
@@ -120,20 +122,20 @@ describe("no deadlock is reported", () => {
       ),
     },
     {
-      title: "if a member has drift to revert",
+      title: "if a cycle member has drift to revert",
       snapshot: deadlockSnapshot(
         {},
         { live: [RUNNING_ES, editObject(RUNNING_KB, "kubectl", yaml("spec: {version: 9.3.0}"))] },
       ),
     },
     {
-      title: "if a member's mode does not update it",
+      title: "if a cycle member's mode does not update it",
       snapshot: deadlockSnapshot({
         kb: { after: NEW_CONFIG_MAP, annotations: { "lockstep.dev/mode": "observe" } },
       }),
     },
     {
-      title: "if a member is skipped",
+      title: "if a cycle member is skipped",
       snapshot: deadlockSnapshot(
         {},
         {
@@ -151,7 +153,7 @@ describe("no deadlock is reported", () => {
     {
       // The second Elasticsearch waits for its Kibana's downgrade. Until then, the first Kibana
       // need not wait for it.
-      title: "while a member's dependent is downgraded, which may unblock the others",
+      title: "while a cycle member's dependent is downgraded, which may unblock the others",
       snapshot: withSecondDowngrade("8.19.0"),
     },
     {

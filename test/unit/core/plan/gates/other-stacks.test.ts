@@ -14,6 +14,9 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
+// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `<target> <reason> actual<required`.
+
 const DOWNGRADE: SnapshotOptions = {
   git: [es("8.19.2")],
   before: [es("9.1.0")],
@@ -85,7 +88,7 @@ describe("a downgrade waits for live dependents in other stacks", () => {
     expect(lines).toEqual(expected);
   });
 
-  test("only the objects that the other stack lists as referring are searched", () => {
+  test("only the objects that the other stack lists as possibly having references are searched", () => {
     const rollouts = new Map([[keyOf(newKibana), rolloutStatusOf(newKibana, "cache")]]);
     const lines = [[keyOf(newKibana)], []].flatMap((keys) => {
       const otherStacks = [billingStack({ rollouts, referring: new Set(keys) })];
@@ -95,7 +98,7 @@ describe("a downgrade waits for live dependents in other stacks", () => {
   });
 });
 
-test("a downgrade is requeued by the stack of the dependent that holds it", () => {
+test("a held downgrade waits for the stack that owns the blocking dependent", () => {
   const rollouts = new Map([[keyOf(newKibana), rolloutStatusOf(newKibana, "cache")]]);
   const { plan, snapshot } = decide(
     snapshotOf({ ...DOWNGRADE, otherStacks: [billingStack({ rollouts })] }),

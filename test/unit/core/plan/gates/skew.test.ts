@@ -12,6 +12,10 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { beat, es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
+// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `<target> <reason> actual<required`. Drift is shown with its outcome (`open`: not reverted yet).
+// `refused <code>` is a rejected write or dry run.
+
 interface Row {
   readonly title: string;
   readonly snapshot: SnapshotOptions;

@@ -17,6 +17,9 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
+// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `<target> <reason> actual<required`.
+
 const DOWNGRADE: SnapshotOptions = {
   git: [es("8.19.2")],
   before: [es("9.1.0")],

@@ -20,21 +20,21 @@ const targetWithoutVersion = withStatus(appliedAt(es, NEW), {
 const OVERRIDDEN = "keep Kibana/shop/kb: VersionOverridden [Ready]";
 
 test.each([
-  { rule: "allow", target: targetWithoutVersion, says: "no version", line: OVERRIDDEN },
+  { rule: "allow", target: targetWithoutVersion, reportedVersion: "no version", line: OVERRIDDEN },
   {
     rule: "hold",
     target: targetWithoutVersion,
-    says: "no version",
+    reportedVersion: "no version",
     line: "keep Kibana/shop/kb [Ready]",
   },
   {
     rule: "allow",
     target: runningAt(es, NEW, "9.1.0"),
-    says: "9.1.0",
+    reportedVersion: "9.1.0",
     line: "keep Kibana/shop/kb [Ready]",
   },
 ] as const)(
-  "with unknownVersion $rule and a target that reports $says, the plan is $line",
+  "with unknownVersion $rule and a target that reports $reportedVersion, the plan is $line",
   (row) => {
     const { lines } = decide(
       snapshotOf({

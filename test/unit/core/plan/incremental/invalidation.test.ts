@@ -47,6 +47,7 @@ test("a restart is stamped with the active revision, although no commit changed 
   const web = manifest("Deployment.apps/shop/web", {
     spec: "{ replicas: 0, template: { spec: { containers: [{ name: web, envFrom: [{ secretRef: { name: db } }] }] } } }",
   });
+  // The key for the digests of Secret contents, as 44 characters of base64.
   const keys = contentKeys.open({ data: { k1: "a".repeat(44) } });
   function withSecret(snapshot: Snapshot, pin: string, revision: string): Snapshot {
     const { id, body } = manifest("Secret/shop/db", {

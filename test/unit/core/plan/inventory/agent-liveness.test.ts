@@ -17,6 +17,7 @@ function lease(holder: string, renewTime: string): Observation {
   return { kind: "present", object: { spec } };
 }
 
+// Expected: `<whether an agent watches the stack> by <Lease holder, if any> as of <time>`.
 test.each<readonly [string, Observation, string]>([
   [
     "a renewed Lease counts as alive, even without recent writes",

@@ -20,8 +20,12 @@ test.each([
     expected: true,
   },
   {
-    title: "applied by Lockstep, but another manager took the label",
-    live: editObject(appliedAt(a, NEW), "thief", yaml(`metadata: {labels: {${LABEL}: null}}`)),
+    title: "applied by Lockstep, but another manager removed the label",
+    live: editObject(
+      appliedAt(a, NEW),
+      "kubectl-label",
+      yaml(`metadata: {labels: {${LABEL}: null}}`),
+    ),
     expected: false,
   },
   {

@@ -27,6 +27,8 @@ describe("the state ConfigMap", () => {
       confirmedPrune: "",
       endedJobs: new Map(),
       fights: "",
+      // `offers`: changes proposed in a pull request. `queue`: entries not yet pushed to the report
+      // branch. `receipts`: objects that need no dry run after a restart.
       offers: "",
       queue: "",
       hooks: "",

@@ -17,7 +17,8 @@ import {
   stackStatus,
 } from "../../../../support/documents/status-builder.ts";
 
-// Stores a status and reads it back. The tests use the wording of releases e4b1e2e and 3eaf4ae.
+// Stores a status and reads it back. "Old" means as worded by the earlier Lockstep builds e4b1e2e
+// and 3eaf4ae.
 
 function storeAndRead(fields: Partial<StackStatus>): StackStatus {
   const status = readStatus(renderStatusText(stackStatus(fields)));
@@ -36,9 +37,12 @@ test.each([
   ["Secret/other/db: denied by the configuration: its namespace is not allowed", true],
   ['User "a" cannot get resource "secrets" in API group "" in the namespace "other"', true],
   ["it could not be read", false],
-])("an old Unreadable blocker with %j is at rest: %s", (have, expected) => {
-  expect(isAtRest(storeAndReadHeld({ reason: "Unreadable", have }))).toBe(expected);
-});
+])(
+  "a stack held by an old Unreadable blocker with %j can make no more progress by itself: %s",
+  (have, expected) => {
+    expect(isAtRest(storeAndReadHeld({ reason: "Unreadable", have }))).toBe(expected);
+  },
+);
 
 test.each([
   ["status reports no version", "9.1.0", "it has not reported a version yet, 9.1.0 wanted"],

@@ -47,10 +47,12 @@ describe("fights in the state ConfigMap", () => {
         index < 3 ? simulateFight(edits, HOUR_MS).fights : fights,
       ] as const;
     });
+    // `whole` is the fight over the object as a whole. `lastMs` is its last revert.
     const [, [, newest] = ["", fights]] = manyEntries.toSorted(
       ([, a], [, b]) => (b.whole?.lastMs ?? 0) - (a.whole?.lastMs ?? 0),
     );
     const text = renderFights(new Map(manyEntries));
+    // The limit is 60,000 bytes, with a small margin.
     expect(utf8Size(text)).toBeLessThanOrEqual(60_100);
     const keptTimes = [...readFights(text).values()].map(({ whole }) => whole?.lastMs ?? 0);
     expect(keptTimes.length).toBeGreaterThan(2);
@@ -59,7 +61,7 @@ describe("fights in the state ConfigMap", () => {
 
   test("limit an object with long path and manager names, so that it does not crowd out others", () => {
     const [first] = fights.paths.values();
-    if (first === undefined) throw new Error("nobody fights");
+    if (first === undefined) throw new Error("the fixture has no fight");
     const managers = Array.from({ length: 10 }, (_, index) => '"'.repeat(118 + index));
     const recentMs = Array.from({ length: 99 }, (_, index) => first.lastMs - index);
     const longFight = { ...first, managers, recentMs, lastMs: first.lastMs + 1 };
@@ -82,7 +84,7 @@ describe("fights in the state ConfigMap", () => {
   });
 
   test.each([
-    ["no JSON", "fights"],
+    ["text that is not JSON", "fights"],
     ["JSON of another shape", '[{"id":"a"}]'],
     [
       "an invalid number",

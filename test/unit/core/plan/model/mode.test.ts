@@ -6,7 +6,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 interface Row {
   readonly stack: Mode;
   readonly kind?: Mode;
-  readonly own?: string;
+  readonly annotation?: string;
   readonly expected: string;
 }
 
@@ -15,16 +15,16 @@ test.each<Row>([
   { stack: "observe", expected: "observe by the stack" },
   { stack: "enforce", kind: "observe", expected: "observe by the kind" },
   { stack: "observe", kind: "enforce", expected: "enforce by the kind" },
-  { stack: "enforce", own: "create-only", expected: "create-only by the object" },
-  { stack: "enforce", kind: "observe", own: "enforce", expected: "enforce by the object" },
-  { stack: "observe", kind: "off", own: "enforce", expected: "enforce by the object" },
-  { stack: "create-only", kind: "enforce", own: "off", expected: "off by the object" },
-  { stack: "off", kind: "enforce", own: "enforce", expected: "off by the stack" },
-  { stack: "enforce", kind: "observe", own: "obsrve", expected: "observe by the kind" },
+  { stack: "enforce", annotation: "create-only", expected: "create-only by the object" },
+  { stack: "enforce", kind: "observe", annotation: "enforce", expected: "enforce by the object" },
+  { stack: "observe", kind: "off", annotation: "enforce", expected: "enforce by the object" },
+  { stack: "create-only", kind: "enforce", annotation: "off", expected: "off by the object" },
+  { stack: "off", kind: "enforce", annotation: "enforce", expected: "off by the stack" },
+  { stack: "enforce", kind: "observe", annotation: "obsrve", expected: "observe by the kind" },
 ])(
-  "the effective mode for stack $stack, kind $kind and annotation $own",
-  ({ stack, kind, own, expected }) => {
-    const annotations = own === undefined ? {} : { "lockstep.dev/mode": own };
+  "the effective mode for stack $stack, kind $kind and annotation $annotation",
+  ({ stack, kind, annotation, expected }) => {
+    const annotations = annotation === undefined ? {} : { "lockstep.dev/mode": annotation };
     const object = manifest("Deployment.apps/shop/web", { annotations });
     const modes = new Map<string, Mode>(kind === undefined ? [] : [["Deployment.apps", kind]]);
     const result = modeOf(object, { mode: stack, modes });

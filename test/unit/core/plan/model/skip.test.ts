@@ -15,19 +15,19 @@ interface Row {
   readonly expected: readonly string[];
 }
 
-/** Formats the skip in effect (`written` if there is none), followed by its notes. */
+/** Formats the skip in effect, followed by its notes. */
 function formatSkip({ labels = {}, until, rules }: Row): readonly string[] {
   const annotations = until === undefined ? {} : { "lockstep.dev/skip-until": until };
   const applied = appliedAt(manifest("ConfigMap/shop/a"));
   const live = editObject(applied, "kubectl-label", { metadata: { labels, annotations } });
   const { skip, notes } = findSkip(live, rulesOf(rules), NOW_MS);
-  if (skip === undefined) return ["written", ...notes];
+  if (skip === undefined) return ["not skipped", ...notes];
   const end = skip.endsAtMs === undefined ? "no end" : `${skip.endsAtMs - NOW_MS} ms`;
   return [`skipped by ${skip.by} (${skip.label}), ${end}`, ...notes];
 }
 
 test.each<Row>([
-  { expected: ["written"] },
+  { expected: ["not skipped"] },
   { labels: { [SKIP]: "true" }, expected: [`skipped by kubectl-label (${SKIP}), no end`] },
   {
     labels: { [SKIP]: "true" },
@@ -37,7 +37,7 @@ test.each<Row>([
   {
     labels: { [SKIP]: "true" },
     until: "2026-03-01T12:00:00Z",
-    expected: ["written", `its skip expired at 2026-03-01T12:00:00Z; remove label ${SKIP}`],
+    expected: ["not skipped", `its skip expired at 2026-03-01T12:00:00Z; remove label ${SKIP}`],
   },
   {
     labels: { [SKIP]: "true" },
@@ -57,27 +57,27 @@ test.each<Row>([
   },
   {
     labels: { [SKIP]: "yes" },
-    expected: ["written", `label ${SKIP} is "yes"; set it to "true" to skip the object`],
+    expected: ["not skipped", `label ${SKIP} is "yes"; set it to "true" to skip the object`],
   },
   {
     labels: { [SKIP]: "True" },
-    expected: ["written", `label ${SKIP} is "True"; set it to "true" to skip the object`],
+    expected: ["not skipped", `label ${SKIP} is "True"; set it to "true" to skip the object`],
   },
   {
     labels: { [SKIP]: "" },
-    expected: ["written", `label ${SKIP} is ""; set it to "true" to skip the object`],
+    expected: ["not skipped", `label ${SKIP} is ""; set it to "true" to skip the object`],
   },
-  { labels: { [SKIP]: "false" }, expected: ["written"] },
+  { labels: { [SKIP]: "false" }, expected: ["not skipped"] },
   {
     until: "2026-03-01T12:00:05Z",
     expected: [
-      "written",
+      "not skipped",
       "annotation lockstep.dev/skip-until has no effect without the skip label",
     ],
   },
   {
     labels: { "example.org/hands-off": "true" },
-    expected: ["written"],
+    expected: ["not skipped"],
   },
   {
     labels: { "example.org/hands-off": "true" },
@@ -96,7 +96,7 @@ test.each<Row>([
     labels: { [SKIP]: "true" },
     rules: { allowSkip: false },
     expected: [
-      "written",
+      "not skipped",
       `label ${SKIP} is ignored, because skipping is disabled (allowSkip: false)`,
     ],
   },

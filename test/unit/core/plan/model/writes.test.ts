@@ -47,7 +47,11 @@ const plan = {
   ...planOf(objectPlan(ID, { action: "apply", step: change }), objectPlan("ConfigMap/shop/kept")),
   orphans: [
     { ...orphan, step: { ...deleteStep, ref: orphan.ref } },
-    { ...orphan, ref: { id: idFrom("ConfigMap/shop/going"), apiVersion: "v1" }, step: undefined },
+    {
+      ...orphan,
+      ref: { id: idFrom("ConfigMap/shop/terminating"), apiVersion: "v1" },
+      step: undefined,
+    },
   ],
 };
 
@@ -68,7 +72,7 @@ test("a preview lists each object's requests, and no delete for a terminating or
     "ConfigMap/shop/a: apply",
     "ConfigMap/shop/kept: nothing",
     "ConfigMap/shop/old: delete",
-    "ConfigMap/shop/going: nothing",
+    "ConfigMap/shop/terminating: nothing",
   ]);
 });
 
@@ -91,5 +95,6 @@ test("the removal of a revert request is listed after the revert", () => {
     objectPlan(ID, { action: "revert", step: change, acknowledge: revertRequest }),
   );
   const { status } = summarizePass(passResultOf(planWithRequest));
+  // `answer` is the published name of the write that removes the request annotation.
   expect(status.objects[0]?.writes).toEqual(["apply", "answer"]);
 });

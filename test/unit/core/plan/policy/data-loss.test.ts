@@ -11,6 +11,7 @@ function allowPruningOf(kind: string): Partial<StackRules> {
   return { prune: { ...rulesOf().prune, unprotected: new Set([kind]) } };
 }
 
+// Columns: id, spec, stack rules, and whether the prune loses data.
 test.each<[string, string, Partial<StackRules>, boolean]>([
   [ELASTICSEARCH, "{}", {}, true],
   [ELASTICSEARCH, "{volumeClaimDeletePolicy: DeleteOnScaledownOnly}", {}, false],

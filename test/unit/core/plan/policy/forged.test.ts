@@ -12,6 +12,10 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. In plan
+// lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome, as in
+// `changed <path> by <manager> reverted`.
+
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const atOtherCommit = manifest("ConfigMap/shop/a", {
   extraFields: "data: {x: 'from another commit'}",
@@ -28,7 +32,7 @@ function editAsEve(metadata: string): typeof live {
   return editObject(live, "eve", yaml(`metadata: {${metadata}}`));
 }
 
-describe("tampering with Lockstep's marks", () => {
+describe("tampering with Lockstep's labels, annotations and managedFields", () => {
   test.each<{
     readonly title: string;
     readonly snapshot: SnapshotOptions;
@@ -84,6 +88,8 @@ describe("tampering with Lockstep's marks", () => {
       title: "managedFields that were reset are written again, because they may hide added fields",
       snapshot: { git: [a], live: [withoutManagedFields] },
       queries: dryRun,
+      // `legacy` is the drift class for values that match Git but that our Apply entry does not
+      // own.
       lines: ["revert ConfigMap/shop/a: legacy reverted [Ready]"],
     },
     {

@@ -32,7 +32,7 @@ function snapshotWithAnnotation(key: string, value: string): SnapshotOptions {
 function notUnderstoodMessage(snapshot: SnapshotOptions): string {
   const { objects } = decide(snapshotOf(snapshot)).plan;
   const allConditions = objects.flatMap(({ conditions }) => conditions);
-  return allConditions.find(({ type }) => type === "NotUnderstood")?.message ?? "nothing";
+  return allConditions.find(({ type }) => type === "NotUnderstood")?.message ?? "no warning";
 }
 
 describe("control keys on a live object that are invalid or have no effect", () => {
@@ -44,7 +44,7 @@ describe("control keys on a live object that are invalid or have no effect", () 
     {
       title: "prune: disabled is valid",
       snapshot: snapshotWithAnnotation("prune", "disabled"),
-      expected: "nothing",
+      expected: "no warning",
     },
     {
       title: "prune: Disabled is reported as invalid",
@@ -94,12 +94,12 @@ describe("control keys on a live object that are invalid or have no effect", () 
     {
       title: "nothing is reported in mode off",
       snapshot: { ...snapshotWithAnnotation("mode", "on"), rules: { mode: "off" } },
-      expected: "nothing",
+      expected: "no warning",
     },
     {
       title: "a key that Git sets is not reported",
       snapshot: snapshotWithKeyInGit(),
-      expected: "nothing",
+      expected: "no warning",
     },
     {
       title: "a key that the last applied commit set is not reported",
@@ -109,7 +109,7 @@ describe("control keys on a live object that are invalid or have no effect", () 
         before: snapshotWithKeyInGit().git,
         live: [appliedAt(recreatableManifest(), OLD)],
       },
-      expected: "nothing",
+      expected: "no warning",
     },
   ])("$title", ({ snapshot, expected }) => {
     expect(notUnderstoodMessage(snapshot)).toBe(expected);

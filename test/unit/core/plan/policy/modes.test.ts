@@ -5,6 +5,8 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// Drift is shown with its outcome, as in `changed <path> by <manager> reverted`.
+
 const changed = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2'}" });
 const before = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const drifted = manifest("ConfigMap/shop/b", { extraFields: "data: {x: '1'}" });

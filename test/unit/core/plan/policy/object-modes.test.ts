@@ -8,6 +8,9 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// Drift is shown with its outcome, as in `changed <path> by <manager> reverted`. `refused <code>`
+// is an error, and `refused-component` the code for a manifest that fails validation.
+
 function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   const annotations = mode === undefined ? {} : { "lockstep.dev/mode": mode };
   return manifest("ConfigMap/shop/a", { extraFields: `data: {x: '${x}'}`, annotations });

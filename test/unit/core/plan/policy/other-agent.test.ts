@@ -23,52 +23,54 @@ const INVALID_TRACKING_ID = { annotations: { "argocd.argoproj.io/tracking-id": "
 const INSTANCE_LABEL = { labels: { "app.kubernetes.io/instance": "shop" } };
 const OWNS_INSTANCE = { "f:metadata": { "f:labels": { "f:app.kubernetes.io/instance": {} } } };
 
+// Expected: `<tool that manages the object>: <command that suspends it>`.
 describe("findOtherAgent", () => {
   test.each([
-    { who: "no tool", live: PLAIN, agent: undefined },
+    { title: "no tool", live: PLAIN, expected: undefined },
     {
-      who: "Flux",
+      title: "Flux",
       live: withMetadata(PLAIN, FLUX),
       agent:
         "Flux (Kustomization flux-system/apps): flux suspend kustomization apps -n flux-system",
     },
     {
-      who: "Flux's labels, set by Git",
+      title: "Flux's labels, set by Git",
       live: withMetadata(PLAIN, FLUX),
       git: withMetadata(PLAIN, FLUX),
-      agent: undefined,
+      expected: undefined,
     },
     {
-      who: "Flux for Helm",
+      title: "Flux for Helm",
       live: withMetadata(PLAIN, HELM),
-      agent: "Flux (HelmRelease shop/web): flux suspend helmrelease web -n shop",
+      expected: "Flux (HelmRelease shop/web): flux suspend helmrelease web -n shop",
     },
     {
-      who: "Argo CD by annotation",
+      title: "Argo CD by annotation",
       live: withMetadata(PLAIN, ARGO_TRACKING_ID),
-      agent: "Argo CD (Application argocd_shop): argocd app set argocd_shop --sync-policy manual",
+      expected:
+        "Argo CD (Application argocd_shop): argocd app set argocd_shop --sync-policy manual",
     },
     {
-      who: "Argo CD by an annotation with an invalid name",
+      title: "Argo CD by an annotation with an invalid name",
       live: withMetadata(PLAIN, INVALID_TRACKING_ID),
-      agent: "Argo CD: ",
+      expected: "Argo CD: ",
     },
     {
-      who: "Argo CD by label",
+      title: "Argo CD by label",
       live: withManagedFields(withMetadata(PLAIN, INSTANCE_LABEL), [
         rawEntry("argocd-controller/Apply", OWNS_INSTANCE),
       ]),
-      agent: "Argo CD (Application shop): argocd app set shop --sync-policy manual",
+      expected: "Argo CD (Application shop): argocd app set shop --sync-policy manual",
     },
     {
-      who: "another tool with that label",
+      title: "another tool with that label",
       live: withManagedFields(withMetadata(PLAIN, INSTANCE_LABEL), [
         rawEntry("helm/Update", OWNS_INSTANCE),
       ]),
-      agent: undefined,
+      expected: undefined,
     },
-  ])("$who", ({ live, git = PLAIN, agent }) => {
+  ])("$title", ({ live, git = PLAIN, expected }) => {
     const found = findOtherAgent(live, git);
-    expect(found === undefined ? undefined : `${found.name}: ${found.command}`).toBe(agent);
+    expect(found === undefined ? undefined : `${found.name}: ${found.command}`).toBe(expected);
   });
 });

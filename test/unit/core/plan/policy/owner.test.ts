@@ -12,6 +12,11 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// In plan lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome,
+// as in `changed <path> by <manager> reverted`. `with transfer` means that managedFields is patched
+// first. `refused <code>` is an error, and `refused-component` the code for a manifest that fails
+// validation.
+
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
 const takingOver = manifest("ConfigMap/shop/a", {

@@ -17,6 +17,8 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
+// `ask <type> <id>` is a query that the planner sends.
+
 const ID = "ConfigMap/shop/a";
 const FLUX = "kustomize.toolkit.fluxcd.io";
 const SYNC_OPTIONS = "argocd.argoproj.io/sync-options";
@@ -44,8 +46,9 @@ function orphanActions(
   return planOf(snapshot).orphans.map(({ action }) => action);
 }
 
-// Columns: metadata field, key, value, the mode if Git has the mark, and, if only the live object
-// has it, the action after a change in Git and after a removal from Git.
+// A mark is another tool's label or annotation that protects an object. Columns: metadata field,
+// key, value, the mode if Git has the mark, and, if only the live object has it, the action after a
+// change in Git and after a removal from Git.
 describe.each(
   parseTable(`
   annotations | helm.sh/resource-policy | Keep | enforce | update | keep
@@ -191,7 +194,7 @@ test("ownership.revert removes a live mark", () => {
   expect(planOf({ git: [settings("1")], live, rules }).objects[0]?.action).toBe("revert");
 });
 
-test("orphans that wait for confirmation do not hold another one through the prune limit", () => {
+test("orphans that wait for confirmation do not count towards the prune limit", () => {
   const annotations = { [SYNC_OPTIONS]: "Prune=confirm" };
   const unconfirmedOrphans = Array.from({ length: 11 }, (_, index) =>
     appliedAt(manifest(`ConfigMap/shop/b${index}`, { annotations }), NEW),

@@ -5,6 +5,8 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
+// Drift is shown with its outcome, as in `changed <path> by <manager> reverted`.
+
 function settings(x: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { extraFields: `data: {x: '${x}'}` });
 }

@@ -16,6 +16,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends.
+
 const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
 const dependent = manifest("ConfigMap/elsewhere/user", { after: "ConfigMap/shop/settings@exists" });

@@ -11,6 +11,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends.
+
 function workload(name: string, labels: object, pod: object = {}, kind = "Deployment") {
   const template = { metadata: { labels }, spec: pod };
   const spec = JSON.stringify({ replicas: 1, selector: { matchLabels: labels }, template });
@@ -76,6 +78,7 @@ test("a Service whose selector moved still makes its new workload the successor"
 });
 
 test.each([
+  // The actions are for the old Deployment, Ingress and Service.
   ["shop.example", ["hold", "hold", "hold"]],
   ["other.example", ["prune", "prune", "hold"]],
 ])(
@@ -141,12 +144,17 @@ test.each([
 test.each([
   ["successor", { app: "web" }],
   ["unrelated workload", { app: "cart" }],
-])("a prune requests the missing rollout status of an observed %s", (_, labels) => {
-  const git = [web, workload("new", labels)];
-  const snapshot = snapshotAfter(git, [oldWorkload]);
-  const key = "Deployment.apps/shop/new";
-  const rollouts = new Map([...snapshot.rollouts].filter(([each]) => each !== key));
-  const history = historyOf({ [keyOf(oldWorkload.body)]: { ownMode: "enforce" } });
-  const rules = { ...snapshot.rules, modes: new Map([["Deployment.apps", "observe"]]) };
-  expect(decide({ ...snapshot, rollouts, history, rules }).queries).toContain(`ask rollout ${key}`);
-});
+])(
+  "before a prune, the missing rollout status of the %s is queried, although it is in mode observe",
+  (_, labels) => {
+    const git = [web, workload("new", labels)];
+    const snapshot = snapshotAfter(git, [oldWorkload]);
+    const key = "Deployment.apps/shop/new";
+    const rollouts = new Map([...snapshot.rollouts].filter(([each]) => each !== key));
+    const history = historyOf({ [keyOf(oldWorkload.body)]: { ownMode: "enforce" } });
+    const rules = { ...snapshot.rules, modes: new Map([["Deployment.apps", "observe"]]) };
+    expect(decide({ ...snapshot, rollouts, history, rules }).queries).toContain(
+      `ask rollout ${key}`,
+    );
+  },
+);

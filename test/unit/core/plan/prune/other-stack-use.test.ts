@@ -48,7 +48,7 @@ const annotated = manifest("ConfigMap/elsewhere/user", { after: `${SETTINGS}@exi
 const inOtherNamespace = manifest("Deployment.apps/elsewhere/user", {
   extraFields: "spec: {template: {spec: {containers: [{name: a, image: 'a:1'}]}}}",
 });
-const inSyncWave = manifest("ConfigMap/shop/waved", {
+const inSyncWave = manifest("ConfigMap/shop/in-wave", {
   annotations: { "argocd.argoproj.io/sync-wave": "1" },
 });
 const database = manifest("Elasticsearch/shop/es", { spec: "version: 9.1.0" });
@@ -83,6 +83,7 @@ describe("an orphan waits for objects that use it in another stack's last pass",
         "Kibana/shop/kb in stack billing, which still depends on it (association:spec.elasticsearchRef)",
     },
     {
+      // The stack billing used to be named invoices.
       title: "a dependent under an earlier name of that stack holds the prune",
       billingObjects: [inApplySet(appliedAt(annotated, NEW), "applyset-invoices-v1")],
       waitsFor:
@@ -111,7 +112,7 @@ describe("an orphan waits for objects that use it in another stack's last pass",
     },
     {
       title: "an object of a third stack does not hold the prune",
-      billingObjects: [inApplySet(appliedAt(consumer, NEW), "applyset-somebody-v1")],
+      billingObjects: [inApplySet(appliedAt(consumer, NEW), "applyset-third-v1")],
       waitsFor: undefined,
     },
   ])("$title", ({ orphan = settingsLive, billingObjects, waitsFor }) => {
@@ -147,6 +148,7 @@ describe("orphans of two stacks that depend on each other", () => {
     readonly line: RegExp;
   }>([
     {
+      // `waiting` maps each orphan of billing to the objects that block its deletion.
       title: "the one with the lowest key is deleted first",
       orphan: a,
       billingOrphans: [b],

@@ -13,6 +13,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends.
+
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
 const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 const claim = manifest("PersistentVolumeClaim/shop/data");

@@ -10,7 +10,7 @@ const budget = manifest("PodDisruptionBudget.policy/shop/hook", {
   spec: "{selector: {matchLabels: {app: hook}}}",
 });
 const service = manifest("Service/shop/hook", { spec: "{selector: {app: hook}}" });
-const webhook = manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/judge", {
+const webhook = manifest("ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy", {
   extraFields: "{webhooks: [{clientConfig: {service: {name: hook, namespace: shop}}}]}",
 });
 

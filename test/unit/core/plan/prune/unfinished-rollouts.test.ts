@@ -14,6 +14,9 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends. Drift is shown with its outcome, as in
+// `changed <path> by <manager> reverted`. `refused <code>` is a rejected write or dry run.
+
 const workloads = ["a", "b", "c"].map((name) =>
   manifest(`Kibana/shop/${name}`, { spec: "version: 9.1.0" }),
 );

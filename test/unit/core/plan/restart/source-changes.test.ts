@@ -48,6 +48,7 @@ function sources(content: string): ConfigSourceView {
     `{ apiVersion: v1, kind: Secret, data: "${content}", metadata: { ${labels} name: db, namespace: shop } }`,
   );
   const watched = new Map(content === "(unlabelled)" ? [] : [[DB, db]]);
+  // The error of each LIST request, which is empty if it succeeded.
   const lists = new Map([["Secret/shop", ""]]);
   return { keys: KEYS, reason: "", watched, lists, read: new Map(), unwatchedCount: 0 };
 }
@@ -55,8 +56,8 @@ function sources(content: string): ConfigSourceView {
 interface PassOutcome {
   readonly action: string;
   /** The reason for the write to the workload, or empty if there is none. */
-  readonly step: string;
-  readonly restart: string;
+  readonly stepReason: string;
+  readonly restartMessage: string;
 }
 
 /**
@@ -88,14 +89,15 @@ function runPasses(
     );
     const [web] = plan.objects;
     const restartMessage = web?.conditions.find(({ type }) => type === "RestartDue")?.message ?? "";
-    return { action: web?.action ?? "", step: web?.step?.why ?? "", restart: restartMessage };
+    return { action: web?.action ?? "", stepReason: web?.step?.why ?? "", restartMessage };
   });
 }
 
 const OBSERVE_MESSAGE = "its pods are not restarted in mode observe: Secret/shop/db changed";
 
-/** The applied workload, with the restart mark for this content. */
+/** The applied workload, with the annotation that records the digest of this Secret content. */
 function liveWithMark(content: string): JsonObject {
+  // A slot is the suffix that identifies the Secret in the annotation's key.
   const slot = slotOf({ kind: "Secret", name: "db" }, digest);
   const marks = {
     bySlot: new Map([[slot, { baseline: `k.${content}`, content: undefined }]]),
@@ -116,24 +118,24 @@ function createdByKubectl(): JsonObject {
 }
 
 describe("a changed Secret of a workload that is not written", () => {
-  test("in mode observe, the first pass is the baseline and no mark is written", () => {
+  test("in mode observe, the first pass is the baseline and no annotation is written", () => {
     const outcomes = runPasses(["one", "one", "two", "two", "one"], {
       live: appliedAt(WEB, NEW),
       rules: { mode: "observe" },
     });
     expect(outcomes).toEqual([
-      { action: "keep", step: "", restart: "" },
-      { action: "keep", step: "", restart: "" },
-      { action: "keep", step: "", restart: OBSERVE_MESSAGE },
-      { action: "restart", step: "", restart: OBSERVE_MESSAGE },
-      { action: "keep", step: "", restart: "" },
+      { action: "keep", stepReason: "", restartMessage: "" },
+      { action: "keep", stepReason: "", restartMessage: "" },
+      { action: "keep", stepReason: "", restartMessage: OBSERVE_MESSAGE },
+      { action: "restart", stepReason: "", restartMessage: OBSERVE_MESSAGE },
+      { action: "keep", stepReason: "", restartMessage: "" },
     ]);
   });
 
   test("a workload that was never applied reports the change, and its first apply is no restart", () => {
     const rules = { mode: "observe" } as const;
     const outcomes = runPasses(["one", "two"], { live: createdByKubectl(), rules });
-    expect(outcomes.map(({ action, restart }) => [action, restart])).toEqual([
+    expect(outcomes.map(({ action, restartMessage }) => [action, restartMessage])).toEqual([
       ["apply", ""],
       ["apply", OBSERVE_MESSAGE],
     ]);
@@ -145,7 +147,7 @@ describe("a changed Secret of a workload that is not written", () => {
       rules: { mode: "observe" },
     });
     // A list by label cannot distinguish a deleted Secret from an unlabelled one.
-    expect(outcomes.map(({ restart }) => restart)).toEqual([
+    expect(outcomes.map(({ restartMessage }) => restartMessage)).toEqual([
       "",
       "",
       OBSERVE_MESSAGE,
@@ -177,7 +179,7 @@ describe("a changed Secret of a workload that is not written", () => {
       });
       expect(outcomes.at(-1)).toMatchObject({
         action,
-        restart: `its pods are not restarted ${reasonText}: Secret/shop/db changed`,
+        restartMessage: `its pods are not restarted ${reasonText}: Secret/shop/db changed`,
       });
     },
   );
@@ -187,19 +189,19 @@ describe("a changed Secret of a workload that is not written", () => {
       false,
       {
         action: "keep",
-        step: "",
-        restart: "its pods restart after a short wait for further changes",
+        stepReason: "",
+        restartMessage: "its pods restart after a short wait for further changes",
       },
     ],
-    [true, { action: "restart", step: "restart", restart: "its pods restart now" }],
+    [true, { action: "restart", stepReason: "restart", restartMessage: "its pods restart now" }],
   ])(
-    "only a single pass restarts without waiting for further changes (isSinglePass: %s)",
-    (isSinglePass, outcomes) => {
+    "only a one-shot sync restarts without waiting for further changes (isSinglePass: %s)",
+    (isSinglePass, expected) => {
       const live = liveWithMark("one");
       const [first] = runPasses(["two"], { live, rules: {}, isSinglePass });
       expect(first).toEqual({
-        ...outcomes,
-        restart: `${outcomes.restart}: Secret/shop/db changed`,
+        ...expected,
+        restartMessage: `${expected.restartMessage}: Secret/shop/db changed`,
       });
     },
   );
@@ -213,8 +215,8 @@ describe("a changed Secret of a workload that is not written", () => {
     );
     expect(runPasses(["one", "two", "two"], { live: skipped, rules: {} }).at(-1)).toEqual({
       action: "skip",
-      step: "",
-      restart: "its pods are not restarted while it is skipped: Secret/shop/db changed",
+      stepReason: "",
+      restartMessage: "its pods are not restarted while it is skipped: Secret/shop/db changed",
     });
   });
 });

@@ -20,6 +20,7 @@ test.each<Row>([
   { what: "a value that Git sets", reason: undefined },
   { what: "a Secret", id: "Secret/shop/a", reason: "secret" },
   { what: "ignored drift of a Secret", id: "Secret/shop/a", action: "ignored", reason: undefined },
+  // The reason `rights` means that the object grants permissions.
   { what: "a Role", id: ROLE, reason: "rights" },
   {
     what: "a Role, if pull requests may change permissions",

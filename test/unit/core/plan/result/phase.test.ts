@@ -73,7 +73,7 @@ function phaseOf(scenario: Scenario): PhaseDecision {
   const rollouts = new Map(scenario.isUnread === true ? [] : [[key, scenario.rollout] as const]);
   const context = contextOf({ ...snapshot, rollouts });
   const objectState = context.states.get(key);
-  if (objectState === undefined) throw new Error(`no case of ${key}`);
+  if (objectState === undefined) throw new Error(`no state for ${key}`);
   return choosePhase(objectState, { ...NOTHING_DECIDED, ...scenario.decision }, context);
 }
 
@@ -83,12 +83,12 @@ function stalledFor(rollout: RolloutStatus, seconds: number): Partial<ObjectHist
   return { progress: { fingerprint, sinceMs: NOW_MS - seconds * 1_000 } };
 }
 
-/** Formats a decision as `<phase> <cause> <pod>, <conditions>, look again in <requeue delay> s`. */
+/** Formats a decision as `<phase> <cause> <pod>, <conditions>, requeue in <delay> s`. */
 function formatPhase({ phase, cause, conditions, requeueAtMs }: PhaseDecision): string {
   return [
     cause === undefined ? phase : `${phase} ${cause.reason}${cause.pod && ` ${cause.pod}`}`,
     ...conditions.map(({ type }) => type),
-    ...(requeueAtMs === undefined ? [] : [`look again in ${(requeueAtMs - NOW_MS) / 1_000} s`]),
+    ...(requeueAtMs === undefined ? [] : [`requeue in ${(requeueAtMs - NOW_MS) / 1_000} s`]),
   ].join(", ");
 }
 
@@ -148,12 +148,12 @@ describe("the phase that follows from the rollout", () => {
     {
       title: "rolling out, seen for the first time",
       scenario: { rollout: rolling },
-      phase: "ApplyingChanges, look again in 600 s",
+      phase: "ApplyingChanges, requeue in 600 s",
     },
     {
       title: "no progress, a second before the deadline",
       scenario: { rollout: rolling, history: stalledFor(rolling, 599) },
-      phase: "ApplyingChanges, look again in 1 s",
+      phase: "ApplyingChanges, requeue in 1 s",
     },
     {
       title: "no progress at the deadline",
@@ -163,7 +163,7 @@ describe("the phase that follows from the rollout", () => {
     {
       title: "progress restarts the deadline",
       scenario: { rollout: rolling, history: stalledFor(stuck, 600) },
-      phase: "ApplyingChanges, look again in 600 s",
+      phase: "ApplyingChanges, requeue in 600 s",
     },
     {
       title: "a pod of the new revision has failed permanently",
@@ -173,17 +173,17 @@ describe("the phase that follows from the rollout", () => {
     {
       title: "a failed pod of the old revision does not count",
       scenario: { rollout: oldIsStuck },
-      phase: "ApplyingChanges, look again in 600 s",
+      phase: "ApplyingChanges, requeue in 600 s",
     },
     {
       title: "a kind that never writes status, in the first pass",
       scenario: { rollout: withoutStatus },
-      phase: "ApplyingChanges, look again in 60 s",
+      phase: "ApplyingChanges, requeue in 60 s",
     },
     {
       title: "a kind that never writes status, within the grace period",
       scenario: { rollout: withoutStatus, history: stalledFor(withoutStatus, 59) },
-      phase: "ApplyingChanges, look again in 1 s",
+      phase: "ApplyingChanges, requeue in 1 s",
     },
     {
       title: "a kind that never writes status, after the grace period",
@@ -205,7 +205,7 @@ describe("the phase that follows from the rollout", () => {
       liveObject("Boat.sea.example/shop/x", "status: {phase: Failed}"),
     );
     const first = phaseOf({ rollout });
-    expect(formatPhase(first)).toBe("ApplyingChanges, Waiting, look again in 10 s");
+    expect(formatPhase(first)).toBe("ApplyingChanges, Waiting, requeue in 10 s");
     function phaseAfter(durationMs: number): string {
       const progress = { fingerprint: "", sinceMs: 0, failsAtMs: NOW_MS + 10_000 - durationMs };
       return phaseOf({ rollout, history: { progress } }).phase;

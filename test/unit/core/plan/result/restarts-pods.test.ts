@@ -20,42 +20,44 @@ const REJECTED_DRY_RUN: DryRunResult = {
   error: { code: "invalid", message: "", retry: "after-change" },
 };
 
-// `taken` is a reverted path. `rolls` is whether the write restarts pods, or undefined if unknown.
+// `restarts` is whether the write restarts pods, or undefined if unknown.
 test.each([
-  { what: "nothing differs", live: WEB, dryRun: accepted(WEB), rolls: false },
-  { what: "the template differs", live: WEB, dryRun: accepted(NEWER), rolls: true },
-  { what: "only the replicas differ", live: WEB, dryRun: accepted(SCALED), rolls: false },
+  { what: "nothing differs", live: WEB, dryRun: accepted(WEB), restarts: false },
+  { what: "the template differs", live: WEB, dryRun: accepted(NEWER), restarts: true },
+  { what: "only the replicas differ", live: WEB, dryRun: accepted(SCALED), restarts: false },
   {
     what: "a field in the template is reverted",
     live: WEB,
     dryRun: accepted(WEB),
-    taken: "/spec/template/spec/hostname",
-    rolls: true,
+    revertedPath: "/spec/template/spec/hostname",
+    restarts: true,
   },
   {
     what: "another field is reverted",
     live: WEB,
     dryRun: accepted(WEB),
-    taken: "/spec/paused",
-    rolls: false,
+    revertedPath: "/spec/paused",
+    restarts: false,
   },
-  { what: "the dry run was rejected", live: WEB, dryRun: REJECTED_DRY_RUN, rolls: undefined },
-  { what: "there was no dry run", live: WEB, dryRun: undefined, rolls: undefined },
+  { what: "the dry run was rejected", live: WEB, dryRun: REJECTED_DRY_RUN, restarts: undefined },
+  { what: "there was no dry run", live: WEB, dryRun: undefined, restarts: undefined },
   {
     what: "the object runs no pods",
     live: settings("a", {}),
     dryRun: accepted(settings("a", {})),
-    rolls: undefined,
+    restarts: undefined,
   },
-])("if $what, the result is $rolls", ({ live, dryRun, taken, rolls }) => {
+])("if $what, the write restarts pods: $restarts", ({ live, dryRun, revertedPath, restarts }) => {
   const id = idOf(live);
   const key = objectKey(id);
   const ref = { id, apiVersion: "v1" };
   const dryRuns = new Map(dryRun === undefined ? [] : [[`preflight\n${key}\nhash`, dryRun]]);
   const step = stepTo(ref, live, live);
   const drifts =
-    taken === undefined ? [] : [{ drift: driftAt(id, taken), action: "reverted" } as const];
-  expect(restartsPods({ key, live, ref }, step, { snapshot: { dryRuns }, drifts })).toBe(rolls);
+    revertedPath === undefined
+      ? []
+      : [{ drift: driftAt(id, revertedPath), action: "reverted" } as const];
+  expect(restartsPods({ key, live, ref }, step, { snapshot: { dryRuns }, drifts })).toBe(restarts);
 });
 
 const OLD_POD = { containers: [{ name: "web", image: "web:1.0.0" }] };
@@ -74,23 +76,59 @@ function workload(kind: string, spec: JsonObject, pod: JsonObject): JsonObject {
 }
 
 test.each([
-  { kind: "Deployment", live: {}, git: {}, taken: [], rolls: true },
-  { kind: "Deployment", live: { paused: true }, git: { paused: true }, taken: [], rolls: false },
-  { kind: "Deployment", live: { paused: true }, git: {}, taken: [], rolls: false },
-  { kind: "Deployment", live: { paused: true }, git: {}, taken: ["/spec/paused"], rolls: true },
-  { kind: "Deployment", live: { paused: true }, git: { paused: false }, taken: [], rolls: true },
-  { kind: "Deployment", live: {}, git: { paused: true }, taken: [], rolls: false },
-  { kind: "StatefulSet", live: {}, git: {}, taken: [], rolls: true },
-  { kind: "StatefulSet", live: ON_DELETE, git: ON_DELETE, taken: [], rolls: false },
-  { kind: "StatefulSet", live: ON_DELETE, git: {}, taken: ["/spec/updateStrategy"], rolls: true },
-  { kind: "StatefulSet", live: ON_DELETE, git: ROLLING, taken: [], rolls: true },
-  { kind: "StatefulSet", live: partitioned(2, 3), git: { replicas: 3 }, taken: [], rolls: true },
-  { kind: "StatefulSet", live: partitioned(3, 3), git: { replicas: 3 }, taken: [], rolls: false },
-  { kind: "DaemonSet", live: {}, git: {}, taken: [], rolls: true },
-  { kind: "DaemonSet", live: ON_DELETE, git: {}, taken: [], rolls: false },
+  { kind: "Deployment", live: {}, git: {}, revertedPaths: [], restarts: true },
+  {
+    kind: "Deployment",
+    live: { paused: true },
+    git: { paused: true },
+    revertedPaths: [],
+    restarts: false,
+  },
+  { kind: "Deployment", live: { paused: true }, git: {}, revertedPaths: [], restarts: false },
+  {
+    kind: "Deployment",
+    live: { paused: true },
+    git: {},
+    revertedPaths: ["/spec/paused"],
+    restarts: true,
+  },
+  {
+    kind: "Deployment",
+    live: { paused: true },
+    git: { paused: false },
+    revertedPaths: [],
+    restarts: true,
+  },
+  { kind: "Deployment", live: {}, git: { paused: true }, revertedPaths: [], restarts: false },
+  { kind: "StatefulSet", live: {}, git: {}, revertedPaths: [], restarts: true },
+  { kind: "StatefulSet", live: ON_DELETE, git: ON_DELETE, revertedPaths: [], restarts: false },
+  {
+    kind: "StatefulSet",
+    live: ON_DELETE,
+    git: {},
+    revertedPaths: ["/spec/updateStrategy"],
+    restarts: true,
+  },
+  { kind: "StatefulSet", live: ON_DELETE, git: ROLLING, revertedPaths: [], restarts: true },
+  {
+    kind: "StatefulSet",
+    live: partitioned(2, 3),
+    git: { replicas: 3 },
+    revertedPaths: [],
+    restarts: true,
+  },
+  {
+    kind: "StatefulSet",
+    live: partitioned(3, 3),
+    git: { replicas: 3 },
+    revertedPaths: [],
+    restarts: false,
+  },
+  { kind: "DaemonSet", live: {}, git: {}, revertedPaths: [], restarts: true },
+  { kind: "DaemonSet", live: ON_DELETE, git: {}, revertedPaths: [], restarts: false },
 ] as const)(
-  "plan and drift report agree on pod replacement ($rolls) for a $kind with live $live, Git $git and reverted paths $taken",
-  ({ kind, live, git, taken, rolls }) => {
+  "plan and drift report agree on pod replacement ($restarts) for a $kind with live $live, Git $git and reverted paths $revertedPaths",
+  ({ kind, live, git, revertedPaths, restarts }) => {
     const object = workload(kind, live, OLD_POD);
     const id = idOf(object);
     const desired = workload(kind, git, NEW_POD);
@@ -98,16 +136,18 @@ test.each([
       rollsPods(driftAt(id, "/spec/template/spec"), {
         live: object,
         desired,
-        revertedPaths: taken,
+        revertedPaths,
       }),
-    ).toBe(rolls);
+    ).toBe(restarts);
     const key = objectKey(id);
     const dryRuns = new Map([[`preflight\n${key}\nhash`, accepted(desired)]]);
     const ref = { id, apiVersion: "apps/v1" };
-    const drifts = taken.map((path) => ({ drift: driftAt(id, path), action: "reverted" }) as const);
+    const drifts = revertedPaths.map(
+      (path) => ({ drift: driftAt(id, path), action: "reverted" }) as const,
+    );
     const step = stepTo(ref, object, desired);
     expect(restartsPods({ key, live: object, ref }, step, { snapshot: { dryRuns }, drifts })).toBe(
-      rolls,
+      restarts,
     );
   },
 );

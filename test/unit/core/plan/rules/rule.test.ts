@@ -23,6 +23,8 @@ function runChecks(stopAt: readonly ("hold" | "needs")[], checks: readonly Check
   return { ...results, reads: [...context.queries.values()].map(({ ref }) => ref.id.name) };
 }
 
+// `needs` requests reads. `holdWith` takes the reason, when the hold ends, and reads that may end
+// it.
 const CHECKS = [
   PASS,
   needs([objectQuery("a")]),

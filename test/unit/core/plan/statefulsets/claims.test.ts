@@ -11,6 +11,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
+// `ask <type> <id>` is a query that the planner sends.
+
 const DB = "StatefulSet.apps/shop/db";
 
 function claimSpec(storage: string, extraSpec: JsonObject = {}): JsonObject {

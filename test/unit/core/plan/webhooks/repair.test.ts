@@ -158,7 +158,7 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
 describe("a webhook that rejects the repair of its backend", () => {
   const unchanged = { before: [configuration([""])], after: [configuration([""])] };
 
-  test("is a deadlock also if it rejects what the backend waits for", () => {
+  test("is also a deadlock if it rejects an object that the backend waits for", () => {
     const old = manifest(SETTINGS, { extraFields: "data: {a: old}" });
     const rejected = manifest(SETTINGS, { extraFields: "data: {a: new}" });
     const scenario = { before: [...unchanged.before, old], after: [...unchanged.after, rejected] };
@@ -208,7 +208,7 @@ test.each([
     "kubectl patch crd boats.sea.example",
   ],
 ])(
-  "the prune of %s, held by its own outage, names the command that unblocks it",
+  "if the prune of %s is held because its own API is down, the reason names the command that unblocks it",
   (id, spec, command) => {
     const unavailableApi = manifest(id, { spec: `{group: sea.example, ${spec}}` });
     const unprotected = new Set(["CustomResourceDefinition.apiextensions.k8s.io"]);
