@@ -34,8 +34,8 @@ export interface FakeStack {
 
 /**
  * Opens the stack. The agent's namespace is `agents`, and manifests default to `shop`.
- * `config` adds lines to the stack's configuration. `like` reuses the ports of an earlier stack, to
- * model a restart or another stack of the same agent.
+ * `config` adds lines to the stack's configuration. `reuseFrom` takes the ports of an earlier
+ * stack, to model a restart or another stack of the same agent.
  */
 export function openFakeStack(
   options: {

@@ -82,7 +82,10 @@ export function generateObject(
   };
 }
 
-/** The manifest at the second commit. */
+/**
+ * The manifest at the second commit: dropped from Git, unchanged, with the template's valid change
+ * (`next`), or with a change that the server rejects (`refused`).
+ */
 function generateNextManifest(
   scenario: Scenario,
   template: ObjectTemplate,

@@ -27,7 +27,6 @@ export interface StateResults {
  */
 const TRIES_MAX = 4;
 const SOAK_STATES = 200;
-/** States in one soak test. */
 const CHUNK = 10;
 /** The seeds of the default run. Together they plan every kind of write. */
 const SAMPLE = "9-14";

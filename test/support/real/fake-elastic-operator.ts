@@ -25,7 +25,7 @@ const KINDS = [
 
 /**
  * Acts as the operator of the Elastic kinds until aborted. Each object reports a rollout for
- * `takesMs`, and then its declared version.
+ * `rolloutMs`, and then its declared version.
  */
 export async function runFakeElasticOperator(
   client: KubeClient,

@@ -25,7 +25,7 @@ export async function deleteLeftoverCrds(admin: KubeClient): Promise<void> {
     await Promise.all(leftovers.map(async (crd) => deleteCrd(admin, crd)));
     return leftovers.length === 0;
   }).catch((error: unknown) => {
-    // The file's tests have passed, and most later files are not affected.
+    // Only logs the error: the file's tests have passed, and most later files are not affected.
     process.stderr.write(`${String(error)}\n`);
   });
 }

@@ -18,7 +18,7 @@ const rows: unknown = JSON.parse(
 );
 if (!isJsonObject(rows)) throw new Error("the answer is no JSON object");
 
-/** The served types and the types embedded in them. */
+/** The served types and the types embedded in them, which a row lists as `NUMBER:>TYPE`. */
 const names = new Set(loadKubernetesTypes().names);
 for (const name of names) {
   for (const [, inner] of (textAt(rows, name) ?? "").matchAll(/:>(\S+)/g)) {

@@ -30,6 +30,7 @@ function selectTranscripts(argument: string): readonly TranscriptFile[] {
 async function record({ name, path }: TranscriptFile): Promise<void> {
   const steps = parseTranscript(await readFile(path, "utf8"));
   const namespace = `talk-${name}`;
+  // The recorded output shows the Node `fake` as `NODE`.
   const names = new Map([["fake", "NODE"]]);
   const outputsByVersion = new Map<string, readonly (readonly string[])[]>();
   const cleanupSteps = parseTranscript(
@@ -40,6 +41,7 @@ async function record({ name, path }: TranscriptFile): Promise<void> {
     await runSession(cleanupSteps, { ...targets, namespace: "default" });
     outputsByVersion.set(program.version, await runSession(steps, targets));
   }
+  // A `%` step has handwritten output, which is kept.
   const recorded = steps.map((step, index) =>
     step.prompt === "%" ? step : { ...step, output: joinOutputs(outputsByVersion, index) },
   );

@@ -157,6 +157,7 @@ function isReady(node: JsonObject): boolean {
 
 /** Compacts etcd through its JSON gateway, whose responses include the current revision. */
 async function compactEtcd(etcdUrl: string): Promise<void> {
+  // Any key will do. `AA==` is a zero byte in base64.
   const rangeResponse = await postTo(`${etcdUrl}/v3/kv/range`, { key: "AA==", limit: "1" });
   const revision = textAt(rangeResponse, "header", "revision") ?? "";
   await postTo(`${etcdUrl}/v3/kv/compaction`, { revision, physical: true });

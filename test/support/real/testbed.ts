@@ -5,6 +5,7 @@ import { runFakeElasticOperator } from "./fake-elastic-operator.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 
+// `npm run testbed`: runs a real control plane and a fake Elastic operator until Ctrl-C.
 const ROLLOUT_MS = 3_000;
 
 const { values: options } = parseArgs({

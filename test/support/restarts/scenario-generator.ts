@@ -48,6 +48,7 @@ function isRunning(group: number): boolean {
 }
 
 function generateAgentAction(random: Random): AgentAction {
+  // The last three add a digest key, remove the older keys, and delete all keys.
   const acts: readonly [AgentAction, ...AgentAction[]] = [
     "restart",
     "rotate",
@@ -75,7 +76,8 @@ function generateSequence(
   const bursts = acts.map((act) => {
     const events: ScenarioEvent[] = [];
     const maxEvents = hasSingleEvents ? 1 : 1 + random.int(EVENTS_MAX);
-    // Without a digest key, the agent cannot compare contents, so nothing may change in this burst.
+    // `lose-keys` deletes all digest keys. The agent then cannot compare contents, so nothing may
+    // change in this burst.
     const count = act === "lose-keys" ? 0 : maxEvents;
     for (let attempt = 0; attempt < count; attempt += 1) {
       const event = generateEvent(random, state, events);
@@ -152,6 +154,8 @@ const SOURCE_EVENTS = [
   "recreate",
 ] as const;
 
+// In Git: `image`, `annotate`, and `use`, which adds or removes a reference to a source. In the
+// cluster: `roll` restarts the workload, `lose` deletes it, and `reset` clears its `managedFields`.
 const WORKLOAD_EVENTS = ["image", "image", "annotate", "use", "roll", "lose", "reset"] as const;
 
 /**

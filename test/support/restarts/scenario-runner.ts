@@ -130,6 +130,7 @@ async function settle(run: Run): Promise<void> {
       timeoutMs: SETTLE_TIMEOUT_MS,
     });
   } catch (error) {
+    // `refusals` are the writes that were rejected.
     const { objects, refusals } = stack.stack.status;
     const unreadyObjects = objects.filter(({ phase }) => phase !== "Ready");
     throw new Error(JSON.stringify({ trace: run.trace, open: unreadyObjects, refusals }), {
@@ -179,6 +180,7 @@ async function compareTemplateCounts(
   return all.flat();
 }
 
+/** `rotate` adds a digest key, `forget` removes the older keys, and `lose-keys` deletes all. */
 async function changeKeys(run: Run, act: AgentAction): Promise<void> {
   const { agentNamespace: namespace } = run.stack;
   const target = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
@@ -248,6 +250,7 @@ async function editMetadata(stack: TestStack, source: ScenarioSource): Promise<v
   await admin().patch(targetOf(stack, source), { merge: { metadata } }, { as: "person" });
 }
 
+/** Deletes the workload (`lose`), clears its `managedFields` (`reset`), or restarts it. */
 async function changeLiveWorkload(target: Target, { what }: ScenarioEvent): Promise<void> {
   if (what === "lose") return admin().delete(target);
   if (what === "reset") {

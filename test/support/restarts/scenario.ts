@@ -46,7 +46,10 @@ export type ScenarioEvent =
   | { readonly what: "use"; readonly name: string; readonly uses: readonly SourceReference[] }
   /** A source in Git is changed by hand, and the agent reverts it. */
   | { readonly what: "drift"; readonly name: string }
-  /** `kubectl rollout restart`, a deletion of the workload, or a reset of its `managedFields`. */
+  /**
+   * `roll` is `kubectl rollout restart`, `lose` deletes the live workload, and `reset` clears its
+   * `managedFields`.
+   */
   | { readonly what: "roll" | "lose" | "reset"; readonly name: string };
 
 /** What happens to the agent and its keys before the events of a burst. */

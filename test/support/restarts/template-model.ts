@@ -52,6 +52,7 @@ export function expectedStateAfter(
   const keys = changeKeys(before.keys, burst.agentAction);
   const results = [...state.workloads.values()].map((workload) => {
     const events = burst.events.filter(({ name }) => name === workload.name);
+    // `lose` deletes the workload, `use` changes its sources, and `roll` is a manual restart.
     const isRecreated = events.some(({ what }) => what === "lose");
     const hasTemplateCommit = events.some(({ what }) => what === "image" || what === "use");
     const isRolled = events.some(({ what }) => what === "roll");
@@ -127,7 +128,10 @@ function hasContentChanged(
   return keys.includes(previous.key) && previous.content !== content;
 }
 
-/** The digest keys after an action. Key numbers are never reused, even after all keys were lost. */
+/**
+ * The digest keys after an action: `rotate` adds one, `forget` keeps only the newest, and
+ * `lose-keys` replaces all. Key numbers are never reused.
+ */
 function changeKeys(keys: readonly number[], act: AgentAction): readonly number[] {
   const newest = keys.at(-1) ?? 0;
   if (act === "rotate") return [...keys, newest + 1];

@@ -30,15 +30,15 @@ export function elasticFiles(
   );
 }
 
-/** A stack of the three tiers. */
+/** A stack with an Elasticsearch, a Kibana and an ApmServer. */
 export interface ElasticStack {
   readonly stack: TestStack;
   readonly es: Target;
   readonly kibana: Target;
   readonly apm: Target;
-  /** Whether this tier is applied at the latest commit. */
+  /** Whether the object of this kind is applied at the latest commit. */
   isApplied(tier: Tier): boolean;
-  /** Runs passes until this tier is applied at the latest commit. */
+  /** Runs passes until the object of this kind is applied at the latest commit. */
   untilApplied(tier: Tier): Promise<void>;
   /**
    * Runs passes until Kibana's blockers, joined into one line, pass the check. Returns that line.
@@ -47,7 +47,7 @@ export interface ElasticStack {
   runningVersions(tier: Tier): readonly string[];
 }
 
-/** Opens a stack with all three tiers in sync at the old version. */
+/** Opens a stack with all three objects in sync at the old version. */
 export async function openElasticStack(): Promise<ElasticStack> {
   const stack = await openTestStack();
   await stack.commit(elasticFiles(OLD));
@@ -56,7 +56,7 @@ export async function openElasticStack(): Promise<ElasticStack> {
   return fixture;
 }
 
-/** Wraps an open stack with the helpers for the three tiers. */
+/** Wraps an open stack with the helpers for its three objects. */
 export function wrapElasticStack(stack: TestStack): ElasticStack {
   function idOf(tier: Tier): string {
     return elasticId(tier, stack.namespace, NAMES[tier]);

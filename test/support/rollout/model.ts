@@ -23,7 +23,7 @@ export interface ModelSpec {
 /** An object's true state in the model, of which its rollout status shows only a part. */
 export interface ModelObject {
   readonly index: number;
-  /** `pods`: a StatefulSet; `status`: a kind that reports only its lowest version. */
+  /** A StatefulSet has visible pods. An Elasticsearch reports only its lowest version. */
   readonly kind: "pods" | "status";
   readonly targets: readonly number[];
   git: ModelSpec;

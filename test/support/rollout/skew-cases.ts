@@ -18,7 +18,7 @@ export const RED = "{observedGeneration: 2, health: red}";
 
 /**
  * An edge endpoint for an Elastic object. `git`, `spec` and `status` are its version in Git, in the
- * live spec and in the status (`none` omits it). `more` holds other status fields as YAML.
+ * live spec and in the status (`none` omits it). `otherStatusFields` is YAML.
  */
 export function endpoint(
   id: string,

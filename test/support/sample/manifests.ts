@@ -16,7 +16,7 @@ export function versionText(version: number): string {
 }
 
 /**
- * A part's manifest in one commit. An edge is a reference field if the kinds have one, and
+ * An object's manifest in one commit. An edge is a reference field if the kinds have one, and
  * otherwise an annotation.
  */
 export function buildManifest(

@@ -3,7 +3,7 @@ import { type Random, seededRandom } from "../../property/simulation/random.ts";
 /** kwok runs the pods of the first two kinds, and the test acts as the operator of the others. */
 type PartKind = "Deployment" | "StatefulSet" | "Elasticsearch" | "Kibana" | "ApmServer";
 
-/** One object of the stack. It depends only on parts earlier in the list. */
+/** One object of the stack. It depends only on objects earlier in the list. */
 export interface ScenarioObject {
   readonly name: string;
   readonly kind: PartKind;
@@ -13,7 +13,7 @@ export interface ScenarioObject {
   readonly reportsVersionFirst: boolean;
 }
 
-/** A part's desired state in one commit. */
+/** An object's desired state in one commit. */
 export interface DesiredState {
   /** The minor version. */
   readonly version: number;
@@ -21,12 +21,12 @@ export interface DesiredState {
   /** How long a pod takes to become ready, and to stop. */
   readonly readyMs: number;
   readonly stopsMs: number;
-  /** Indices of the parts to which it has a lockstep edge. */
+  /** Indices of the objects to which it has a lockstep edge. */
   readonly targets: readonly number[];
 }
 
 /**
- * One step of a scenario. It runs `afterMs` after the previous step or, with `isAfterRest`,
+ * One step of a scenario. It runs `afterMs` after the previous step or, with `isAfterConvergence`,
  * after the stack has converged.
  */
 export type ScenarioStep = { readonly afterMs: number; readonly isAfterRest: boolean } & (
@@ -52,7 +52,7 @@ const KINDS = ["Deployment", "StatefulSet", "Elasticsearch", "Kibana", "ApmServe
 
 const VERSION_MAX = 9;
 
-const DIRECTIONS = ["up", "down", "both", "cut"] as const;
+const DIRECTIONS = ["up", "down", "both", "remove-edge"] as const;
 
 const FIELDS = ["label", "history", "replicas", "version", "version"] as const;
 
@@ -106,7 +106,7 @@ function nextDesiredStates(
   before: readonly DesiredState[],
 ): readonly DesiredState[] {
   const direction = random.pick(DIRECTIONS);
-  if (direction === "cut") return removeEdge(random, before);
+  if (direction === "remove-edge") return removeEdge(random, before);
   const distance = 1 + random.int(2);
   const next = before.map((desired, index) => {
     const speeds = random.chance(0.3) ? generatePodDelays(random) : {};
@@ -149,7 +149,7 @@ function generatePodDelays(random: Random): { readonly readyMs: number; readonly
 
 function generateTargets(random: Random, index: number): readonly number[] {
   const earlierIndices = Array.from({ length: index }, (_, target) => target);
-  // The second part always depends on the first, so every scenario has an edge.
+  // The second object always depends on the first, so every scenario has an edge.
   if (index === 1) return earlierIndices;
   return earlierIndices.filter((target) => random.chance(target === index - 1 ? 0.75 : 0.3));
 }

@@ -1,7 +1,10 @@
 import type { History } from "./observer/history.ts";
 import type { Observation } from "./observer/observation.ts";
 
-/** The version changes in etcd's order, one per line, for debugging a failure. */
+/**
+ * The version changes in etcd's order, one per line, for debugging a failure. `wants` is the spec's
+ * version, `says` the status's, and `unseen` marks a generation that is not observed yet.
+ */
 export function traceHistory(history: History): readonly string[] {
   const changes = history.names().flatMap((name) => history.changesOf(name));
   const lines = changes

@@ -2,8 +2,8 @@ import type { MovableClock } from "../time/movable-clock.ts";
 import type { TestStack } from "./test-stack.ts";
 
 /**
- * How long before the deadline the agent resumes. The first pass usually finishes within it, so a
- * timer has to trigger the next one.
+ * How long before the deadline the agent resumes. The first pass usually finishes in this time, so
+ * a timer has to trigger the next pass.
  */
 const LEAD_MS = 2_000;
 

@@ -52,7 +52,8 @@ export interface GiteaStack {
 }
 
 /**
- * Opens the stack. `lines` are added to its configuration, and `reports` to the `reports` section.
+ * Opens the stack. `configLines` are added to its configuration, and `reports` to the `reports`
+ * section.
  */
 export async function openGiteaStack(
   forge: GiteaFixture,

@@ -6,7 +6,7 @@ type Interceptor = (send: () => Promise<unknown>) => Promise<unknown>;
 /** Counts the requests of a cluster port, and intercepts one of them. */
 export interface NumberedRequests {
   readonly wrap: (cluster: ClusterPort) => ClusterPort;
-  /** Restarts the count at 0, and intercepts request number `at` once. */
+  /** Restarts the count at 0, and intercepts the request with this number once. */
   arm(at: number, interceptor: Interceptor): void;
   /** Whether the intercepted request has been made. */
   hasIntercepted(): boolean;

@@ -218,8 +218,8 @@ function editableFields(namespace: string): readonly (readonly [Target, readonly
 }
 
 /**
- * Draws `count` edits of different fields. Only ConfigMap keys are ever removed. With `isMapsOnly`,
- * the edits change only ConfigMaps and remove nothing.
+ * Generates `count` edits of different fields. Only ConfigMap keys are ever removed. With
+ * `isConfigMapsOnly`, the edits change only ConfigMaps and remove nothing.
  */
 export function drawEdits(
   random: Random,
@@ -235,8 +235,8 @@ export function drawEdits(
     if (field === undefined) break;
     const [target, steps] = field;
     const randomValue = drawValue(random, target, steps);
-    // `isMapsOnly` avoids removals: a removed field has no manager, so it cannot be attributed to a
-    // person.
+    // `isConfigMapsOnly` avoids removals: a removed field has no manager, so it cannot be
+    // attributed to a person.
     edits.push({ target, steps, value: isMapsOnly ? (randomValue ?? "web") : randomValue });
   }
   return edits;

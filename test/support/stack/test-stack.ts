@@ -56,7 +56,7 @@ export interface TestStackOptions {
   readonly agentNamespace?: string;
   /**
    * The names of the agent's stacks, and their repositories, which default to this stack's. Each
-   * opened stack registers itself in `open`.
+   * opened stack adds itself to `registry`.
    */
   readonly family?: {
     readonly names: readonly string[];
@@ -204,8 +204,8 @@ type Location = Pick<
 >;
 
 /**
- * Takes each value from `like` or the options, and creates the missing ones. An explicit user
- * overrides that of `like`.
+ * Takes each value from `reuseFrom` or the options, and creates the missing ones. An explicit user
+ * overrides that of `reuseFrom`.
  */
 async function chooseLocation(options: TestStackOptions, folder: string): Promise<Location> {
   const { like, asAdminBecause } = options;

@@ -7,7 +7,10 @@ import type { TestStack } from "./test-stack.ts";
 /** A long timeout, because concurrent stacks start slowly on a busy machine. */
 const SYNC_TIMEOUT_MS = 90_000;
 
-/** Commits exactly these objects, so that those of the previous call are dropped. */
+/**
+ * Commits these objects, and drops those of the previous call. The ConfigMap `kept` is in every
+ * commit.
+ */
 export async function commitOnly(
   stack: TestStack,
   ...objects: readonly JsonObject[]
@@ -16,9 +19,10 @@ export async function commitOnly(
   await stack.commit({ "all.yaml": documents.join("\n---\n") });
 }
 
-/** Commits exactly these objects and expects one `sync` to bring them in sync. */
+/** Commits as `commitOnly` does, and expects one `sync` to bring the objects in sync. */
 export async function syncOnly(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
   await commitOnly(stack, ...objects);
+  // `problems` are errors in the commit, and `refusals` are rejected writes.
   const { inSync, problems, refusals, orphans, objects: all } = await stack.sync(SYNC_TIMEOUT_MS);
   const unready = all.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
   expect({ inSync, problems, refusals, orphans, unready }).toEqual({

@@ -5,7 +5,7 @@ interface Timer {
   readonly callback: () => void;
 }
 
-/** A clock that advances only when a test calls `pass`. */
+/** A clock that moves only when a test calls `advance`. */
 export class FakeClock implements ClockPort {
   #nowMs = 1_000_000;
   readonly #timers = new Set<Timer>();

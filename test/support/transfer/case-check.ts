@@ -46,10 +46,10 @@ function findMissing({ last }: FuzzCase, after: JsonObject): readonly string[] {
 export function findLeftovers(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after, fresh } = objects;
   const { kind, last } = fuzzCase;
-  const kept = allowedOwned(before);
+  const allowedPaths = allowedOwned(before);
   const dropped = kind.parts.filter((part) => findMissingFields(part.fields, last).length > 0);
   return dropped
-    .filter((part) => !kept.some((path) => path === part.ownedPath))
+    .filter((part) => !allowedPaths.some((path) => path === part.ownedPath))
     .flatMap((part) =>
       findMissingFields(part.fields, last).flatMap((droppedField) =>
         describeLeftover(part, droppedField, { after, fresh }),
@@ -88,8 +88,8 @@ function containsValue(liveValue: Json, value: Json): boolean {
 }
 
 /**
- * Finds foreign additions that remain, except those that the server has merged into
- * `ancient-changes`.
+ * Finds foreign additions that remain, except those that the server has merged into its
+ * `ancient-changes` entry. An addition starts with `zz` or `many-`.
  */
 function findAdditions(before: JsonObject, after: JsonObject): readonly string[] {
   const merged = [before, after].flatMap((object) => ownedPaths(object, "ancient-changes Update"));
@@ -135,10 +135,10 @@ function withoutBookkeeping(object: JsonObject): JsonObject {
 
 /** Finds changes to allowed managers' entries and to protected fields. */
 function findUnwantedChanges(before: JsonObject, after: JsonObject): readonly string[] {
-  const kept = entriesOf(before).filter(
+  const protectedEntries = entriesOf(before).filter(
     (name) => name.startsWith(`${ALLOWED_MANAGER} `) || name === "operator Update status",
   );
-  const entries = kept.flatMap((name) =>
+  const entries = protectedEntries.flatMap((name) =>
     isJsonEqual(entryOf(before, name) ?? null, entryOf(after, name) ?? null)
       ? []
       : [`the entry of ${name} has changed: ${JSON.stringify(entryOf(after, name))}`],

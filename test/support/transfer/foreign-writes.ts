@@ -29,6 +29,7 @@ export async function createInitialObject(fuzzCase: FuzzCase, namespace: string)
   await STARTS[fuzzCase.start](body, fuzzCase);
 }
 
+/** Creates the object in each way. `our name` is Lockstep's field manager name. */
 const STARTS: Readonly<Record<Start, (body: JsonObject, fuzzCase: FuzzCase) => Promise<unknown>>> =
   {
     none: async () => undefined,

@@ -3,7 +3,10 @@ import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import { type DroppableFields, FUZZ_KINDS, type FuzzKind } from "./kinds.ts";
 import { mergeParts } from "./merge-parts.ts";
 
-/** How an object is created before the first sync. */
+/**
+ * How an object is created before the first sync. `none` leaves that to Lockstep, `our name` is the
+ * field manager `lockstep`, a peer is Argo CD, and `reset` clears `managedFields` afterwards.
+ */
 const STARTS = [
   "none",
   "none",
@@ -19,7 +22,10 @@ const STARTS = [
 ] as const;
 export type Start = (typeof STARTS)[number];
 
-/** What other managers do to a managed object. */
+/**
+ * What other managers do to a managed object. `our entry` is Lockstep's in `managedFields`,
+ * `legacy` is client-side apply, and `allowed` is a manager that the configuration allows.
+ */
 const WRITE_KINDS = [
   "co-own a part",
   "co-own a part",

@@ -64,6 +64,7 @@ export function elasticStatus(
 
 export const OUTDATED_VERSION = { declared: "9.1.0", running: ["8.19.2"] };
 
+/** The latest passes. `quietPasses` counts the later ones that changed nothing. */
 export const HISTORY = [
   passRecord({ at: ago(31), quietPasses: 3 }),
   passRecord({

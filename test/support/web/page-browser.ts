@@ -120,7 +120,8 @@ async function servePage(document: PageDocument, timing: Partial<HubTiming>): Pr
       server = undefined;
     },
     async startServer() {
-      // Frame ids include the server's start time, so the new server needs a later one.
+      // The ids of page updates include the server's start time, so the new server needs a later
+      // one.
       nowMs += 1_000;
       await start(port);
     },

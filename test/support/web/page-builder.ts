@@ -32,6 +32,7 @@ export function passRecord(overrides: Partial<PassRecord> = {}): PassRecord {
     inSync: true,
     steps: [],
     counts: { applied: 0, reverted: 0, refused: 0, held: 0 },
+    // The number of later passes that wrote nothing and found nothing new.
     quietPasses: 0,
     ...overrides,
   };

@@ -28,6 +28,7 @@ export function pageLines(node: PageNode): readonly string[] {
 
 function textOf(child: PageChild): string {
   if (typeof child === "string") return child;
+  // `kept` is the id of an unchanged element, which a page update does not send again.
   if ("kept" in child) return `(kept ${child.kept})`;
   if (child.tag === "time") return renderHtml(child, NOW_MS).replaceAll(/<[^>]*>/g, "");
   const inner = child.children.map(textOf).join("");

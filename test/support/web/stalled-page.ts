@@ -55,6 +55,7 @@ export function stalledPage(): PageDocument {
           },
         },
         {
+          // Writes that the API server rejected.
           refusals: [
             {
               id: WEB,

@@ -135,7 +135,7 @@ async function editAndAdopt(
   text: string,
   edits: readonly (readonly string[])[],
 ): Promise<AdoptionResult> {
-  // `like` reuses the stack's repository and objects in a new agent.
+  // `reuseFrom` keeps the stack's repository and objects in a new agent.
   const observer = await openTestStack({ like: stack, config: ["mode: observe"] });
   await observer.pass();
   for (const editArgs of edits) await edit(observer, editArgs);

@@ -44,7 +44,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
   });
 
   test("the cycle is resolved when two replicas lead one stack each", async () => {
-    // Stacks that share a `family` belong to one agent.
+    // Stacks that share `agentStacks` belong to one agent.
     const { shop, billing, family } = await openCycle(TWO);
     const replica = { ...family, registry: new StackRegistry() };
     const [otherShop, otherBilling] = [

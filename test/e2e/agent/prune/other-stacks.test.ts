@@ -43,7 +43,7 @@ async function writesOf(stack: TestStack, mark: number): Promise<readonly AuditE
 
 describeReal("Pruning with several stacks in one agent", () => {
   test("a sync or plan of one stack reads the other repositories to find moved objects", async () => {
-    // Stacks that share a `family` belong to one agent.
+    // Stacks that share `agentStacks` belong to one agent.
     const family = await makeStackPair();
     const shop = await openFirst(family);
     await shop.commit(manifestFiles(KEPT, ONE, TWO));

@@ -143,7 +143,7 @@ describeReal("Prune", () => {
   test("an object that moves to another stack of the agent is never deleted", async () => {
     const suffix = randomBytes(4).toString("hex");
     const names = [`from-${suffix}`, `to-${suffix}`];
-    // Stacks that share a `family` belong to one agent.
+    // Stacks that share `agentStacks` belong to one agent.
     const family = { names, registry: new StackRegistry() };
     const from = await openTestStack({ name: names[0] ?? "", family });
     const { namespace, agentNamespace } = from;

@@ -6,6 +6,7 @@ import {
 } from "../../../../src/adapters/external/addresses.ts";
 import { checkExternalHost } from "../../../../src/core/config/values/network.ts";
 
+// `::ffff:`, `64:ff9b::` (NAT64) and `2002:` (6to4) addresses embed an IPv4 address.
 describe("addresses that a host name must not resolve to", () => {
   test.each([
     "0.0.0.0",

@@ -55,7 +55,7 @@ test.each<{ readonly title: string; readonly error: unknown; readonly fault: str
     fault: "not-connected",
   },
   {
-    title: "our own timeout",
+    title: "the client's request timeout",
     error: new DOMException("late", "TimeoutError"),
     fault: "timed-out",
   },

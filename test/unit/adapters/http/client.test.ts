@@ -9,7 +9,7 @@ import { CaFileError } from "../../../../src/adapters/http/connections.ts";
 
 const GET = { method: "GET", headers: {}, signal: new AbortController().signal } as const;
 
-test("a redirect is followed only on request, with the headers for its target", async () => {
+test("a redirect is followed only with followRedirect, and gets its target's headers", async () => {
   const target = await serve((request, response) => response.end(request.headers["x-host"]));
   const url = await serve((_, response) =>
     response.writeHead(307, { location: target.href }).end(),

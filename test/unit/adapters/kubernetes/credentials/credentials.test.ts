@@ -124,7 +124,7 @@ describe("loadCredentials", () => {
     );
   });
 
-  test("reports in-cluster outside a pod, with what to set instead", async () => {
+  test("rejects in-cluster credentials outside a pod, and suggests a kubeconfig", async () => {
     await expect(loadCredentials({ kind: "in-cluster" })).rejects.toThrow(
       "cluster.connect is in-cluster, but this process is not running in a pod (KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not both set): set cluster.connect to kubeconfig",
     );
@@ -203,6 +203,7 @@ test.each([
 });
 
 test("an OIDC auth provider supplies its unexpired token", async () => {
+  // A JWT with an empty header (`e30` is `{}`) and a distant expiry.
   const token = `e30.${Buffer.from('{"exp":99999999999}').toString("base64url")}.x`;
   const text = `${CLUSTER}users: [{ name: u, user: { auth-provider: { name: oidc, config: { id-token: ${token} } } } }]`;
   expect((await loadFrom(await temporaryFolder(), text)).headers).toEqual({
