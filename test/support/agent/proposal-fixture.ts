@@ -39,7 +39,10 @@ export async function pass({ stack }: FakeStack): Promise<void> {
   await stack.pass();
 }
 
-/** Publishes a user's change of `/data/x` to `live` as reverted, and waits for the pull request. */
+/**
+ * Publishes a reverted drift in which a user set `/data/x` to the value `live`, and waits for the
+ * pull request.
+ */
 export async function publishReverted(fake: FakeStack, live: string): Promise<void> {
   await publishAllReverted(fake, [proposedDrift("x", { live })]);
 }
@@ -54,7 +57,7 @@ export async function publishAllReverted(
   await stack.pullRequests.settle();
 }
 
-/** Restarts the agent, keeping the cluster, repository and forge. */
+/** Restarts the agent. `like` reuses the old cluster, repository and forge. */
 export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
   const { stack } = fake;
   for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder]) {

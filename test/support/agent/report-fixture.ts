@@ -14,7 +14,10 @@ export function revertedDrifts(...names: readonly string[]): readonly DriftStatu
   );
 }
 
-/** A summary of the stored report, such as `found: a reverted, b gone`. */
+/**
+ * Summarizes the stored report as `<found or none>: <name> <state>, …`, such as `found: a reverted,
+ * b open`.
+ */
 export function summarizeStoredReport(reportBranch: FakeReportBranch): string {
   const report = parseReport(JSON.parse(reportBranch.files.get(JSON_FILE) ?? "null"));
   if (report === undefined) return "no report";

@@ -18,7 +18,7 @@ export interface StackPair {
 
 /** Prepares two stacks without opening them. The second repository has no manifests. */
 export async function makeStackPair(): Promise<StackPair> {
-  const folder = await mkdtemp(join(tmpdir(), "lockstep-family-"));
+  const folder = await mkdtemp(join(tmpdir(), "lockstep-stack-pair-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   const suffix = randomBytes(4).toString("hex");
   const names = [`shop-${suffix}`, `billing-${suffix}`] as const;
@@ -32,6 +32,7 @@ export async function makeStackPair(): Promise<StackPair> {
   };
 }
 
+/** Opens the first stack. The option `family` lists the stacks that share an agent. */
 export async function openFirst(family: StackPair): Promise<TestStack> {
   return openTestStack({ name: family.names[0], family });
 }

@@ -1,4 +1,5 @@
-// Runs the example, commits an upgrade, and saves the status page during the rollout for the README.
+// // Takes the README's screenshot: runs the example, commits an upgrade, and captures the status
+// page during the rollout.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";

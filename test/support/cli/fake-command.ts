@@ -67,6 +67,7 @@ export async function runFakeCommand(
   }
   const context: Partial<CommandContext> = {
     readConfig: async (path) => ({ ok: true, value: files[path] ?? configText }),
+    // Reuses the fake's cluster and repository (`like`). This process holds the Lease (`held`).
     openStack: async () => ({
       stack: openFakeStack({ like: fake, config }).stack,
       lease: fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 
-/** One encoding of a secret to search for. */
+/** One encoding of a secret to search for. `what` names the secret and the encoding. */
 export interface Needle {
   readonly what: string;
   readonly text: string;

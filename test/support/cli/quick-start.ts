@@ -28,7 +28,7 @@ export interface QuickStart {
  * and reports. Waits until the example is in sync. The caller must close it.
  */
 export async function runQuickStart(): Promise<QuickStart> {
-  const folder = await mkdtemp(join(tmpdir(), "lockstep-newcomer-"));
+  const folder = await mkdtemp(join(tmpdir(), "lockstep-quick-start-"));
   await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });
   const [page = 0, probes = 0] = await freePorts(2);
   const shippedConfig = await readFile(join(ROOT, "agent.config.yaml"), "utf8");

@@ -19,12 +19,16 @@ interface ReplicaSet extends Workspace {
   start(stacks: readonly JsonObject[], kubeconfig?: string): Promise<Replica>;
   /** `data.value` of the ConfigMaps in the cluster, by name. */
   readonly values: () => Promise<Record<string, string>>;
+  /** Changes `data.value` of a ConfigMap, as `kubectl edit` would. */
   edit(name: string): Promise<void>;
   /** How many stack Leases each holder has, in ascending order. */
   readonly leaseCounts: () => Promise<readonly number[]>;
 }
 
-/** Agent processes that share a namespace and a repository. They are killed when the test ends. */
+/**
+ * A workspace for agent replicas that share a namespace and a repository. They are killed when the
+ * test ends.
+ */
 export async function openReplicaSet(context: TestContext): Promise<ReplicaSet> {
   const workspace = await openWorkspace();
   const { folder, namespace, agentNamespace } = workspace;

@@ -29,7 +29,7 @@ export interface Workspace {
   readonly probes: string;
   /** Writes `agent.config.yaml`. */
   configure(change?: ConfigChange): Promise<void>;
-  /** Commits on top of `from`, or of the tip. */
+  /** Commits on top of the commit `from`, which defaults to the branch's tip. */
   commit(files: Files, from?: string): Promise<string>;
   /** Moves the branch back, by force. */
   reset(commit: string): Promise<void>;
@@ -42,9 +42,12 @@ export async function openWorkspace(): Promise<Workspace> {
   const repository = await makeRepository(join(folder, "repository.git"));
   const [page = 0, probes = 0] = await freePorts(2);
   const namespace = await freshNamespace();
-  const settings = { folder, namespace, page, probes, user: await reserveUser() };
+  const user = await reserveUser();
+  const settings: WorkspaceSettings = { namespace, page, probes, user };
   const workspace: Workspace = {
-    ...settings,
+    folder,
+    namespace,
+    user,
     repository,
     agentNamespace: agentNamespaceOf(namespace),
     page: `http://127.0.0.1:${page}`,

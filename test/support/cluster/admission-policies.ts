@@ -21,7 +21,9 @@ export async function denyForbiddenSettings(namespace: string): Promise<void> {
     },
     expression: "!has(object.data) || !('forbidden' in object.data)",
     probe: async () => {
-      await admin().create(settings("try", { forbidden: "1" }, { namespace }), { isDryRun: true });
+      await admin().create(settings("policy-probe", { forbidden: "1" }, { namespace }), {
+        isDryRun: true,
+      });
     },
   });
 }
@@ -38,7 +40,7 @@ export async function denyDowngrades(es: Target): Promise<void> {
     expression: "object.spec.version >= oldObject.spec.version",
     probe: async () => {
       const merge = { spec: { version: "0.0.1" } };
-      await admin().patch(es, { merge }, { as: "trial", isDryRun: true });
+      await admin().patch(es, { merge }, { as: "policy-probe", isDryRun: true });
     },
   });
 }
@@ -66,7 +68,7 @@ export async function denyNewJobs(namespace: string, job: JsonObject): Promise<v
  */
 export async function denyRollouts(workload: Target): Promise<() => Promise<void>> {
   const { namespace = "", name } = workload;
-  const template = { metadata: { annotations: { trial: "1" } } };
+  const template = { metadata: { annotations: { probe: "1" } } };
   await denyByPolicy(namespace, {
     rule: {
       apiGroups: ["apps"],
@@ -79,7 +81,7 @@ export async function denyRollouts(workload: Target): Promise<() => Promise<void
       await admin().patch(
         workload,
         { merge: { spec: { template } } },
-        { as: "trial", isDryRun: true },
+        { as: "policy-probe", isDryRun: true },
       );
     },
   });
@@ -88,7 +90,7 @@ export async function denyRollouts(workload: Target): Promise<() => Promise<void
     await eventually("the policy is gone", async () => {
       const merge = { spec: { template } };
       return !(await isRejected(async () => {
-        await admin().patch(workload, { merge }, { as: "trial", isDryRun: true });
+        await admin().patch(workload, { merge }, { as: "policy-probe", isDryRun: true });
       }));
     });
   };

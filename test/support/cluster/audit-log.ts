@@ -43,7 +43,7 @@ export async function auditSince(
   return entries.filter((entry) => matchesFilter(entry, filter));
 }
 
-/** An entry as one line for a table: `patch deployments/web dry-run 200`. */
+/** Formats an entry as one line, such as `patch deployments/web dry-run 200`. */
 export function summarizeEntry(entry: AuditEntry): string {
   const resource = [entry.resource, entry.subresource].filter((part) => part !== "").join(".");
   const object = entry.name === "" ? resource : `${resource}/${entry.name}`;

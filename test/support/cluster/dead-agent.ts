@@ -1,7 +1,10 @@
 import type { TestStack } from "../stack/test-stack.ts";
 import { admin } from "./real-cluster.ts";
 
-/** Frees the Lease and heartbeat of a killed agent, so that its successor need not wait for their expiry. */
+/**
+ * Frees a killed agent's stack Lease and deletes the replicas' heartbeat Lease, so that its
+ * successor need not wait for them to expire.
+ */
 export async function clearDeadAgent({
   agentNamespace: namespace,
   name,

@@ -48,7 +48,7 @@ export interface KubeRequest {
 
 /** An error response to a test's own request. */
 export class KubeError extends Error {
-  override readonly name = "KubeRefusal";
+  override readonly name = "KubeError";
   readonly status: number;
   readonly body: JsonObject;
 

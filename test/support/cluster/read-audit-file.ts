@@ -14,7 +14,7 @@ export interface AuditEntry {
   readonly verb: string;
   readonly user: string;
   readonly userAgent: string;
-  /** Path and query: holds `fieldManager`, `force`, `dryRun`. */
+  /** The path and query, including `fieldManager`, `force` and `dryRun`. */
   readonly uri: string;
   /** Empty for the core group and for requests that name no resource (discovery). */
   readonly group: string;

@@ -16,7 +16,7 @@ export interface TestUser {
 /** A `describe` that needs the real control plane, and fails at once in a project that has none. */
 export function describeReal(title: string, body: () => void): void {
   realCluster();
-  // oxlint-disable-next-line vitest/valid-title, vitest/valid-describe-callback -- handed through
+  // oxlint-disable-next-line vitest/valid-title, vitest/valid-describe-callback -- the caller supplies both
   describe(title, body);
 }
 

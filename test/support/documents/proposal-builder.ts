@@ -31,7 +31,10 @@ export function proposalCandidate(
   return { drift, action, ...(mode === undefined ? {} : { mode }) };
 }
 
-/** The proposals after a pass on day `day` that checked only the ConfigMap `a`. */
+/**
+ * The proposals (drifts to adopt by pull request) after a pass on day `day` that checked only the
+ * ConfigMap `a`.
+ */
 export function proposalsAfterPass(
   proposals: ProposalList,
   day: number,

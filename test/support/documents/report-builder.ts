@@ -12,6 +12,7 @@ export function driftReport(overrides: Partial<DriftReport> = {}): DriftReport {
     revision: "c0ffee",
     drift: "found",
     entries: [reportEntry("Deployment.apps/shop/web")],
+    // The number of entries that were omitted to keep the report within its size limit.
     dropped: 0,
     ignored: [],
     held: [],

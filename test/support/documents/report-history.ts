@@ -17,12 +17,13 @@ export class ReportHistory {
   #tip: DriftReport | undefined;
   #queue: ReportQueue = EMPTY_QUEUE;
   #lastCommitAtMs: number | undefined;
+  /** Whether the repository is unreachable, so that commits fail. */
   isDown = false;
   isSuspended = false;
 
   /**
-   * Runs a pass at that minute, or only a retry if no drifts are given, and returns the decision.
-   * Each drift is `name=value [action]`.
+   * Runs a pass at that minute, or only a retry if no drifts are given, and returns the formatted
+   * decision. Each drift is `name=value [action]`.
    */
   passAt(minute: number, ...driftSpecs: readonly [(readonly string[])?]): string {
     const decision = this.#decide(minute, driftSpecs[0]);
@@ -81,7 +82,8 @@ export function driftAt(text: string, minute: number): DriftStatus {
 }
 
 /**
- * Formats a decision as `keep`, `wait until <minute>` or `commit found: a=1 reverted, b=2 open`.
+ * Formats a decision as `keep` (no commit), `wait until <minute>` or `commit <found or none>:
+ * <entries>`. An entry is `name=value state`.
  */
 function brief(decision: ReportDecision): string {
   if (decision.kind === "keep") return "keep";

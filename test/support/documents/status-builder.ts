@@ -33,6 +33,7 @@ export function stackStatus(overrides: Partial<StackStatus> = {}): StackStatus {
     orphans: [],
     cycles: [],
     problems: [],
+    // `lints` are warnings about the manifests, and `refusals` are stack-level errors.
     lints: [],
     refusals: [],
     ...overrides,
@@ -54,7 +55,7 @@ export function objectStatus(id: string, overrides: Partial<ObjectStatus> = {}):
   };
 }
 
-/** A lockstep gate that has been closed for three minutes. */
+/** A blocker of the version gate (`lockstep`), which has been closed for three minutes. */
 export function blockerStatus(to: string, overrides: Partial<BlockerStatus> = {}): BlockerStatus {
   return {
     to,

@@ -15,6 +15,7 @@ export function findDriftWithDefaults(input: PartialDriftInput): DriftFinding {
   return findDrift({
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
     rules: ownershipRules(),
+    // No changes to the built-in list of paths that are never reverted.
     neverTouched: { revert: [], labels: [] },
     unmanaged: [],
     ...input,
@@ -28,8 +29,8 @@ export function driftLines(input: PartialDriftInput): readonly string[] {
 
 /**
  * Formats a drift as `class path desired → live by manager/operation (attribution)`. `-` is an
- * absent value. A trailing `!` means that the revert transfers ownership, and `claim` that it
- * claims unowned fields.
+ * absent value. A trailing `!` means that the revert transfers ownership, and a trailing `claim`
+ * that it takes ownership of unowned fields.
  */
 export function briefDrift({ drift, moves, claims }: FoundDrift): string {
   const writer = drift.manager === "" ? "nobody" : `${drift.manager}/${drift.operation}`;

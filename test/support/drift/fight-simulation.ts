@@ -11,7 +11,7 @@ import { listFights } from "../../../src/core/drift/fights/summary.ts";
 export const MINUTE_MS = 60_000;
 export const HOUR_MS = 60 * MINUTE_MS;
 
-/** The configuration's defaults. */
+/** The configuration's defaults: five reverts in ten minutes, after which reverts slow down. */
 export const FIGHT_RULES: FightRules = { budget: 5, windowMs: 10 * MINUTE_MS, onBudget: "slow" };
 
 /** A foreign change of one path at a given time. */
@@ -68,7 +68,7 @@ export function simulateFight(
     );
     fights = result.fights;
     const nextMs = Math.min(result.nextMs, remainingChanges[0]?.atMs ?? untilMs, untilMs);
-    if (nextMs <= nowMs) throw new Error(`the play stands still at ${nowMs}`);
+    if (nextMs <= nowMs) throw new Error(`the simulated clock does not advance at ${nowMs}`);
     nowMs = nextMs;
   }
   return { ...state, fights };

@@ -27,7 +27,7 @@ export async function serveKind(kind: string, group: string, subresources: JsonO
   );
 }
 
-/** An object in Git that Lockstep, operators and people write to. */
+/** An object that is in Git, and whose live copy Lockstep, operators and people write to. */
 export class OperatedObject {
   stack: TestStack;
   readonly #manifest: JsonObject;
@@ -39,7 +39,7 @@ export class OperatedObject {
     this.#options = options;
   }
 
-  /** Syncs the manifests. The first is the object under test. */
+  /** Opens a stack and applies the manifests. The first is the object under test. */
   static async open(options: TestStackOptions, manifest: JsonObject, ...others: JsonObject[]) {
     const object = new OperatedObject(await openTestStack(options), manifest, options);
     await object.commit(manifest, ...others);
@@ -86,7 +86,9 @@ export class OperatedObject {
     return this.stack.pass();
   }
 
-  /** Continues in a new agent, without the old one's in-memory state. */
+  /**
+   * Restarts the agent on the same objects and repository (`like`), without its in-memory state.
+   */
   async restart(config = this.#options.config ?? []): Promise<StackStatus> {
     this.stack = await openTestStack({ ...this.#options, config, like: this.stack });
     await this.stack.pass();

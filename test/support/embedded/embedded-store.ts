@@ -37,6 +37,7 @@ export function summarizeObject(object: JsonObject | undefined): string {
   return `${namespace === "" ? "" : `${namespace}/`}${name}=${data}@${version}`;
 }
 
+/** Summarizes a list. `gone` stands for 410 Gone: the resourceVersion is not in the history. */
 export function summarizeList(listing: { items: readonly JsonObject[] } | undefined): string {
   return listing === undefined ? "gone" : listing.items.map(summarizeObject).join(" ");
 }

@@ -46,6 +46,7 @@ export function watchLines({ url, ca, token }: ClusterAddress, path: string): Wa
   };
 }
 
+/** Formats an event as `TYPE name`. The bookmark after the initial events has the name `end`. */
 function summarizeEvent(line: string): string {
   const event: unknown = JSON.parse(line);
   if (!isJsonObject(event)) return "no event";

@@ -11,7 +11,7 @@ export interface GiteaClone {
   git(args: readonly string[]): Promise<string>;
   /**
    * Commits on top of the branch and pushes. With `from`, force-pushes a commit with that parent,
-   * or a root commit for `"none"`.
+   * or a root commit if `from` is `"none"`.
    */
   push(branch: string, files: Files, from?: string): Promise<string>;
   /** Deletes a branch on the server. */

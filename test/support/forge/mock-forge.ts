@@ -84,7 +84,7 @@ export interface MockForge {
 
 /** A mock forge with TLS, whose responses follow the public documentation of the real API. */
 export async function startMockForge(dialect: MockDialect, token: string): Promise<MockForge> {
-  const folder = await mkdtemp(join(tmpdir(), "played-forge-"));
+  const folder = await mkdtemp(join(tmpdir(), "mock-forge-"));
   const { caFile, keyFile } = await makeCertificate(folder);
   const repositories: MockRepository[] = [];
   const requests: string[] = [];

@@ -16,6 +16,7 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
   const workspace = await openWorkspace();
   const [port] = await freePorts(1);
   await workspace.configure({
+    // `agent.hooks` configures the webhook listener.
     agent: { hooks: { listen: `127.0.0.1:${port}`, secretEnv: "TOKEN" } },
     source: {
       url: `${gitea.url}/${repository}.git`,
@@ -66,11 +67,13 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
     /** Counts the previews rendered since the agent last started. */
     countRenders: () =>
       (agent?.output() ?? "").split("rendering a pull request preview").length - 1,
+    /** Waits until the stack is in sync at this commit. */
     synced: async (revision: string) =>
       until("the commit is rolled out", async () => {
         const [status] = (await (await fetch(`${workspace.page}/status.json`)).json()).stacks;
         return status.inSync && status.revision === revision;
       }),
+    /** Commits the files to a branch and opens a pull request. */
     async propose(branch: string, files: Readonly<Record<string, string>>) {
       const head = await commit(branch, files);
       const pull = await person.request("POST", `/repos/${repository}/pulls`, {
@@ -80,6 +83,7 @@ export async function openPreviewedStack(fixture: GiteaFixture, stack: JsonObjec
       });
       return { head, number: numberAt(pull, "number") ?? 0 };
     },
+    /** Waits for the preview comment on the pull request's head that contains `text`. */
     previewOf: async (
       { number, head }: { readonly number: number; readonly head: string },
       text = "",

@@ -50,7 +50,7 @@ export interface ServedFixture extends GitFixture {
 
 /** Creates a fixture whose repositories are opened as local folders. */
 export async function makeFolderFixture(): Promise<GitFixture> {
-  const root = await mkdtemp(join(tmpdir(), "folder-world-"));
+  const root = await mkdtemp(join(tmpdir(), "git-folder-fixture-"));
   return makeFixture({ name: "a folder", root, urlOf: (name) => name, config: {} });
 }
 
@@ -58,7 +58,7 @@ export async function makeFolderFixture(): Promise<GitFixture> {
 export async function makeServedFixture(
   options: { readonly token?: string; readonly isReadOnly?: boolean } = {},
 ): Promise<ServedFixture> {
-  const root = await mkdtemp(join(tmpdir(), "served-world-"));
+  const root = await mkdtemp(join(tmpdir(), "git-https-fixture-"));
   const server = await startGitServer({ root, ...options });
   const fixture = makeFixture({
     name: "https",

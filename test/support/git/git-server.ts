@@ -38,7 +38,7 @@ interface GitServerOptions {
   readonly isReadOnly?: boolean;
 }
 
-/** Git's own smart HTTP server behind TLS on a free port of localhost, with a certificate made for this run. */
+/** Starts Git's smart HTTP server on a free port of localhost, with a new TLS certificate. */
 export async function startGitServer(options: GitServerOptions): Promise<GitServer> {
   const folder = await mkdtemp(join(tmpdir(), "git-server-"));
   const { caFile, keyFile } = await makeCertificate(folder);

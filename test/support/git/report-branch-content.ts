@@ -51,7 +51,10 @@ export async function readBranch(
   };
 }
 
-/** The entries, one line each: `Deployment.apps/web /spec/replicas = 3 by kubectl: reverted`, namespaces left out. */
+/**
+ * Formats each entry without its namespace, such as `Deployment.apps/web /spec/replicas = 3 by
+ * kubectl: reverted`.
+ */
 export function summarizeEntries(report: JsonObject): readonly string[] {
   return listAt(report, "entries").map((entry) => {
     const [kind = "", ...idParts] = (textAt(entry, "id") ?? "").split("/");

@@ -1,6 +1,9 @@
 import { git } from "./git-repository.ts";
 
-/** Replaces the tip of main with a copy that Git signs. `settings` are Git's, such as `gpg.format=ssh`. */
+/**
+ * Replaces the tip of main with a signed copy. `settings` are Git configuration, such as
+ * `gpg.format=ssh`.
+ */
 export async function signTip(
   repository: string,
   key: string,

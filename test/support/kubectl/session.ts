@@ -15,6 +15,7 @@ export interface SessionTargets {
   readonly cluster: KubeAddress;
   /** The session's own namespace. */
   readonly namespace: string;
+  /** Names to mask in the output, such as the node's, and their placeholders. */
   readonly names: ReadonlyMap<string, string>;
 }
 
@@ -28,7 +29,7 @@ export async function runSession(
   steps: readonly Step[],
   { program, cluster, namespace, names }: SessionTargets,
 ): Promise<readonly (readonly string[])[]> {
-  const folder = await mkdtemp(join(tmpdir(), "lockstep-talk-"));
+  const folder = await mkdtemp(join(tmpdir(), "lockstep-kubectl-session-"));
   try {
     const context = {
       folder,

@@ -10,11 +10,16 @@ import { runSession } from "./session.ts";
 import { outputFor, parseTranscript, renderTranscript, type Step } from "./transcript.ts";
 import { type TranscriptFile, transcriptsAbout } from "./transcript-file.ts";
 
-/** Short delays that still keep the events in order. */
+/**
+ * Delays for the embedded cluster's controllers. They are short, but still keep the events in
+ * order.
+ */
 const FAST = { podStartMs: 50, podStopMs: 20, jobRunMs: 50, backOffMs: 200, provisionMs: 20 };
 
+/** Masks the name of the embedded cluster's node. */
 const NAMES = new Map([["embedded", "NODE"]]);
 
+/** Only the newest kubectl by default, and also the oldest under `test:soak`. */
 const programs = findKubectls().slice(suiteSize({ sample: -1, soak: 0 }));
 
 /**
@@ -53,6 +58,7 @@ function defineTests(transcripts: readonly TranscriptFile[], program: KubectlPro
 
   test.each(transcripts)("$name", async ({ name, path }) => {
     const steps = parseTranscript(readFileSync(path, "utf8"));
+    // The recorded output contains the namespace, so its prefix `talk-` is fixed.
     const targets = { program, cluster, namespace: `talk-${name}`, names: NAMES };
     const outputs = await runSession(steps, targets);
     const { version } = program;
@@ -64,6 +70,7 @@ function defineTests(transcripts: readonly TranscriptFile[], program: KubectlPro
   });
 }
 
+/** The step with this output. The empty key means all kubectl versions. */
 function withOutput(step: Step, lines: readonly string[]): Step {
   return { ...step, output: new Map([["", lines]]) };
 }

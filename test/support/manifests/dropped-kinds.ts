@@ -1,7 +1,7 @@
 import { configMapText, type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { yaml } from "../plan/graph-builders.ts";
 
-/** The object that `BOAT` and `SECRET` depend on. */
+/** The object that `BOAT` (a custom resource) and `SECRET` depend on. */
 export const CONFIG_MAP_A = "ConfigMap/shop/a";
 export const BOAT = "Boat.sea.example/shop/b";
 export const SECRET = "Secret/shop/s";

@@ -49,7 +49,7 @@ export function gadgetCrd(group: string): JsonObject {
 
 /**
  * Manifests that the server stores in another form: empty lists and maps, numbers, quantities and
- * defaults. They are YAML, as users write them.
+ * defaults. They are YAML, as users write them. `odd` is only the objects' name.
  */
 export function normalizedManifests(suffix: string, group: string): string {
   return `

@@ -27,7 +27,7 @@ export function workload(
   };
 }
 
-/** A merge patch that gives the one container of a workload another tag. */
+/** A merge patch that sets the image tag of a workload's only container. */
 export function withTag(app: string, tag: string): JsonObject {
   return { spec: { template: { spec: { containers: [{ name: app, image: `${app}:${tag}` }] } } } };
 }

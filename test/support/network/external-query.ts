@@ -18,6 +18,7 @@ export interface RequestOptions extends Partial<ExternalOptions> {
   /** Replaces the keys of the Secret. */
   readonly keys?: Readonly<Record<string, string>>;
   readonly host?: string;
+  /** The allowlist of external hosts. */
   readonly allow?: readonly string[];
   readonly signal?: AbortSignal;
 }

@@ -16,6 +16,7 @@ export interface FaultProxy {
   readonly address: KubeAddress;
   /** The API server behind the proxy. */
   target: KubeAddress;
+  /** Chooses the fault for a request. `undefined` forwards it unchanged. */
   choose: (request: IncomingMessage) => Fault | undefined;
   readonly injected: readonly Fault[];
   /** Closes all connections, including hung requests and watches. */

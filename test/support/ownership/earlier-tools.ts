@@ -9,7 +9,7 @@ export interface EarlierTool {
   readonly name: string;
   /** The tool's field manager. */
   readonly manager: string;
-  /** Lockstep's name for the tool. Empty for a tool that does not reconcile by itself. */
+  /** Lockstep's display name for the tool. Empty if the tool is not a GitOps agent. */
   readonly agent: string;
   /** The label and annotation keys by which the tool tracks its objects. */
   readonly marks: readonly string[];

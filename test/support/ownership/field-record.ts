@@ -58,7 +58,8 @@ export function recordWrite(
  * `unknown` attribution is never wrong.
  */
 export function checkAttribution(record: FieldRecord, drift: DriftStatus): readonly string[] {
-  // These classes describe ownership, not a write.
+  // These classes describe ownership, not a write. `legacy` is ownership left over from a
+  // client-side apply or from an earlier name of Lockstep's field manager.
   const isOwnership = drift.class === "coowned" || drift.class === "legacy";
   if (drift.attribution === "unknown" || isOwnership) return [];
   const reportedManagers = [drift.manager, ...(drift.sharedWith ?? [])];

@@ -35,7 +35,7 @@ function requestBodyOf(write: RandomWrite, live: JsonObject): JsonObject {
       return write.patch;
     case "apply":
       return write.fields;
-    case "take":
+    case "co-own":
       return mergeAll(write.pointers.map((pointer) => partAt(live, pointer)));
     case "scale":
       return { spec: { replicas: write.replicas } };
@@ -64,7 +64,7 @@ async function send(
       await client.update(mergeAll([live, body]), { as });
       return;
     case "apply":
-    case "take":
+    case "co-own":
       await client.apply(mergeAll([identityOf(target), body]), { as, force: true });
       return;
     case "scale":

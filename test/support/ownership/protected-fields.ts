@@ -197,6 +197,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     foreignOwnedPaths: ["spec.template.metadata.annotations.kubectl.kubernetes.io/restartedAt"],
   },
   {
+    // Reloader and Wave are controllers that restart workloads when their configuration changes.
     what: "Reloader's pod template annotation",
     manifest: (name) => deployment(name),
     setField: async (target) =>

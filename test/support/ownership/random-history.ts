@@ -8,7 +8,7 @@ export type RandomWrite =
   /** Replaces this manager's whole apply configuration. */
   | { readonly kind: "apply"; readonly by: string; readonly fields: JsonObject }
   /** Applies the live values, which changes only ownership. */
-  | { readonly kind: "take"; readonly by: string; readonly pointers: readonly string[] }
+  | { readonly kind: "co-own"; readonly by: string; readonly pointers: readonly string[] }
   | { readonly kind: "scale"; readonly by: string; readonly replicas: number }
   /** Clears `managedFields`. */
   | { readonly kind: "reset"; readonly by: string };
@@ -68,7 +68,7 @@ function generateWrite(
   if (roll < 25) return { kind: "apply", by: rng.pick(APPLIERS), fields: generateFields() };
   if (roll < 40) {
     const pointers = [rng.pick(fields).pointer, rng.pick(fields).pointer];
-    return { kind: "take", by: rng.pick(APPLIERS), pointers };
+    return { kind: "co-own", by: rng.pick(APPLIERS), pointers };
   }
   const field = rng.pick(fields);
   if (roll < 58 && field.removal !== undefined) {

@@ -41,6 +41,7 @@ export function applyAs(manager: string, live: JsonObject, config: JsonObject): 
   const last = before.get(entryName) ?? EMPTY_SET;
   const now = appliedSet(config);
   const others = [...before].filter(([name]) => name !== entryName);
+  // The fields that some manager still owns after the apply.
   const kept = others.map(([, set]) => set).reduce(unionSets, now);
   const body = bodyOf(live);
   const merged = mergeJson(body, config);
@@ -48,6 +49,7 @@ export function applyAs(manager: string, live: JsonObject, config: JsonObject): 
   const after = withoutEmpty(removePaths(merged, removedFields));
   const { added, modified, removed } = compare(body, after);
   const changed = unionSets(unionSets(added, modified), removed);
+  // The other managers lose the fields that this apply changed.
   const rest = others.map(([name, set]) => [name, differenceSets(set, changed)] as const);
   return withSets(after, new Map([...rest, [entryName, now]]));
 }
@@ -61,6 +63,7 @@ export function updateAs(manager: string, live: JsonObject, body: JsonObject): J
   const sets = new Map(
     [...setsOf(live)].map(([name, all]) => [name, differenceSets(all, changed)]),
   );
+  // The writer keeps its unchanged fields, and gains those that it added or modified.
   const own = unionSets(sets.get(entryName) ?? EMPTY_SET, set);
   return withSets(after, sets.set(entryName, own));
 }
@@ -74,7 +77,7 @@ export function bodyOf(live: JsonObject): JsonObject {
 
 /**
  * Merges deeply, as an apply does: lists of named items merge by name, and other lists are
- * replaced. Unchanged parts keep their identity.
+ * replaced. Unchanged parts are reused, not copied.
  */
 export function mergeJson(live: JsonObject, config: JsonObject): JsonObject {
   const merged = Object.entries(config)
@@ -86,6 +89,7 @@ export function mergeJson(live: JsonObject, config: JsonObject): JsonObject {
 function mergeValue(live: Json | undefined, config: Json): Json {
   if (isJsonObject(live) && isJsonObject(config)) return mergeJson(live, config);
   if (!isNamedList(live) || !isNamedList(config)) return config;
+  // The live items, each merged with the configured item of the same name.
   const kept = live.map((item) => {
     const own = config.find((other) => other["name"] === item["name"]);
     return own === undefined ? item : mergeJson(item, own);
@@ -178,8 +182,9 @@ function collectChanges(
   }: { readonly before: Json; readonly after: Json; readonly path: FieldPath },
   paths: ChangedPaths,
 ): void {
-  // Fast path: unchanged parts keep their identity.
+  // // Fast path: an unchanged part is the same JavaScript object.
   if (before === after) return;
+  // The children of `before`. Those that remain after the loop were removed.
   const removedFields = new Map(childrenOf(before).map((each) => [elementKey(each[0]), each]));
   for (const [element, child] of childrenOf(after)) {
     const text = elementKey(element);

@@ -13,7 +13,10 @@ import { OLD, runningAt, type SnapshotOptions, snapshotOf } from "./snapshot-bui
 export const ES = "Elasticsearch/shop/es";
 export const KB = "Kibana/shop/kb";
 export const NEW_CONFIG_MAP = "ConfigMap/shop/new";
-/** An `after` item: Elasticsearch in a range that includes its version in Git, but not its live one. */
+/**
+ * A `lockstep.dev/after` value that requires an Elasticsearch version range. The range includes the
+ * version in Git, but not the live one.
+ */
 export const AFTER_ES_IN_RANGE = `${withElasticGroup(ES)}@9.1 - 9.3`;
 
 export function settings(name: string, written: ManifestOptions = {}): Manifest {

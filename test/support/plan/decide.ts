@@ -27,9 +27,11 @@ export interface QueryResults {
   /** What a fresh read of a rollout finds, where it differs from the cache. */
   readonly freshReads?: readonly JsonObject[];
   /**
-   * The error code of each rejected dry run, keyed by its query (`ask preflight ConfigMap/shop/a`).
+   * The error code of each rejected dry run, keyed by `formatQuery`, such as `ask preflight
+   * ConfigMap/shop/a`.
    */
   readonly rejections?: Readonly<Record<string, string>>;
+  /** The result of a dry-run create of the desired object. */
   readonly probe?: ProbeResult;
   readonly pods?: ListedPods;
   /** The object at another API version. */
@@ -47,6 +49,7 @@ export interface PlanningResult {
   readonly snapshot: Snapshot;
   /** The queries of all rounds, sorted. */
   readonly queries: readonly string[];
+  /** The plan, formatted by `planLines`. */
   readonly lines: readonly string[];
 }
 

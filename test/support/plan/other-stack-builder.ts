@@ -1,6 +1,8 @@
 import type { OtherStack } from "../../../src/core/plan/model/snapshot.ts";
 
-/** Another stack, `billing`, renamed from `invoices`. It is not open, and has nothing in Git. */
+/**
+ * Another stack, `billing`, renamed from `invoices`. It has no manifests and no rollout statuses.
+ */
 export function billingStack(overrides: Partial<OtherStack> = {}): OtherStack {
   return {
     name: "billing",

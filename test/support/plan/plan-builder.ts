@@ -52,7 +52,7 @@ export function objectPlan(id: string, overrides: Partial<ObjectPlan> = {}): Obj
   };
 }
 
-/** A step that updates a live object. Its desired hash is the string `hash`. */
+/** A step that applies a pending change to a live object. Its desired hash is the string `hash`. */
 export function writeStep(id: string, overrides: Partial<WriteStep> = {}): WriteStep {
   const { name, namespace, kind } = idFrom(id);
   const live = {
@@ -107,7 +107,10 @@ export function driftOf(id: string, overrides: Partial<Drift> = {}): Drift {
   };
 }
 
-/** The result of a first pass of the stack `shop`, without writes. */
+/**
+ * The result of a first pass of the stack `shop`, without writes, skipped files (`leftOut`) or
+ * stack-level errors (`refusals`).
+ */
 export function passResultOf(plan: Plan, overrides: Partial<PassResult> = {}): PassResult {
   return {
     plan,

@@ -64,6 +64,7 @@ export class RandomStack {
   readonly #commits: DesiredState[] = [];
   readonly #hasWaves: boolean;
   #snapshot: Snapshot;
+  /** The content digest keys. `undefined` models a missing key Secret. */
   #keys = CONTENT_KEYS[0];
 
   constructor(random: Random) {

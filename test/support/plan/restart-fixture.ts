@@ -39,8 +39,8 @@ export function fromSecret(name: string, options: JsonObject = {}): JsonObject {
 }
 
 /**
- * Opens a stack and syncs the manifests. The objects of the second list are created first, outside
- * Git.
+ * Opens a stack, creates `existingObjects` outside Git, commits the manifests, and runs passes
+ * until it is in sync.
  */
 export async function openInSync(
   manifests: readonly JsonObject[],

@@ -73,7 +73,10 @@ export function rulesOf(overrides: Partial<StackRules> = {}): StackRules {
 export interface SnapshotOptions {
   /** The manifests at `NEW`, the active commit. */
   readonly git: readonly Manifest[];
-  /** The manifests at `OLD`. If omitted, that commit has not been read yet. */
+  /**
+   * The manifests at `OLD`. `lost` means that the commit is not available, and `unreachable` that
+   * the repository cannot be read. If omitted, that commit has not been read yet.
+   */
   readonly before?: readonly Manifest[] | "lost" | "unreachable";
   /** The live objects in the cache. */
   readonly live?: readonly JsonObject[];
@@ -88,8 +91,10 @@ export interface SnapshotOptions {
   readonly rules?: Partial<StackRules>;
   readonly history?: ReadonlyMap<ObjectKey, ObjectHistory>;
   readonly nowMs?: number;
+  /** The error of each kind that cannot be listed. */
   readonly listFailed?: Readonly<Record<string, string>>;
   readonly listForbidden?: Readonly<Record<string, string>>;
+  /** Files that do not parse, and so may still define objects. */
   readonly unparsed?: readonly string[];
   /** Live autoscalers, managed or not. */
   readonly autoscalers?: readonly JsonObject[];
@@ -98,6 +103,7 @@ export interface SnapshotOptions {
   readonly otherStacks?: readonly OtherStack[];
   /** When the other stacks were last checked for each object, in an earlier pass. */
   readonly stackChecks?: Readonly<Record<string, number>>;
+  /** The revision for which a user confirmed the prune. */
   readonly confirmedPrune?: string;
   readonly external?: Snapshot["external"];
   readonly isSuspended?: boolean;

@@ -4,7 +4,9 @@ import { subjectOf } from "../../../src/core/plan/incremental/reads.ts";
 import type { Snapshot } from "../../../src/core/plan/model/snapshot.ts";
 import { keyFrom } from "./snapshot-builder.ts";
 
-/** The `changed` argument that the planner needs to get from one snapshot to another. */
+/**
+ * The keys of the objects that differ between two snapshots, for the planner's `changed` argument.
+ */
 export function findChangedKeys(before: Snapshot, after: Snapshot): ReadonlySet<ObjectKey> {
   const partsBefore = keyedParts(before);
   const keys = keyedParts(after).flatMap((part, index) =>

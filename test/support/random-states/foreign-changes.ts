@@ -41,6 +41,7 @@ const FOREIGN_CHANGES: Readonly<
   remove: async ({ target, edits }) => patchAs("k9s", target, edits.remove),
   async "change and add"({ target, edits }) {
     await patchAs("k9s", target, edits.change);
+    // A browser-based dashboard gets its field manager from the User-Agent header.
     await patchAs("Mozilla", target, edits.add);
   },
   async "co-own it"({ body }) {

@@ -20,18 +20,19 @@ export interface ObjectTemplate {
 
 /**
  * The new object's name, and the names of earlier objects that it can refer to. A name is empty if
- * there is no such object.
+ * there is no such object. A required reference then names the missing object `nobody`.
  */
 export interface ObjectNames {
   readonly name: string;
   /** A Deployment or StatefulSet. */
   readonly workload: string;
+  /** A ConfigMap. */
   readonly settings: string;
   readonly role: string;
   readonly elasticsearch: string;
 }
 
-/** The foreign edit for kinds that have no better field. */
+/** A foreign edit that adds a label, for kinds that have no other suitable field. */
 export const ADD_LABEL: JsonObject = { metadata: { labels: { theirs: "9" } } };
 const UNKNOWN_FIELD: JsonObject = { nobodyKnowsThis: "1" };
 
