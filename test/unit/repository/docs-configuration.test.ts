@@ -71,7 +71,9 @@ test.each([
   expect(editorSchema.safeParse(completeExample(code)).success).toBe(false);
 });
 
-/** Adds the required keys that an example omits. Keys of a stack may stand alone. */
+/**
+ * Adds the required keys that an example omits. An example may consist of just one stack's keys.
+ */
 function completeExample(code: string): object {
   const mapping = z.record(z.string(), z.unknown());
   const example = mapping.parse(parse(code));

@@ -105,7 +105,7 @@ async function scrapeAllMetrics(): Promise<string> {
   metrics.driftFound({ stack, class: "changed", action: "reverted" });
   metrics.phases(stack, new Map([["Ready", 1]]));
   metrics.contested(stack, [{ object: "web", path: "/spec", manager: "kubectl", count: 1 }]);
-  metrics.webhookHandled("rung");
+  metrics.webhookHandled("rung"); // The webhook triggered a fetch.
   metrics.notified({ stack, outcome: "sent" });
   metrics.observeStacks(() => [
     {

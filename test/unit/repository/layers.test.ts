@@ -132,7 +132,7 @@ test("there is no import cycle between files, not even for types", () => {
   expect(findImportCycles((file) => file)).toEqual([]);
 });
 
-test("help and the version load no library but the argument parser", () => {
+test("--help and --version load no library but the argument parser", () => {
   const loaded = new Set([join(SRC, "bin.ts")]);
   const libraries = new Set<string>();
   for (const file of loaded) {

@@ -22,7 +22,10 @@ const JSON_BYTES_MAX = 5_000_000;
 const ENTRY_COUNT = 1_100;
 const EVERY_MS = 60_000;
 
-/** The values that grow most when they are escaped. */
+/**
+ * The inputs that grow most when escaped. `value` is a field's value, and `text` fills names and
+ * paths.
+ */
 const WORST_CASES: readonly (readonly [what: string, value: Json, text: string])[] = [
   ["plain text", "x".repeat(5_000), "x".repeat(5_000)],
   ["backticks", "`".repeat(5_000), "`".repeat(5_000)],

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { ReportHistory } from "../../../support/documents/report-history.ts";
 
-// `passAt(minute, drifts)` runs a pass; each drift is `name=value [action]`. It returns `keep`, `wait
-// until <minute>`, or `commit <found|none>: <entries>`, where `none` closes the report.
+// `passAt(minute, drifts)` runs a pass, or only retries the push if `drifts` is omitted. Each drift
+// is `name=value [action]`. The result is `keep` (no commit), `wait until <minute>`, `commit found:
+// <entries>`, or `commit none: <entries>`, which closes the report.
 describe("when a report is committed", () => {
   test("no report is written if there was never any drift", () => {
     const reportBranch = new ReportHistory();
@@ -208,7 +209,7 @@ describe("the agent was restarted", () => {
   });
 });
 
-test("a hot-fix that is repeated in a suspended stack corrects the report at once", () => {
+test("in a suspended stack, a reverted edit that recurs is reported as open without delay", () => {
   const reportBranch = new ReportHistory();
   expect(reportBranch.passAt(0, ["a=1 reverted"])).toBe("commit found: a=1 reverted");
   expect(reportBranch.passAt(1, ["a=1 open"])).toBe("wait until 5");

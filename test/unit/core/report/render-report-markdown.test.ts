@@ -135,7 +135,7 @@ test.each([
   },
 );
 
-test("lists the newest drift first, using the time it was seen if none was recorded", () => {
+test("lists the newest drift first, using the time it was seen if managedFields has none", () => {
   const gone = {
     class: "missing",
     path: "",
@@ -148,7 +148,7 @@ test("lists the newest drift first, using the time it was seen if none was recor
     reportEntry("A/old", { at: ago(500) }),
     reportEntry("B/seen", { ...gone, seenAt: ago(100) }),
     reportEntry("C/unknown", gone),
-    reportEntry("D/ours", {
+    reportEntry("D/label", {
       class: "removed",
       path: "/metadata/labels/lockstep.dev~1stack",
       desired: redactStored("shop"),
@@ -162,7 +162,7 @@ test("lists the newest drift first, using the time it was seen if none was recor
     .map((line) => line.split(" | ").slice(1));
   expect(rows).toEqual([
     [
-      '`D/ours` `metadata.labels[lockstep.dev/stack]`: `"shop"` (set by Lockstep) → not set',
+      '`D/label` `metadata.labels[lockstep.dev/stack]`: `"shop"` (set by Lockstep) → not set',
       `\`kubectl-edit\` (\`Update, recorded\`), \`${ago(50)}\` |`,
     ],
     ["`B/seen` the whole object: present → missing", `unknown, seen \`${ago(100)}\` |`],
@@ -193,7 +193,7 @@ describe("untrusted text is escaped", () => {
     ["a bidirectional override", "a\u202Eb", '"a\\u202eb"'],
     ["zero-width and tag characters", "a\u200B\u{E0041}", '"a\\u200b\\u{e0041}"'],
     ["a terminal's escape", "\u001B[2J", '"\\u001b[2J"'],
-    ["half a character", "\uD800", '"\\ud800"'],
+    ["a lone surrogate", "\uD800", '"\\ud800"'],
     ["a long text", "x".repeat(500), `"${"x".repeat(59)}…`],
   ])("%s", (_title, live, expected) => {
     const entry = reportEntry("ConfigMap/shop/a", { live: redactStored(live) });
@@ -241,6 +241,7 @@ describe("untrusted text is escaped", () => {
         held: [held],
         fights: [
           { ...fight, contested: true },
+          // `left`: the field is no longer reverted, for the given reason.
           { ...fight, contested: false, state: "left", left: `set by ${hostileText}` },
         ],
         revision: hostileText,

@@ -16,20 +16,17 @@ function queueAfter(queue: ReportQueue, ...passes: readonly (readonly string[])[
   );
 }
 
-/**
- * Formats the ConfigMap names in the queue as `present: a; passed: b, c`, for current and ended
- * drift.
- */
+/** Formats the ConfigMap names in the queue as `present: a; ended: b, c`. */
 function brief({ present, ended }: ReportQueue): string {
   const [now, then] = [present ?? [], ended].map((drifts) =>
     drifts.map(({ id }) => id.split("/")[2]).join(", "),
   );
-  return `present: ${now}; passed: ${then}`;
+  return `present: ${now}; ended: ${then}`;
 }
 
 test("ended drift is queued once, newest last", () => {
   expect(brief(queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"], ["a=1"], ["c=1"], []))).toBe(
-    "present: ; passed: b, a, c",
+    "present: ; ended: b, a, c",
   );
 });
 
@@ -37,8 +34,8 @@ test("drift that ends during a push stays in the queue", () => {
   const committed = queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"]);
   const now = queueAfter(committed, ["c=1"], ["a=1"], []);
   expect([brief(now), brief(removeCommitted(now, committed))]).toEqual([
-    "present: ; passed: b, c, a",
-    "present: ; passed: b, c, a",
+    "present: ; ended: b, c, a",
+    "present: ; ended: b, c, a",
   ]);
 });
 
@@ -46,7 +43,7 @@ test("published drift leaves the queue, even if a pass ran during the push", () 
   const committed = queueAfter(EMPTY_QUEUE, ["a=1"], []);
   const now = queueAfter(committed, ["b=1"], []);
   expect([brief(now), brief(removeCommitted(now, committed))]).toEqual([
-    "present: ; passed: a, b",
-    "present: ; passed: b",
+    "present: ; ended: a, b",
+    "present: ; ended: b",
   ]);
 });

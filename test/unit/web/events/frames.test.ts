@@ -22,9 +22,12 @@ test.each([
   ],
   ["the order", list(card("b", "2"), card("a", "1")), ["(kept b)(kept a)", "end"]],
   ["the list (a removed item)", list(card("b", "2")), ["(kept b)", "end"]],
-])("when %s changed, unchanged elements are sent as references", (_, next, lines) => {
-  expect(pageLines(diffFrame(list(card("a", "1"), card("b", "2")), next))).toEqual(lines);
-});
+])(
+  "when %s changed, the page update replaces each unchanged element with a reference (`kept <id>`)",
+  (_, next, lines) => {
+    expect(pageLines(diffFrame(list(card("a", "1"), card("b", "2")), next))).toEqual(lines);
+  },
+);
 
 test("an element that moved to another parent is sent in full", () => {
   const before = element(
@@ -43,8 +46,8 @@ test("an element that moved to another parent is sent in full", () => {
 });
 
 /**
- * Mimics the browser: resolves each reference among the children of the same parent in the previous
- * frame.
+ * Mimics the browser when it receives a frame (a page update): resolves each `kept` reference among
+ * the children of the same parent in the previous frame.
  */
 function applyFrame(before: PageNode | undefined, next: PageNode): PageNode {
   const children = next.children.map((child) => {
@@ -89,7 +92,7 @@ const frames = fc.uniqueArray(fc.constantFrom("x", "y", "z")).chain((ids) =>
     .map((lists) => element("main", {}, lists)),
 );
 
-test("any reduced frame, applied to the previous one, gives the full frame", () => {
+test("any frame diff, applied to the previous frame, gives the full frame", () => {
   fc.assert(
     fc.property(frames, frames, (before, next) => {
       expect(applyFrame(before, diffFrame(before, next))).toEqual(next);

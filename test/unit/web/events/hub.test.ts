@@ -39,12 +39,13 @@ function slowReader(clientFrameId = ""): {
   return { reader, chunks, drain, body };
 }
 
+/** A frame (a page update) that follows the frame with the id `before`. */
 function frame(id: number, before: number): FrameEvents {
   return {
     id: String(id),
     beforeId: String(before),
-    full: () => `whole ${id};`,
-    delta: () => `shrunk ${id};`,
+    full: () => `full ${id};`,
+    delta: () => `delta ${id};`,
   };
 }
 
@@ -54,10 +55,10 @@ test("a slow client is sent nothing until it drains, and then the newest frame i
   const { reader, chunks, drain } = slowReader("1");
   reader.sendFrame(frame(2, 1));
   reader.sendFrame(frame(3, 2));
-  reader.sendHeartbeat("beat;", 0);
+  reader.sendHeartbeat("heartbeat;", 0);
   expect(chunks).toEqual([RETRY]);
   await drain();
-  expect(chunks).toEqual([RETRY, "whole 9;"]);
+  expect(chunks).toEqual([RETRY, "full 9;"]);
 });
 
 test("a client that keeps up is sent differences", async () => {
@@ -76,23 +77,23 @@ test("a client that keeps up is sent differences", async () => {
     newest: () => frame(9, 8),
   });
   for (const next of [frame(2, 1), frame(2, 1), frame(3, 2), frame(5, 4)]) reader.sendFrame(next);
-  reader.sendHeartbeat("beat;", 0);
-  expect(chunks).toEqual([RETRY, "shrunk 2;", "shrunk 3;", "whole 5;", "beat;"]);
+  reader.sendHeartbeat("heartbeat;", 0);
+  expect(chunks).toEqual([RETRY, "delta 2;", "delta 3;", "full 5;", "heartbeat;"]);
 });
 
 test("a client that reads nothing for three heartbeats is dropped", () => {
   const { reader, body } = slowReader();
-  for (const beat of [1, 2, 3]) reader.sendHeartbeat("beat;", beat);
+  for (const beat of [1, 2, 3]) reader.sendHeartbeat("heartbeat;", beat);
   expect(body.destroyed).toBe(false);
-  reader.sendHeartbeat("beat;", 4);
+  reader.sendHeartbeat("heartbeat;", 4);
   expect(body.destroyed).toBe(true);
   reader.sendFrame(frame(2, 1));
-  reader.sendHeartbeat("beat;", 5);
+  reader.sendHeartbeat("heartbeat;", 5);
 });
 
 test("a stream ends when it expires, and nothing is written afterwards", () => {
   const { reader, body } = slowReader();
-  reader.sendHeartbeat("beat;", 1000);
+  reader.sendHeartbeat("heartbeat;", 1000);
   expect(body.writableEnded).toBe(true);
   reader.sendFrame(frame(2, 1));
   reader.end();

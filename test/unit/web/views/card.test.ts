@@ -14,7 +14,10 @@ import { pageLines, withClass } from "../../../support/web/page-text.ts";
 const WEB = "Deployment.apps/shop/web";
 const DB = "StatefulSet.apps/shop/db";
 
-/** Renders a card, and returns its group followed by the text that shows while it is collapsed. */
+/**
+ * Renders a card, and returns its filter group (`moving` is "In progress") followed by the text
+ * that shows while it is collapsed.
+ */
 function brief(overrides: Partial<ObjectStatus>): readonly (string | undefined)[] {
   const object = objectStatus(WEB, overrides);
   const status = stackStatus({ objects: [object, objectStatus(DB)] });

@@ -32,6 +32,7 @@ test.each([
   ["several stacks", newStacksPage(), "1 of 3 stacks in sync, 1 failing"],
 ])("the summary of %s", (_, document, text) => {
   expect(summarizePage(document)).toBe(text);
+  // The class `unseen` marks text for screen readers only.
   expect(lines(document, "unseen")[0]).toBe(text);
 });
 
@@ -129,7 +130,7 @@ describe("tiers", () => {
     ]);
   });
 
-  test("a switch's tooltip lists its phases", () => {
+  test("a filter switch's tooltip lists its phases", () => {
     const titles = withClass(renderPage(heldPage()), "switch").map(
       ({ attributes }) => attributes["title"],
     );
@@ -182,7 +183,7 @@ test.each([
   ["skipped", "quiet"],
   ["failed", "bad"],
   ["contested", "bad"],
-])("drift that is %s has the tone %s", (action, tone) => {
+])("drift that is %s has the colour tone %s", (action, tone) => {
   const page = renderPage(shop({ drift: [driftStatus("ConfigMap/shop/a", { action })] }));
   const [list] = withClass(page, "entries");
   expect(JSON.stringify(list?.children[0])).toContain(`"data-tone":"${tone}"`);
@@ -207,7 +208,7 @@ describe("reverted drift", () => {
     );
   });
 
-  test("is not collapsed up to five entries, and has no note if there is none", () => {
+  test("is not collapsed up to five entries, and has no note if nothing was reverted", () => {
     const few = renderPage(shop({ drift: [openDrift, ...revertedDrifts.slice(0, 5)] }));
     expect(withClass(few, "older")).toEqual([]);
     expect(JSON.stringify(renderPage(shop({ drift: [openDrift] })))).not.toContain(
@@ -244,6 +245,7 @@ test("a fight shows the managers, and whether reverts continue", () => {
 
 test("the history shows what each pass did, and counts the idle passes", () => {
   const passes = [
+    // `quietPasses` counts the idle passes that followed. `refused` counts failed writes.
     passRecord({ at: ago(5), quietPasses: 12 }),
     passRecord({
       at: ago(60),

@@ -61,16 +61,16 @@ test("an object with decrypted values shows none, not even in the key of a list 
 });
 
 test("generated values and credentials in URLs are masked", () => {
-  const wanted = { data: { made: "hidden-password", url: "postgres://me:hidden@db" } };
+  const wanted = { data: { password: "hidden-password", url: "postgres://me:hidden@db" } };
   const change = {
     step: undefined,
     live: {},
     applied: {},
     wanted,
     isSensitive: false,
-    generated: [{ path: ["data", "made"] }],
+    generated: [{ path: ["data", "password"] }],
   };
   expect(diffManifests(ID, change)?.fields).toEqual([
-    { path: "/data", after: { made: "(secret)", url: "postgres://(credentials)@db" } },
+    { path: "/data", after: { password: "(secret)", url: "postgres://(credentials)@db" } },
   ]);
 });

@@ -17,17 +17,17 @@ function render(count: number, after: string, before?: string): string {
 }
 
 test.each([
-  { objects: 1, lines: 199, isCut: false },
-  { objects: 1, lines: 200, isCut: true },
-  { objects: 100, lines: 100, isCut: true },
-  { objects: 5000, lines: 1, isCut: true },
+  { objects: 1, lines: 199, isTruncated: false },
+  { objects: 1, lines: 200, isTruncated: true },
+  { objects: 100, lines: 100, isTruncated: true },
+  { objects: 5000, lines: 1, isTruncated: true },
 ])(
-  "$objects objects of $lines lines fit a comment; truncated: $isCut",
-  ({ objects, lines, isCut }) => {
+  "$objects objects of $lines lines fit a comment; truncated: $isTruncated",
+  ({ objects, lines, isTruncated }) => {
     const text = render(objects, "a line of some length\n".repeat(lines));
     expect(text.length).toBeLessThanOrEqual(MARKDOWN_LENGTH_MAX);
     expect(text).toContain(`**${objects} to change**`);
-    expect(text.includes("This plan is truncated")).toBe(isCut);
+    expect(text.includes("This plan is truncated")).toBe(isTruncated);
     expect(text.match(/^```$/gm)?.length).toBe(text.match(/^```diff$/gm)?.length);
   },
 );

@@ -133,7 +133,7 @@ describe("credentials in a text", () => {
   });
 });
 
-test("credentials in a path are masked, however a pointer writes the URL", () => {
+test("credentials in a path are masked although the JSON Pointer escapes the URL's slashes", () => {
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
   const drift = {
     id,

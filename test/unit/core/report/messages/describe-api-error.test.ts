@@ -16,7 +16,8 @@ test.each([
     { id: WEB, code: "forbidden", message: `${WEB}: no` },
     `${WEB}: no (forbidden); grant the account this permission`,
   ],
-  // The location comes first, so that editors can link it. The object is named once.
+  // `refused-component` means that the manifest is invalid. The location comes first, so that
+  // editors can link it. The object is named once.
   [
     { id: WEB, code: "refused-component", message: `a.yaml:1:1: ${WEB} waits for itself` },
     `a.yaml:1:1: ${WEB} waits for itself (refused-component)`,

@@ -59,6 +59,7 @@ describe("commit statuses", () => {
   test("a stalled or rejected object is a failure", () => {
     const stalled = { ...ready, phase: "Stalled" as const };
     expect(lines({ inSync: false, objects: [stalled] })[0]).toMatch(/^c0ff failure stalled at/);
+    // `refusals` are the stack's API errors.
     const refusals = [{ id: ready.id, code: "forbidden", message: "no" }];
     expect(lines({ inSync: false, refusals })[0]).toMatch(/^c0ff failure .* 1 error$/);
   });

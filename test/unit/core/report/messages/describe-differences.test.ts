@@ -67,7 +67,7 @@ test("reverted drift is listed last, unless it has recurred", () => {
   ]);
 });
 
-test("changes of Git that are not applied are counted apart from drift", () => {
+test("pending changes are counted separately from drift", () => {
   const objects = [objectStatus(WEB, { action: "apply", phase: "Pending" }), objectStatus(DB)];
   const orphans = [{ id: "ConfigMap/shop/old", action: "hold", reason: "" }];
   expect(describeDifferences(stackStatus({ objects, orphans }), undefined)).toMatchObject({

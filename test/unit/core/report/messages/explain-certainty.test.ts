@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { describeWriter, explainCertainty } from "../../../../../src/core/report/messages/drift.ts";
 import { type DriftOverrides, driftStatus } from "../../../../support/documents/status-builder.ts";
 
-const rows: readonly (readonly [DriftOverrides, who: string, certainty: RegExp])[] = [
+const rows: readonly (readonly [DriftOverrides, writer: string, certainty: RegExp])[] = [
   [{}, "kubectl-edit", /^recorded: .* the last to change the value/],
   [
     { operation: "Apply" },
@@ -46,6 +46,7 @@ const rows: readonly (readonly [DriftOverrides, who: string, certainty: RegExp])
     /^unknown: .* who deletes/,
   ],
   [
+    // `legacy` drift: a managedFields entry that predates Lockstep also owns its fields.
     { class: "legacy", manager: "", attribution: "unknown" },
     "an unknown field manager",
     /^unknown: the cluster does not record who resets/,

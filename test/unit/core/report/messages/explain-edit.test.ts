@@ -8,7 +8,7 @@ test.each([
   [{ class: "removed", manager: "" }, "an unknown field manager removed spec.replicas"],
   [{ class: "missing", manager: "", path: "" }, "an unknown field manager deleted it"],
   [{ class: "coowned" }, "kubectl-edit owns spec.replicas too"],
-])("%j, without values: %s", (overrides, sentence) => {
+])("the drift %j is described without its values: %s", (overrides, sentence) => {
   const secret = { desired: "hunter1", live: "hunter2" };
   expect(explainEdit(driftStatus("Deployment.apps/shop/web", { ...secret, ...overrides }))).toBe(
     sentence,

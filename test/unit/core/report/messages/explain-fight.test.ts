@@ -4,6 +4,8 @@ import { explainFight } from "../../../../../src/core/report/messages/drift.ts";
 
 const FIGHT = { path: "/data/sky", managers: ["painter"], count: 9, contested: false };
 
+// The stored states `quiet` and `again` mean contested earlier, and since then unchanged or changed
+// within the revert budget. `left` means no longer reverted; the field `left` gives the reason.
 test.each<readonly [Partial<FightStatus>, string]>([
   [
     { state: "in-budget", count: 2 },

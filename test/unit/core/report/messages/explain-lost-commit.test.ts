@@ -8,7 +8,7 @@ test.each([
   expect(explainLostCommit("1a2b3c4d5e6f", cause)).toMatch(sentence);
 });
 
-test("the advice also covers a sync from a folder, whose snapshot never was a commit", () => {
+test("the advice also covers `lockstep sync` from a folder, which has no commit", () => {
   expect(explainLostCommit("1a2b3c4d5e6f", "lost")).toMatch(
     /; this is expected after a sync from a folder; if the commit was removed from Git, push it again/,
   );

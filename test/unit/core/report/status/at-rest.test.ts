@@ -42,42 +42,43 @@ function objectFrom(text: string): ObjectStatus {
   return objectStatus(name, { phase, blockers, ...mode });
 }
 
-describe("isAtRest", () => {
+describe("isAtRest: whether a stack will make no more progress by itself", () => {
   test.each<{
     readonly objects: readonly string[];
-    readonly isResting: boolean;
+    readonly expected: boolean;
     readonly overrides?: Partial<StackStatus>;
   }>([
-    { objects: [], isResting: true },
-    { objects: ["a Ready", "b Done", "c Stalled", "d Skipped"], isResting: true },
-    { objects: ["a Ready", "b ApplyingChanges"], isResting: false },
-    { objects: ["a Pending"], isResting: false },
-    // The restart is debounced, so a sync that stopped now would never perform it.
+    { objects: [], expected: true },
+    { objects: ["a Ready", "b Done", "c Stalled", "d Skipped"], expected: true },
+    { objects: ["a Ready", "b ApplyingChanges"], expected: false },
+    { objects: ["a Pending"], expected: false },
+    // The restart is debounced, so a `lockstep sync` that exited now would never perform it.
     {
       objects: [],
       overrides: { objects: [objectStatus("a", { conditions: [RESTART_DUE] })] },
-      isResting: false,
+      expected: false,
     },
     // A Secret or ConfigMap keeps changing, so restarts are rate-limited.
     {
       objects: [],
       overrides: { objects: [objectStatus("a", { conditions: [RESTART_DUE, RESTARTS_SLOWED] })] },
-      isResting: true,
+      expected: true,
     },
     {
       objects: [],
       overrides: {
         objects: [objectStatus("a", { conditions: [RESTART_DUE], mode: "create-only" })],
       },
-      isResting: true,
+      expected: true,
     },
-    { objects: ["observe:a Pending", "b DelayingChanges behind a NotReady"], isResting: true },
-    { objects: ["observe:a DelayingChanges behind b NotReady", "b Ready"], isResting: true },
-    { objects: ["observe:a ApplyingChanges"], isResting: false },
+    { objects: ["observe:a Pending", "b DelayingChanges behind a NotReady"], expected: true },
+    { objects: ["observe:a DelayingChanges behind b NotReady", "b Ready"], expected: true },
+    { objects: ["observe:a ApplyingChanges"], expected: false },
     {
       objects: ["a Pending"],
+      // `refusals` are the stack's API errors.
       overrides: { refusals: [{ id: "a", code: "invalid", message: "" }] },
-      isResting: true,
+      expected: true,
     },
     {
       objects: ["a Stalled"],
@@ -86,7 +87,7 @@ describe("isAtRest", () => {
         drift: [driftStatus("a", { action: "open" })],
         refusals: [{ id: "a", code: "immutable", message: "" }],
       },
-      isResting: true,
+      expected: true,
     },
     {
       objects: ["a Stalled"],
@@ -95,16 +96,16 @@ describe("isAtRest", () => {
         drift: [driftStatus("a", { action: "open" })],
         refusals: [{ id: "a", code: "immutable", message: "" }],
       },
-      isResting: false,
+      expected: false,
     },
-    { objects: ["a Stalled", "b DelayingChanges behind a NotReady"], isResting: true },
+    { objects: ["a Stalled", "b DelayingChanges behind a NotReady"], expected: true },
     {
       objects: [
         "a Stalled",
         "b DelayingChanges behind a NotReady",
         "c DelayingChanges behind b TargetNotApplied",
       ],
-      isResting: true,
+      expected: true,
     },
     {
       objects: [
@@ -112,19 +113,19 @@ describe("isAtRest", () => {
         "b DelayingChanges behind a NotReady",
         "a Stalled",
       ],
-      isResting: true,
+      expected: true,
     },
-    { objects: ["a ApplyingChanges", "b DelayingChanges behind a RollingOut"], isResting: false },
+    { objects: ["a ApplyingChanges", "b DelayingChanges behind a RollingOut"], expected: false },
     {
       objects: [
         "a ApplyingChanges",
         "b DelayingChanges behind a RollingOut c NotReady",
         "c Stalled",
       ],
-      isResting: false,
+      expected: false,
     },
-    { objects: ["a Ready", "b DelayingChanges behind a VersionUnsatisfiable"], isResting: true },
-    { objects: ["a DelayingChanges behind a OwnedByOther"], isResting: true },
+    { objects: ["a Ready", "b DelayingChanges behind a VersionUnsatisfiable"], expected: true },
+    { objects: ["a DelayingChanges behind a OwnedByOther"], expected: true },
     {
       objects: [],
       overrides: {
@@ -133,29 +134,29 @@ describe("isAtRest", () => {
           objectStatus("b", { phase: "DelayingChanges", blockers: [blockerStatus("a")] }),
         ],
       },
-      isResting: true,
+      expected: true,
     },
-    { objects: ["a DelayingChanges behind a NotServed"], isResting: true },
-    { objects: ["a DelayingChanges behind outside TargetNotFound"], isResting: false },
-    { objects: ["a DelayingChanges behind a Unreadable"], isResting: false },
+    { objects: ["a DelayingChanges behind a NotServed"], expected: true },
+    { objects: ["a DelayingChanges behind outside TargetNotFound"], expected: false },
+    { objects: ["a DelayingChanges behind a Unreadable"], expected: false },
     {
       objects: ["a Ready"],
       overrides: { drift: [driftStatus("a", { action: "open" })] },
-      isResting: false,
+      expected: false,
     },
     {
       objects: ["a Ready"],
       overrides: { drift: [driftStatus("a", { action: "reverted" })] },
-      isResting: true,
+      expected: true,
     },
     {
       objects: ["a Ready"],
       overrides: { drift: [driftStatus("a", { action: "observed" })] },
-      isResting: true,
+      expected: true,
     },
-  ])("$objects with $overrides is at rest: $isResting", ({ objects, isResting, overrides }) => {
+  ])("$objects with $overrides is at rest: $expected", ({ objects, expected, overrides }) => {
     expect(isAtRest(stackStatus({ objects: objects.map(objectFrom), ...overrides }))).toBe(
-      isResting,
+      expected,
     );
   });
 

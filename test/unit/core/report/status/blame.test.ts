@@ -19,7 +19,11 @@ function gitOf(
   return desired === undefined ? undefined : { desired, revision: "c0ffee", unmanaged };
 }
 
-/** Formats each owner of a field as `path = value (Git: desired): manager role: explanation`. */
+/**
+ * Formats each owner of a field as `path = value (Git: desired): manager category: explanation`.
+ * Among the categories (`standing`), `own` is Lockstep, `legacy` predates Lockstep, `left` is
+ * ignored unless Git sets the field, and `released` is a path that Lockstep does not manage.
+ */
 function lines(
   live: JsonObject,
   desiredObject: JsonObject | undefined,
@@ -44,7 +48,7 @@ function lines(
 
 const live = withManagedFields(
   {
-    data: { a: "1", b: "9", mine: "1", old: "1", tuned: "1", x: "1" },
+    data: { a: "1", b: "9", inherited: "1", old: "1", tuned: "1", x: "1" },
     metadata: { finalizers: ["f"] },
   },
   [
@@ -52,7 +56,7 @@ const live = withManagedFields(
     rawEntry("peer/Apply", fields("a")),
     rawEntry("op", fields("b", "tuned")),
     rawEntry("ancient-changes", fields("x")),
-    rawEntry("kubectl-client-side-apply", fields("mine")),
+    rawEntry("kubectl-client-side-apply", fields("inherited")),
     rawEntry("someone", { "f:metadata": { "f:finalizers": { 'v:"f"': {} } } }),
     rawEntry("kubelet", { "f:status": { "f:a": {}, "f:b": {} } }, { subresource: "status" }),
   ],
@@ -63,7 +67,7 @@ test("lists the owners of each field, Lockstep first, and why each owns it", () 
     `data.a = "1": lockstep own: from Git`,
     `data.a = "1": peer foreign: foreign, with the same value as Git`,
     `data.b = "9" (Git: "1"): op foreign: foreign: Git sets it`,
-    `data.mine = "1": kubectl-client-side-apply legacy: predates Lockstep: the next apply takes over the fields that Git sets`,
+    `data.inherited = "1": kubectl-client-side-apply legacy: predates Lockstep: the next apply takes over the fields that Git sets`,
     `data.old = "1": lockstep own: Lockstep applied it; Git does not set it`,
     `data.tuned = "1": op allowed: allowed: ownership.allow op on /data/tuned`,
     `data.x = "1": ancient-changes, merged foreign: foreign: Git does not set it`,

@@ -21,12 +21,12 @@ const [STALLED, ROLLING, READY] = ["Stalled", "ApplyingChanges", "Ready"].map((p
 // Each row is a series of statuses, and the event that each causes ("" for none).
 test.each([
   [
-    "a commit rolls out once",
+    "each commit causes one rolled-out event",
     [{}, SYNCED, {}, SYNCED, { ...SYNCED, revision: "b" }],
     ["", "rolled-out", "", "", "rolled-out"],
   ],
   [
-    "a crash loop stalls once until it was ready",
+    "a stalled event is repeated only after the object was ready again",
     [STALLED, ROLLING, STALLED, READY, STALLED],
     ["stalled", "", "", "", "stalled"],
   ],
@@ -36,7 +36,7 @@ test.each([
     ["commit-rejected", "", "commit-rejected"],
   ],
   [
-    "a fight replaces its drift",
+    "a fight causes one event, and its drift causes no more",
     [{ drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }],
     ["drift", "fight", ""],
   ],

@@ -36,14 +36,14 @@ const changePlan = objectPlan(ID, {
 });
 
 /**
- * Formats each object's action and phase, each drift's class and action, the error codes, and
- * whether the stack is in sync.
+ * Formats each object's action and phase, each drift's class and action, the codes of the API
+ * errors (`refusals`), and whether the stack is in sync.
  */
 function brief({ objects, drift, refusals, inSync }: StackStatus): string {
   const parts = [
     ...objects.map((each) => `${each.action} ${each.phase}`),
     ...drift.map((each) => `${each.class} ${each.action}`),
-    ...refusals.map(({ code }) => `refusal ${code}`),
+    ...refusals.map(({ code }) => `error ${code}`),
   ];
   return `${parts.join(", ")}: ${inSync ? "in sync" : "out of sync"}`;
 }
@@ -55,7 +55,7 @@ describe("the status of one object", () => {
     readonly result?: StepResult;
     readonly status: string;
   }>([
-    { title: "kept", plan: objectPlan(ID), status: "keep Ready: in sync" },
+    { title: "unchanged", plan: objectPlan(ID), status: "keep Ready: in sync" },
     { title: "held", plan: held, status: "hold DelayingChanges: out of sync" },
     {
       title: "stalled",
@@ -99,12 +99,12 @@ describe("the status of one object", () => {
       title: "a rejected revert has failed",
       plan: revertPlan,
       result: refused,
-      status: "revert Ready, changed failed, refusal invalid: out of sync",
+      status: "revert Ready, changed failed, error invalid: out of sync",
     },
     {
       title: "a rejected dry run",
       plan: objectPlan(ID, { action: "hold", phase: "Stalled", error: refusal }),
-      status: "hold Stalled, refusal invalid: out of sync",
+      status: "hold Stalled, error invalid: out of sync",
     },
     {
       title: "drift that is observed keeps the stack out of sync",
@@ -137,7 +137,7 @@ describe("the status of one object", () => {
       title: "an error of the whole stack",
       overrides: { refusals: [{ id: "", code: "x", message: "y" }] },
     },
-  ])("$title keeps a stack of kept objects out of sync", ({ overrides }) => {
+  ])("$title makes a stack of unchanged objects out of sync", ({ overrides }) => {
     expect(summarizePass(passResultOf(planOf(objectPlan(ID)), overrides)).status.inSync).toBe(
       false,
     );
@@ -205,13 +205,13 @@ describe("the since time of blockers and conditions", () => {
       since: [early],
     },
     {
-      title: "restarts for another reason",
+      title: "is reset for another reason",
       before: held,
       now: { ...held, blockers: [blockerOf("ConfigMap/shop/b", { reason: "NotReady" })] },
       since: [late],
     },
     {
-      title: "restarts for another target",
+      title: "is reset for another target",
       before: held,
       now: { ...held, blockers: [blockerOf("ConfigMap/shop/c")] },
       since: [late],

@@ -7,7 +7,7 @@ import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder
 
 const other = manifest("ConfigMap/shop/other");
 
-test("only unmanaged blockers are watched, each once", () => {
+test("only unmanaged blockers are watched, each once, and each manifest's id is read once", () => {
   const count = 100;
   const first = Array.from({ length: count }, (_, index) =>
     manifest(`ConfigMap/shop/first-${index}`, { after: "ConfigMap/shop/other@exists" }),

@@ -19,7 +19,9 @@ import {
 
 describe("downgrade rule: a target is downgraded only after its live dependents", () => {
   const downgradingTarget = endpoint(ES, { git: "8.19.2", spec: "9.1.0" });
-  // Columns: title, the target that is written, its dependent, and the gate's result.
+  // Columns: title, the target that is written, its dependent, and the gate's result. `git`, `spec`
+  // and `status` are an object's version in Git, in the live spec and in the status. `RED` is a
+  // status with red health. `change: "sent"` means applied earlier in this pass.
   test.each<[string, EdgeEndpoint, EdgeEndpoint, string]>([
     [
       "a dependent with a higher version holds the downgrade",

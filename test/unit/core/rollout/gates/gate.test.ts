@@ -19,7 +19,7 @@ const config = endpointOf(rolloutStatusOf(liveObject(CONFIG)));
 const dependent = absentEndpoint("Deployment.apps/n/web");
 
 interface GateOptions {
-  readonly choices?: Partial<Edge>;
+  readonly edgeOverrides?: Partial<Edge>;
   readonly external?: ExternalResult;
 }
 
@@ -29,7 +29,7 @@ function formatGateResult(
   options: GateOptions = {},
 ): string {
   const gate = parseGate(gateText) ?? { kind: "exists" };
-  const edge = edgeBetween({ dependent, target, gate }, options.choices);
+  const edge = edgeBetween({ dependent, target, gate }, options.edgeOverrides);
   return briefGateResult(
     evaluateGate({ edge, endpoint: target, external: options.external }, new Map()),
   );
@@ -60,7 +60,9 @@ const upgradingEs = endpointOf(
 const downgradeHeld: EdgeEndpoint = { ...es("9.1.0"), change: "pending", isDowngradeHeld: true };
 
 describe("evaluateGate", () => {
-  // Columns: the state of the target, the gate, the target, and the gate's result.
+  // Columns: the state of the target, the gate, the target, and the gate's result: `open` or
+  // `<reason>, wants <value>, has <value or explanation>`. `change: "sent"` means applied earlier
+  // in this pass.
   test.each<[string, string, EdgeEndpoint, string]>([
     ["an existing target", "exists", config, "open"],
     ["applied by this pass", "exists", { ...config, change: "sent" }, "open"],
@@ -170,7 +172,12 @@ describe("evaluateGate", () => {
       config,
       "VersionUnknown, wants >=8, has it declares no version",
     ],
-    ["lockstep is left to checkSkew", "lockstep", absentEndpoint(CONFIG), "open"],
+    [
+      "always open here, because checkSkew evaluates this gate",
+      "lockstep",
+      absentEndpoint(CONFIG),
+      "open",
+    ],
   ])("%s (gate %s)", (_name, ...[gate, target, expected]) => {
     expect(formatGateResult(gate, target)).toBe(expected);
   });
@@ -191,12 +198,16 @@ describe("evaluateGate", () => {
     [">=8", config, "allowed: it declares no version"],
     ["rolled-out", es("8.19.2"), "VersionBehind, wants 9.1.0, has 8.19.2"],
   ])("unknownVersion: allow on %s overrides only unknown versions", (gate, target, expected) => {
-    expect(formatGateResult(gate, target, { choices: { unknownVersion: "allow" } })).toBe(expected);
+    expect(formatGateResult(gate, target, { edgeOverrides: { unknownVersion: "allow" } })).toBe(
+      expected,
+    );
   });
 
   test("an informational edge is never waited for", () => {
     expect(
-      formatGateResult("exists", absentEndpoint(CONFIG), { choices: { informational: true } }),
+      formatGateResult("exists", absentEndpoint(CONFIG), {
+        edgeOverrides: { informational: true },
+      }),
     ).toBe("open");
   });
 });
@@ -251,7 +262,7 @@ describe("a target outside the cluster", () => {
     ],
   ])("%s (gate %s)", (_name, ...[gate, target, external, expected]) => {
     const options = {
-      choices: { external: "Elasticsearch.elasticsearch.k8s.elastic.co" },
+      edgeOverrides: { external: "Elasticsearch.elasticsearch.k8s.elastic.co" },
       ...(external === undefined ? {} : { external }),
     };
     expect(formatGateResult(gate, target, options)).toBe(expected);

@@ -9,6 +9,8 @@ import {
   PENDING_UPGRADE,
 } from "../../../../support/rollout/skew-cases.ts";
 
+// `spec` and `status` are an object's version in the live spec and in the status.
+
 /**
  * A target that was downgraded by hand and upgraded again by Lockstep. Its status predates both
  * changes.

@@ -10,6 +10,8 @@ import {
 
 const RECREATE = { isRecreate: true };
 
+// `git`, `spec` and `status` are an object's version in Git, in the live spec and in the status.
+// `RED` is a status with red health.
 describe("an object that is recreated", () => {
   test.each([
     {

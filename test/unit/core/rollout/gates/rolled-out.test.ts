@@ -30,7 +30,11 @@ describe("assessRolledOut by the target's state", () => {
   const settled = esReporting("9.1.0");
   test.each<[string, EdgeEndpoint, string]>([
     ["applied and rolled out", endpointOf(settled), "ok"],
-    ["unmanaged, its status still counts", endpointOf(settled, { desired: undefined }), "ok"],
+    [
+      "an unmanaged target is assessed by its status",
+      endpointOf(settled, { desired: undefined }),
+      "ok",
+    ],
     [
       "neither in the cluster nor in Git",
       absentEndpoint(ES),
@@ -62,7 +66,7 @@ describe("assessRolledOut by the target's state", () => {
       "TargetNotApplied: its own change is not applied yet",
     ],
     [
-      "its own change sent by this pass",
+      "its own change applied by this pass",
       endpointOf(settled, { change: "sent" }),
       "RollingOut: applied just now; not observed yet",
     ],
@@ -114,7 +118,7 @@ describe("assessRolledOut by versions", () => {
       "NotReady: health red",
     ],
     [
-      "count 0, outdated status",
+      "scaled to zero (spec.count), with an outdated status",
       {
         ...esReporting("8.0.0"),
         object: { ...esReporting("8.0.0").object, spec: { version: "9.1.0", count: 0 } },
@@ -160,7 +164,7 @@ describe("assessRolledOut by versions", () => {
     ["status", "StatusBehindPods: status reports 8.19.2, but its pods run a newer version"],
     ["pods", "ok"],
   ] as const)(
-    "a status.version that lags behind the pods (cloud-on-k8s#8838), with trust %s",
+    "a status.version that lags behind the pods (cloud-on-k8s#8838), when trusting the %s",
     (trust, expected) => {
       const metadata = {
         name: "es-0",

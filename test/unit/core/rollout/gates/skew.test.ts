@@ -19,6 +19,8 @@ import {
   RED,
 } from "../../../../support/rollout/skew-cases.ts";
 
+// `spec` and `status` are an object's version in the live spec and in the status (`none` omits it).
+// `RED` is a status with red health.
 describe("unknownVersion: allow", () => {
   const edgeOverrides = { unknownVersion: "allow" } as const;
   test.each<[string, EdgeEndpoint, string]>([

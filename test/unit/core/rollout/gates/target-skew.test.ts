@@ -19,7 +19,9 @@ import {
 } from "../../../../support/rollout/skew-cases.ts";
 
 describe("upgrade rule: a dependent is upgraded only after its target", () => {
-  // Columns: title, the dependent that is written, its target, and the gate's result.
+  // Columns: title, the dependent that is written, its target, and the gate's result. `git`, `spec`
+  // and `status` are an object's version in Git, in the live spec and in the status. `RED` is a
+  // status with red health. `change: "sent"` means applied earlier in this pass.
   test.each<[string, EdgeEndpoint, EdgeEndpoint, string]>([
     [
       "a target whose upgrade is not applied holds the dependent",

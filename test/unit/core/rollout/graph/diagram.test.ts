@@ -29,6 +29,7 @@ describe("renderGraph", () => {
     expect(renderGraph(graph, "text", modes)).toBe(
       "tier 0\n  ConfigMap/n/a (mode observe)\n  ConfigMap/n/b\n",
     );
+    // Mermaid writes punctuation as `#<character code>;`.
     expect(renderGraph(graph, "mermaid", modes)).toContain('n0["ConfigMap/n/a#44; mode observe"]');
     expect(describeGraph(graph, modes).nodes).toEqual([
       { id, tier: 0, mode: "observe" },
@@ -111,7 +112,8 @@ describe("renderGraph", () => {
     const lines = renderGraph(graph, "mermaid").split("\n");
     expect(lines).toHaveLength(5);
     expect(lines[2]).toMatch(/^ {4}n0\["[^"<>`[\]\p{C}]*"\]$/u);
-    // An entity for a control character (`#27;` is escape) would make the SVG ill-formed.
+    // Mermaid writes a character as `#<code>;`. A control character (`#27;` is escape) would make
+    // the SVG ill-formed.
     expect(lines[2]).not.toContain("#27;");
   });
 

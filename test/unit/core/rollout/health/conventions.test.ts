@@ -61,10 +61,13 @@ test.each([
   "ready | Available=True | agent: {state: Running, desired: 3, ready: 3, upToDate: 3}",
   "ready | Available=True | lastBackup: {state: Failed}, history: [{state: Failed}]",
   "ready | Ready=True | backup: {state: Failed}",
-])("only an unfinished run or component holds the gate: %s", (line) => {
-  const state = parseState(KIND, line);
-  expect(assessState(state)).toBe(state.label);
-});
+])(
+  "with a running or ready status, only an unfinished run or component holds the gate: %s",
+  (line) => {
+    const state = parseState(KIND, line);
+    expect(assessState(state)).toBe(state.label);
+  },
+);
 
 test.each([
   ["| | phase: Calm", `status.phase is "Calm"`],
@@ -119,7 +122,7 @@ test.each([
   [KIND, ["observedGeneration", "conditions"], false, "waiting"],
   ["User.example.com", ["observedGeneration", "conditions"], false, "waiting"],
 ])(
-  "a %s that reports only observedGeneration, with the schema fields %j and isOpen %s, is %s",
+  "a %s that reports only observedGeneration (schema fields %j, preserves unknown fields: %s) is %s",
   (kind, ...[fields, isOpen, expected]) => {
     const facts = {
       hasStatusSubresource: true,

@@ -80,7 +80,7 @@ describe("observedGeneration is checked according to the kind's schema", () => {
     expect(healthOf(rolloutOf("Thing.example.com/n/x", fields, facts))).toBe(expected);
   });
 
-  test("an autoscaler needs none, because its controller never writes it", () => {
+  test("an autoscaler needs no observedGeneration, because its controller never writes it", () => {
     const status = `{status: {conditions: [{type: AbleToScale, status: "True"}]}}`;
     expect(
       healthOf(
@@ -97,7 +97,10 @@ describe("isHealthUnknown", () => {
     ["Thing.example.com/n/x", "{status: {conditions: []}}", true, true],
     ["Thing.example.com/n/x", "{status: {observedGeneration: 1}}", true, false],
     ["NetworkPolicy.networking.k8s.io/n/x", "{}", true, false],
-  ])("%s %s, status subresource %s: %s", (id, ...[fields, hasStatusSubresource, expected]) => {
-    expect(isHealthUnknown(rolloutOf(id, fields, { hasStatusSubresource }))).toBe(expected);
-  });
+  ])(
+    "the health of %s %s (status subresource: %s) is unknown: %s",
+    (id, ...[fields, hasStatusSubresource, expected]) => {
+      expect(isHealthUnknown(rolloutOf(id, fields, { hasStatusSubresource }))).toBe(expected);
+    },
+  );
 });

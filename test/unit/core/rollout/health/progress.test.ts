@@ -27,45 +27,50 @@ describe("fingerprintProgress", () => {
     ...midRollout,
     pods: midRollout.pods.map((pod) => ({ ...pod, status: { phase: "Running", restarts: 7 } })),
   };
-  test.each<[string, RolloutStatus, RolloutStatus, "moves" | "stays"]>([
-    ["a new pod replaces an old one", rolling([OLD, OLD]), rolling([OLD, NEW]), "moves"],
+  test.each<[string, RolloutStatus, RolloutStatus, "changed" | "unchanged"]>([
+    ["a new pod replaces an old one", rolling([OLD, OLD]), rolling([OLD, NEW]), "changed"],
     [
       "an old pod begins to terminate",
       rolling([OLD]),
       rolling([{ ...OLD, isTerminating: true }]),
-      "moves",
+      "changed",
     ],
-    ["the old pod is gone", rolling([OLD, NEW]), rolling([NEW]), "moves"],
+    ["the old pod is gone", rolling([OLD, NEW]), rolling([NEW]), "changed"],
     [
       "one more pod is available",
       rolling([NEW], "{availableReplicas: 1}"),
       rolling([NEW], "{availableReplicas: 2}"),
-      "moves",
+      "changed",
     ],
     [
       "the generation is observed",
       kibana("{observedGeneration: 1}"),
       kibana("{observedGeneration: 2}"),
-      "moves",
+      "changed",
     ],
-    ["the health changes", kibana("{health: red}"), kibana("{health: green}"), "moves"],
+    ["the health changes", kibana("{health: red}"), kibana("{health: green}"), "changed"],
     [
       "a condition changes",
       withCondition(`status: "True"`),
       withCondition(`status: "False"`),
-      "moves",
+      "changed",
     ],
     [
       "only a condition's time and message change",
       withCondition(`status: "True", lastUpdateTime: a, message: a`),
       withCondition(`status: "True", lastUpdateTime: b, message: b`),
-      "stays",
+      "unchanged",
     ],
-    ["only a pod's restart count changes", midRollout, withRestarts, "stays"],
-    ["only the count of failures changes", kibana("{failed: 1}"), kibana("{failed: 2}"), "stays"],
-  ])("whether the fingerprint changes when %s", (_name, ...[before, after, expected]) => {
+    ["only a pod's restart count changes", midRollout, withRestarts, "unchanged"],
+    [
+      "only the count of failures changes",
+      kibana("{failed: 1}"),
+      kibana("{failed: 2}"),
+      "unchanged",
+    ],
+  ])("the progress fingerprint when %s", (_name, ...[before, after, expected]) => {
     const options = { paths: new Map(), trust: "status" } as const;
     const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
-    expect(isSame ? "stays" : "moves").toBe(expected);
+    expect(isSame ? "unchanged" : "changed").toBe(expected);
   });
 });

@@ -80,7 +80,7 @@ describe("a health rule for a custom kind", () => {
     expect(briefVerdict(assessHealth(rollout))).toBe(expected);
   });
 
-  test("a rule with only failed leaves readiness to the conventions", () => {
+  test("a rule with only a `failed` expression leaves readiness to the conventions", () => {
     const rule = { failed: FAILED };
     const ready = `{status: {conditions: [{type: Ready, status: "True"}]}}`;
     expect(briefVerdict(assessHealth(withRule(thing(ready), rule)))).toBe("ok");
@@ -89,7 +89,7 @@ describe("a health rule for a custom kind", () => {
     );
   });
 
-  test("a rule with ready means that the health is not unknown", () => {
+  test("the health is known if the rule has a `ready` expression", () => {
     const object = thing("{status: {url: a}}");
     expect(isHealthUnknown(object)).toBe(true);
     expect(isHealthUnknown(withRule(object, { ready: READY }))).toBe(false);

@@ -256,7 +256,7 @@ describe("a failure in a status with an old generation", () => {
       'NotObserved: generation 2 of the Thing, observed 1; status of 2026-01-01T00:00:04Z: status.phase is "Failed"',
     ],
   ])(
-    "counts only if it is not older than the spec of second 5 (written at second %i)",
+    "counts only if it is not older than the spec (spec written at second 5, status at second %i)",
     (second, expected) => {
       expect(
         healthOf(rolloutStatusOf(failedResource("Thing.example.com", "phase: Failed", second))),

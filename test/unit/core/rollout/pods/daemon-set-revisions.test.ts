@@ -31,22 +31,22 @@ function verdictOf(options: {
 test.each([
   ["all pods of one revision, counted as updated", { pods: [NEW, NEW, NEW] }, "ok"],
   [
-    "not counted as updated",
+    "the status counts no pod as updated",
     { pods: [NEW, NEW, NEW], status: "{updatedNumberScheduled: 0}" },
     "RollingOut: 0 of 3 pods updated, 3 old pods remaining",
   ],
   [
-    "counted at an older generation",
+    "the status is of an older generation",
     { pods: [NEW, NEW, NEW], status: "{observedGeneration: 1}" },
     "NotObserved: generation 2 of the DaemonSet, observed 1",
   ],
   [
-    "two revisions",
+    "pods of two revisions",
     { pods: [NEW, NEW, OLD] },
     "RollingOut: 0 of 3 pods updated, 3 old pods remaining",
   ],
   [
-    "one of the other revision terminating",
+    "a pod of the other revision is terminating",
     { pods: [NEW, NEW, NEW, TERMINATING] },
     "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
   ],

@@ -52,7 +52,7 @@ test("a cycle of owners does not loop forever", () => {
   expect([...index.findAncestors(objectKey(idOf(PART)))]).toEqual(["uid-app", "uid-part"]);
 });
 
-test("reports when a custom owner appears, and when its last object is removed", () => {
+test("set returns true when a custom owner gets its first object or loses its last", () => {
   const index = new OwnerIndex();
   const key = objectKey(idOf(DEPLOYMENT));
   expect([DEPLOYMENT, { ...DEPLOYMENT }, undefined].map((each) => index.set(key, each))).toEqual([

@@ -11,6 +11,7 @@ const POD_WITH_PULL_SECRET = { containers: [{ name: "web" }], imagePullSecrets: 
 
 interface Row {
   readonly what: string;
+  /** `<apiVersion> <kind>`. */
   readonly kind: string;
   readonly body: JsonObject;
   readonly annotations?: JsonObject;
@@ -23,7 +24,7 @@ const TEMPLATE = { spec: { template: { spec: POD } } };
 
 test.each<Row>([
   {
-    what: "a labelled Secret",
+    what: "a Secret labelled for this agent",
     kind: "apps/v1 Deployment",
     body: TEMPLATE,
     labels: { "lockstep.dev/watched-by": "lockstep" },

@@ -33,6 +33,7 @@ function presentSource(content: string, uid = ""): ConfigSourceState {
   return { kind: "present", object: { data: content, metadata: { uid } }, isLive: true };
 }
 
+/** The suffix that identifies the Secret in annotation keys. */
 const SLOT = slotOf({ kind: "Secret", name: "db" }, digest);
 
 function source(state: ConfigSourceState, isOptional = false): ConfigSource {
@@ -47,6 +48,8 @@ function text(marks: RestartMarks): string {
   return formatMarks(marks).replaceAll(`${SLOT} `, "");
 }
 
+// A mark records, in annotations, which content of a Secret or ConfigMap (its source) a workload
+// uses. The baseline is `absent` if the source did not exist, and `none` if it is not watched.
 interface Row {
   readonly what: string;
   readonly mark?: RestartMark;

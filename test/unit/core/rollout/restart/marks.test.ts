@@ -9,7 +9,7 @@ function entry(manager: string, operation: "Apply" | "Update"): JsonObject {
   return { manager, operation, apiVersion: "apps/v1", fieldsType: "FieldsV1", fieldsV1 };
 }
 
-describe("which marks count as Lockstep's", () => {
+describe("which restart marks (annotations) count as Lockstep's", () => {
   test.each([
     { what: "Lockstep applied it", owners: [entry("lockstep", "Apply")], isOurs: true },
     {

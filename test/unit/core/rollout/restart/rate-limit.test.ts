@@ -17,6 +17,7 @@ const LOGIN = keyFrom("Secret/shop/login");
 
 /** The history after restarts for the Secret at these minutes. */
 function restartedAt(...minutes: readonly number[]): RestartRateLimit {
+  // `NO_FIGHTS` is the empty history, which has the same type for restarts and for fights.
   return minutes.reduce<RestartRateLimit>((rateLimit, minute) => {
     const context = { rules: RULES, nowMs: minute * MINUTE_MS };
     return recordRestart(recordChangedSources(rateLimit, [DB], context), [DB], context);
@@ -25,26 +26,44 @@ function restartedAt(...minutes: readonly number[]): RestartRateLimit {
 
 describe("restarts of one workload, budget 3 in 10 minutes", () => {
   test.each([
-    { what: "no restart so far", minutes: [], now: 0, next: undefined },
-    { what: "within the budget", minutes: [0, 1], now: 2, next: undefined },
-    { what: "the budget is spent", minutes: [0, 1, 2], now: 2, next: 3 },
-    { what: "one restart beyond the budget", minutes: [0, 1, 2, 3], now: 4, next: 5 },
-    { what: "two restarts beyond the budget", minutes: [0, 1, 2, 3, 5], now: 5, next: 10 },
+    { what: "no restart so far", minutes: [], nowMinute: 0, nextMinute: undefined },
+    { what: "within the budget", minutes: [0, 1], nowMinute: 2, nextMinute: undefined },
+    { what: "the budget is spent", minutes: [0, 1, 2], nowMinute: 2, nextMinute: 3 },
+    { what: "one restart beyond the budget", minutes: [0, 1, 2, 3], nowMinute: 4, nextMinute: 5 },
+    {
+      what: "two restarts beyond the budget",
+      minutes: [0, 1, 2, 3, 5],
+      nowMinute: 5,
+      nextMinute: 10,
+    },
     {
       what: "many restarts beyond the budget",
       minutes: [0, 1, 2, 3, 5, 10, 15],
-      now: 16,
-      next: 20,
+      nowMinute: 16,
+      nextMinute: 20,
     },
-    { what: "the delay has passed", minutes: [0, 1, 2], now: 3, next: undefined },
-    { what: "spread over more than a window", minutes: [0, 6, 12, 18], now: 18, next: undefined },
-    { what: "a whole window without restarts", minutes: [0, 1, 2], now: 12, next: undefined },
-  ])("$what: the next restart is deferred until minute $next", ({ minutes, now, next }) => {
-    const context = { rules: RULES, nowMs: now * MINUTE_MS };
-    const rateLimit = recordChangedSources(restartedAt(...minutes), [DB], context);
-    const deferredUntil = findDeferredUntil(rateLimit, [DB], context);
-    expect(deferredUntil === undefined ? undefined : deferredUntil / MINUTE_MS).toBe(next);
-  });
+    { what: "the delay has passed", minutes: [0, 1, 2], nowMinute: 3, nextMinute: undefined },
+    {
+      what: "spread over more than a window",
+      minutes: [0, 6, 12, 18],
+      nowMinute: 18,
+      nextMinute: undefined,
+    },
+    {
+      what: "a whole window without restarts",
+      minutes: [0, 1, 2],
+      nowMinute: 12,
+      nextMinute: undefined,
+    },
+  ])(
+    "$what: the next restart is deferred until minute $nextMinute",
+    ({ minutes, nowMinute, nextMinute }) => {
+      const context = { rules: RULES, nowMs: nowMinute * MINUTE_MS };
+      const rateLimit = recordChangedSources(restartedAt(...minutes), [DB], context);
+      const deferredUntil = findDeferredUntil(rateLimit, [DB], context);
+      expect(deferredUntil === undefined ? undefined : deferredUntil / MINUTE_MS).toBe(nextMinute);
+    },
+  );
 
   test("a change to another source allows an immediate restart for both", () => {
     const context = { rules: RULES, nowMs: 2 * MINUTE_MS };
@@ -64,7 +83,7 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     ]);
   });
 
-  test("a slowed source is reported with its count until a quiet window has passed", () => {
+  test("a rate-limited source is listed with its count until a window passes without restarts", () => {
     const rateLimit = restartedAt(0, 1, 2);
     const slowedSource = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
     expect(listRateLimitedSources(rateLimit, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([

@@ -16,9 +16,9 @@ test.each([
   ["of another version", WAVE_OWNER.replace("apps/v1", "apps/v1beta1"), []],
   ["that is a controller", WAVE_OWNER.replace("controller: false", "controller: true"), []],
   ["without the controller field", WAVE_OWNER.replace(", controller: false", ""), []],
-  ["that does not block", WAVE_OWNER.replace("Deletion: true", "Deletion: false"), []],
+  ["that does not block deletion", WAVE_OWNER.replace("Deletion: true", "Deletion: false"), []],
   ["with more fields", WAVE_OWNER.replace("{ ", "{ more: 1, "), []],
-])("whether an owner reference %s counts as Wave's", (_, owner, uids) => {
+])("whether an owner reference %s counts as written by wave-k8s/wave", (_, owner, uids) => {
   expect(findWaveOwners(objectOwnedBy(owner)).map(({ uid }) => uid)).toEqual(uids);
 });
 

@@ -56,7 +56,7 @@ test.each([
   expect(versionsOf(kind, fields, pods)).toMatchObject({ declared: "2.0", running });
 });
 
-test("a pod without a version makes the lowest one unknown", () => {
+test("a pod without a version is listed as unknown", () => {
   expect(
     versionsOf("Store.example.org", "{spec: {version: '2.0'}}", ["a=a:2.0", "a=a"]).unknown,
   ).toEqual(["p1"]);

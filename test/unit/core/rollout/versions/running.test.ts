@@ -223,12 +223,15 @@ describe("kinds that report their version in their status", () => {
   test.each([
     ["status", "running 8.19.2; all 8.19.2,9.1.0; status behind pods"],
     ["pods", "running 9.1.0; all 9.1.0; status behind pods"],
-  ] as const)("status.version behind the visible pods, trust %s", (trust, expected) => {
-    const unrelated = { ...podTemplateAt("1.0.0"), metadata: { name: "stranger", labels: {} } };
-    const rollout = {
-      ...elasticRollout(es, "9.1.0", { version: "8.19.2" }),
-      pods: [pod, unrelated],
-    };
-    expect(formatVersions(rollout, trust)).toBe(`declared 9.1.0; ${expected}`);
-  });
+  ] as const)(
+    "a status.version that lags behind the visible pods, when trusting the %s",
+    (trust, expected) => {
+      const unrelated = { ...podTemplateAt("1.0.0"), metadata: { name: "unrelated", labels: {} } };
+      const rollout = {
+        ...elasticRollout(es, "9.1.0", { version: "8.19.2" }),
+        pods: [pod, unrelated],
+      };
+      expect(formatVersions(rollout, trust)).toBe(`declared 9.1.0; ${expected}`);
+    },
+  );
 });

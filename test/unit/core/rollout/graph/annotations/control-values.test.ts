@@ -3,6 +3,7 @@ import { graphOf, manifest } from "../../../../../support/plan/graph-builders.ts
 
 /** The errors for an annotation on `ConfigMap/n/a`. */
 function errorsFor(key: string, value: string | boolean | null): readonly string[] {
+  // `refused` holds the validation errors of each rejected object.
   const { refused } = graphOf([manifest("ConfigMap/n/a", { annotations: { [key]: value } })]);
   return [...refused.values()]
     .flat()

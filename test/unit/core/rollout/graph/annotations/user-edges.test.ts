@@ -59,7 +59,7 @@ describe("config.kubernetes.io/depends-on, on ConfigMap/n/a", () => {
     expect([...edges, ...errors].join(", ")).toBe(expected);
   });
 
-  test("it overrides a built-in edge in the opposite direction", () => {
+  test("the annotation overrides a built-in edge in the opposite direction", () => {
     const kibana = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {name: es}}" });
     const annotations = { [DEPENDS_ON]: "kibana.k8s.elastic.co/namespaces/n/Kibana/kb" };
     expect(formatGraph(graphOf([kibana, manifest("Elasticsearch/n/es", { annotations })]))).toBe(
@@ -115,7 +115,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
     expect(formatGraph(graphOf([crd, early, config("b")]))).toBe("b → widgets w, w → widgets");
   });
 
-  test("waves win over built-in edges that go the other way, also across a wave", () => {
+  test("waves override an opposite built-in edge, even with another wave in between", () => {
     const kibana = manifest("Kibana/n/kb", { spec: "{elasticsearchRef: {name: es}}" });
     const es = manifest("Elasticsearch/n/es", { annotations: { [WAVE]: "2" } });
     expect(formatGraph(graphOf([kibana, es, wave("m", "1")]))).toBe("m → kb, es → m");

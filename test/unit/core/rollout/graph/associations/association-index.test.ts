@@ -9,7 +9,7 @@ import {
 import { parseTable } from "../../../../../support/runner/parse-table.ts";
 
 describe("each ECK association creates exactly one edge", () => {
-  // Columns: dependent's kind, its spec, target's kind, gate and flags, reference field.
+  // Columns: dependent's kind, its spec, target's kind, gate and edge options, reference field.
   const rows = parseTable(`
     Kibana                  | {elasticsearchRef: {name: t}}                          | Elasticsearch    | lockstep               | spec.elasticsearchRef
     Kibana                  | {enterpriseSearchRef: {name: t}}                       | EnterpriseSearch | lockstep               | spec.enterpriseSearchRef
@@ -74,11 +74,12 @@ describe("configured associations on a Kibana", () => {
       "replaces the built-in one",
       choices,
       "{elasticsearchRef: {name: t}}",
+      // The gate is followed by the values of `compare`, `unknownVersion` and `trust`.
       "Elasticsearch/shop/t [lockstep minor allow pods]",
     ],
     ["can disable the built-in one", { enabled: false }, "{elasticsearchRef: {name: t}}", ""],
     ["does not validate a disabled reference", { enabled: false }, "{elasticsearchRef: t}", ""],
-    ["keeps the built-in one's validation", { gate: "ready" }, "{elasticsearchRef: t}", "refused"],
+    ["keeps the built-in one's validation", { gate: "ready" }, "{elasticsearchRef: t}", "rejected"],
     [
       "can turn a monitoring reference into a gate",
       { field: logs },
@@ -111,6 +112,6 @@ describe("configured associations on a Kibana", () => {
     const targets = graph.edges.map((edge) =>
       formatEdge(edge).replace(/^.* → | association.*$/g, ""),
     );
-    expect([...targets, ...(graph.refused.size > 0 ? ["refused"] : [])].join(", ")).toBe(expected);
+    expect([...targets, ...(graph.refused.size > 0 ? ["rejected"] : [])].join(", ")).toBe(expected);
   });
 });

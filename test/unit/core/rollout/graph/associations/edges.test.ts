@@ -31,7 +31,7 @@ describe("findAssociationEdges, targets", () => {
     secretName                        | {elasticsearchRef: {secretName: cloud}}                | Secret/shop/cloud [lockstep external]
     secretName for monitoring         | {monitoring: {logs: {elasticsearchRefs: [{secretName: cloud}]}}} | Secret/shop/cloud [lockstep informational external]
     a client certificate in Git       | {elasticsearchRef: {name: es, clientCertificateSecretName: cert}} | Elasticsearch/shop/es [lockstep], Secret/shop/cert [exists]
-    a client certificate not in Git   | {elasticsearchRef: {name: es, clientCertificateSecretName: made}} | Elasticsearch/shop/es [lockstep]
+    a client certificate not in Git   | {elasticsearchRef: {name: es, clientCertificateSecretName: other}} | Elasticsearch/shop/es [lockstep]
     an empty reference                | {elasticsearchRef: {}}                                 |
     null                              | {elasticsearchRef: null, monitoring: {logs: {elasticsearchRefs: null}}} |
     no reference                      | {count: 1}                                             |
@@ -138,7 +138,7 @@ describe("findAssociationEdges, label selectors", () => {
     {resourceSelector: {matchLabels: {app: 1}}}                                                   |
     {resourceSelector: {}, namespaceSelector: {matchLabels: {team: x}}}                           | a/hot
     {resourceSelector: {}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: b}}}    | b/cold
-    {resourceSelector: all}                                                                       | refused
+    {resourceSelector: all}                                                                       | rejected
   `);
   test.each(rows)("%s → %s", (spec, expected) => {
     const { edges, refused } = graphOf([
@@ -147,6 +147,6 @@ describe("findAssociationEdges, label selectors", () => {
     ]);
     const policy = edges.filter(({ dependent }) => dependent.name === "p");
     const targets = policy.map(({ target }) => `${target.namespace}/${target.name}`);
-    expect([...targets, ...(refused.size > 0 ? ["refused"] : [])].join(", ")).toBe(expected);
+    expect([...targets, ...(refused.size > 0 ? ["rejected"] : [])].join(", ")).toBe(expected);
   });
 });

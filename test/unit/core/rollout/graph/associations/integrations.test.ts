@@ -10,6 +10,7 @@ function edgesOf(...manifests: readonly Manifest[]): readonly string[] {
   return graphOf(manifests).edges.map(({ target, gate }) => `${objectKey(target)}@${gate.kind}`);
 }
 
+// Columns: the dependent's kind, its spec, the target, and the gate.
 test.each(
   parseTable(`
   APIcast.apps.3scale.net | {customPolicies: [{name: p, secretRef: {name: t}}]} | Secret/shop/t | exists

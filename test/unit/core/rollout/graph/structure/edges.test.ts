@@ -140,7 +140,7 @@ describe("findStructureEdges, other kinds", () => {
     Ingress.networking.k8s.io/other/i | {spec: {defaultBackend: {service: {name: hook}}}} |
   `);
   test.each(backendRows)(
-    "whether %s %s waits for the workloads behind its Service: %s",
+    "%s %s waits for the workloads behind its Service: %s",
     (id, body, isAwaited) => {
       const bodyYaml = (body ?? "").replace(
         "SERVICE",
