@@ -27,6 +27,7 @@ describe("validation errors, one line each", () => {
   });
 });
 
+// Columns: object id (empty if none), error code, message, and the expected sentence.
 describe("an API or Git error is one sentence with advice", () => {
   test.each([
     [
@@ -55,7 +56,7 @@ describe("an API or Git error is one sentence with advice", () => {
       "ConfigMap/shop/a: unknown field (invalid); correct the manifest",
     ],
     ["", "brand-new", "something", "something (brand-new)"],
-    ["", "toString", "an inherited name is no code", "an inherited name is no code (toString)"],
+    ["", "toString", "not a known code", "not a known code (toString)"],
   ] as const)("renders the error %j %s %j", (...[id, code, message, sentence]) => {
     expect(renderApiError({ id, code, message }, PLAIN)).toBe(`error: ${sentence}\n`);
   });

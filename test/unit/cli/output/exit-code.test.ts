@@ -10,6 +10,7 @@ const web = "Deployment.apps/shop/web";
 const inSync = stackStatus({ objects: [objectStatus(web)] });
 const reverted = stackStatus({ objects: [objectStatus(web)], drift: [driftStatus(web)] });
 const held = stackStatus({ objects: [objectStatus(web, { phase: "DelayingChanges" })] });
+// `refusals` are the errors of requests that failed.
 const refusedObject = stackStatus({
   inSync: false,
   refusals: [{ id: web, code: "forbidden", message: "no" }],

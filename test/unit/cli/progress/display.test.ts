@@ -12,7 +12,7 @@ import {
 const WEB = "Deployment.apps/shop/web";
 const settled = stackStatus({ objects: [objectStatus(WEB)] });
 const drift = driftStatus(WEB, { path: "/spec/template/spec/containers/[name=web]/image" });
-// oxlint-disable-next-line no-control-regex -- what moves the cursor and clears
+// oxlint-disable-next-line no-control-regex -- matches ANSI escape sequences
 const CURSOR_MOVES = /\u001B\[\d*[A-Z]|\r/g;
 
 /**
@@ -76,17 +76,18 @@ test("in a pipe, drift is one line", () => {
   ]);
 });
 
-test("in a pipe, a standby names the leader once and does not print its work", () => {
+test("in a pipe, a standby names the leader once and does not print the leader's progress", () => {
   const progress = open(false);
   const other = { ...settled, revision: "5d6e7f8a9b", inSync: false };
+  // The second argument is the agent that holds the Lease.
   progress.show(settled, "host\u001B[2J_1");
   progress.show(other, "host\u001B[2J_1");
   progress.show({ ...settled, drift: [drift] }, "host\u001B[2J_1");
-  const [line = "", ...chunk] = progress.written();
+  const [line = "", ...otherLines] = progress.written();
   expect(line).toMatch(
     /^shop: another agent \(host.*_1\) holds the stack's Lease: this agent is on standby and takes over when the leader stops$/,
   );
-  expect([line.includes("\u001B"), chunk]).toEqual([false, []]);
+  expect([line.includes("\u001B"), otherLines]).toEqual([false, []]);
   progress.show(settled);
   expect(progress.written()).toEqual([
     "shop: syncing commit 1a2b3c4",

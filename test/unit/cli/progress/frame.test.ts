@@ -32,6 +32,7 @@ const stack = stackStatus({
     }),
     objectStatus("Job.batch/shop/x", { tier: 2 }),
   ],
+  // `refusals` are the errors of requests that failed.
   refusals: [{ id: DB, code: "quota", message: "exceeded" }],
 });
 
@@ -45,7 +46,7 @@ const fullFrame = [
   "    Deployment/shop/web waits for Deployment/shop/api: it runs 8.19.2, 9.1.0 wanted (VersionBehind, for 2h5m)",
 ];
 
-test("the frame has a row per tier, with what its objects wait for", () => {
+test("the live display has a row per tier, with what its objects wait for", () => {
   expect(progressFrame([stack], view)).toEqual(fullFrame);
 });
 

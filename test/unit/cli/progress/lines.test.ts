@@ -18,6 +18,7 @@ const DB = "StatefulSet.apps/shop/db";
 const API = "Deployment.apps/shop/api";
 const NEXT = "5d6e7f8a9b0c1d2e3f4a5d6e7f8a9b0c1d2e3f4a";
 
+/** The progress lines between two statuses, in a run that started 60 seconds ago. */
 function lines(previous: StackStatus | undefined, next: StackStatus): readonly string[] {
   return progressLines(previous, next, { nowMs: NOW_MS, startedAtMs: NOW_MS - 60_000 });
 }
@@ -161,6 +162,7 @@ describe("each change prints one line", () => {
     drift: [driftStatus(DB, { action: "open" })],
   });
   const problem = { where: "a.yaml:1:1", what: "is broken", expected: "" };
+  // `refusals` are the errors of requests that failed.
   const refusal = { id: DB, code: "quota", message: "exceeded" };
   test.each([
     { title: "an unchanged status prints nothing", from: settled, to: settled, expected: [] },
@@ -182,7 +184,7 @@ describe("each change prints one line", () => {
       ],
     },
     {
-      title: "the same deletion once more",
+      title: "the same object deleted a second time",
       from: stackStatus({ objects: [objectStatus(DB)], drift: [deletedDb(60)] }),
       to: stackStatus({ objects: [objectStatus(DB)], drift: [deletedDb(5)] }),
       expected: [
@@ -204,13 +206,13 @@ describe("each change prints one line", () => {
       expected: [],
     },
     {
-      title: "a tip that is not applied",
+      title: "an invalid newest commit",
       from: settled,
       to: { ...settled, inSync: false, tip: NEXT, problems: [problem] },
       expected: ["invalid: a.yaml:1:1: is broken"],
     },
     {
-      title: "another reason to wait",
+      title: "a blocker whose reason changed",
       from: stackStatus({ objects: [heldApi] }),
       to: stackStatus({
         objects: [{ ...heldApi, blockers: [{ ...versionBlocker, reason: "NotReady", have: "" }] }],
@@ -261,8 +263,8 @@ describe("each change prints one line", () => {
       }),
       expected: ["Job/a/b is done", "tier 0 is ready"],
     },
-  ])("$title", ({ from, to, expected: printed }) => {
-    expect(lines(from, to)).toEqual(printed.map((line) => `shop: ${line}`));
+  ])("$title", ({ from, to, expected }) => {
+    expect(lines(from, to)).toEqual(expected.map((line) => `shop: ${line}`));
   });
 });
 

@@ -85,7 +85,8 @@ describe("describeBlocker explains each reason code", () => {
       "the cluster does not serve this kind; install its CRD, or add it to the repository",
     ],
     ["TargetTerminating", "it waits for finalizers: example.com/hold"],
-  ])("%s of the object itself: it does not wait for itself", (reason, have) => {
+  ])("%s on the object itself is described as a hold, not as a dependency", (reason, have) => {
+    // This origin means that the blocker concerns the held object itself.
     const blocker = blockerStatus("ConfigMap/shop/a", { reason, have, origin: "structure:object" });
     expect(describeBlocker(blocker, view)).toBe(`is held: ${have} (${reason}, for 3m)`);
   });

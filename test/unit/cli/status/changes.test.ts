@@ -47,6 +47,7 @@ const rows: readonly (readonly [DriftOverrides, string])[] = [
     "kubectl-edit (or helm, flux) owns spec.replicas too, 2m ago: ignored by a rule",
   ],
   [
+    // `legacy` is leftover ownership, such as from a client-side apply.
     { class: "legacy", action: "skipped" },
     "kubectl-edit still owns spec.replicas from an earlier write, 2m ago: left unchanged (skipped)",
   ],
@@ -62,6 +63,7 @@ const rows: readonly (readonly [DriftOverrides, string])[] = [
     { live: "x".repeat(100), action: "contested", at: ago(90_000) },
     `kubectl-edit changed spec.replicas from 3 to "${"x".repeat(59)}…, 1d ago: reverted repeatedly; another client keeps changing it`,
   ],
+  // An unknown class and action are printed verbatim.
   [{ class: "new", action: "other" }, "new spec.replicas by kubectl-edit, 2m ago: other"],
 ];
 

@@ -48,6 +48,7 @@ test.each([
           action: "revert",
           mode: "observe",
           modeFrom: "kind",
+          // `answer` acknowledges the annotation that requested the revert.
           writes: ["apply", "answer"],
         }),
       ],

@@ -24,7 +24,7 @@ test.each<Row>([
     expected: ["orphan: ConfigMap/shop/a: no longer in Git, kept: pruning is off"],
   },
   {
-    title: "several orphans with one hold, of which one was printed before",
+    title: "orphans held for the same reason, except one that was already printed",
     from: [orphan("a", "hold", "too many of 3")],
     to: ["a", "b", "c"].map((name) => orphan(name, "hold", "too many")),
     expected: ["orphan: ConfigMap/shop/b and 1 more: no longer in Git, not deleted yet: too many"],
@@ -41,14 +41,14 @@ test.each<Row>([
     to: [{ ...orphan("a", "prune", ""), dataLoss: "all of it" }],
     expected: ["orphan: ConfigMap/shop/a: no longer in Git, deleted; this deletes data: all of it"],
   },
-])("progress, $title", ({ from, to, expected }) => {
+])("the progress line for $title", ({ from, to, expected }) => {
   const before = stackStatus({ inSync: false, orphans: from });
   const next = stackStatus({ inSync: false, orphans: to });
   const lines = progressLines(before, next, { nowMs: NOW_MS, startedAtMs: NOW_MS });
   expect(lines).toEqual(expected.map((line) => `shop: ${line}`));
 });
 
-test("orphans that are held for one reason share one line with it", () => {
+test("orphans that are held for the same reason are listed under one line", () => {
   const orphans = ["a", "b"].map((name) => orphan(name, "hold", "confirm it"));
   const view = { nowMs: NOW_MS, palette: PLAIN };
   const text = renderStatus({ stacks: [stackStatus({ orphans })] }, view);

@@ -32,8 +32,8 @@ test("a plan lists take-overs first, then the tiers, then the counts", () => {
         appliedRevision: "",
         writes: ["create"],
       }),
-      objectStatus("ConfigMap/shop/again", { action: "apply", writes: ["create"] }),
-      objectStatus("ConfigMap/shop/mine", {
+      objectStatus("ConfigMap/shop/deleted-by-user", { action: "apply", writes: ["create"] }),
+      objectStatus("ConfigMap/shop/existing", {
         action: "apply",
         appliedRevision: "",
         takesOver: ["kubectl", "helm"],
@@ -66,6 +66,7 @@ test("a plan lists take-overs first, then the tiers, then the counts", () => {
     ],
     drift: [driftStatus(WEB)],
     orphans: [{ id: "ConfigMap/shop/gone", action: "keep", reason: "pruning is off" }],
+    // `lints` are manifest warnings, and `refusals` the errors of requests that failed.
     lints: [{ where: "b.yaml:2:1", what: "status is not sent" }],
     refusals: [{ id: "ConfigMap/shop/new", code: "invalid", message: "unknown field" }],
   });
@@ -73,12 +74,12 @@ test("a plan lists take-overs first, then the tiers, then the counts", () => {
     `shop: what a sync of 1a2b3c4 would do
   error: ConfigMap/shop/new: unknown field (invalid); correct the manifest
   currently owned by other field managers
-    would take over ConfigMap/shop/mine from kubectl, helm
+    would take over ConfigMap/shop/existing from kubectl, helm
     would hold Secret/shop/key, then take it over from flux
       waits for Elasticsearch/elastic/main: it is not ready (NotReady, for 3m)
   tier 0
     would create ConfigMap/shop/new
-    would create ConfigMap/shop/again
+    would create ConfigMap/shop/deleted-by-user
     would delete ConfigMap/shop/old
   tier 1
     would change Elasticsearch/elastic/main (runs 8.19.2, Git says 9.1.0)
@@ -142,6 +143,7 @@ test.each([
   {
     title: "skipped files are counted, and the first five are named",
     stack: stackStatus({
+      // `leftOut` lists skipped files. `fault` is why one could not be read, if so.
       leftOut: {
         count: 7,
         files: [
@@ -242,7 +244,8 @@ test.each([
   expect(render(stack)).toBe(`${lines.join("\n")}\n`);
 });
 
-test("a plan lists fields that would only be released", () => {
+test("a plan lists an object whose only change is giving up ownership of a field", () => {
+  // `releases` are the fields whose ownership Lockstep gives up.
   const released = { action: "keep", releases: ["/spec/replicas"] } as const;
   const lines = render(stackStatus({ objects: [objectStatus(WEB, released)] })).split("\n");
   expect(lines.slice(2, 5)).toEqual([

@@ -25,6 +25,7 @@ describe("the summary of a stack", () => {
   const stalled = objectStatus(WEB, { phase: "Stalled" });
   const skipped = objectStatus(WEB, { phase: "Skipped", action: "skip", mode: "off" });
   const problem = { where: "a.yaml:1:1", what: "is broken", expected: "" };
+  // `refusals` are the errors of requests that failed.
   const refusal = { id: WEB, code: "forbidden", message: "no" };
   test.each([
     [stackStatus({ objects: [objectStatus(WEB)] }), "in sync at 1a2b3c4 (1 object)"],
@@ -163,6 +164,7 @@ test("the full status lists the worst findings first", () => {
     ],
     cycles: [["A/x", "B/y"]],
     problems: [{ where: "a.yaml:1:1", what: "waits for itself", expected: "no cycle" }],
+    // `lints` are manifest warnings.
     lints: [{ where: "b.yaml:2:1", what: "status is not sent" }],
     refusals: [{ id: WEB, code: "forbidden", message: `${WEB}: may not patch` }],
   });
@@ -245,13 +247,13 @@ test("the group of a kind is shown when another group has the same kind", () => 
 
 test("colours follow the phase", () => {
   const palette = choosePalette({ isTerminal: true, noColor: undefined, term: "xterm" });
-  const objects = [objectStatus("A/ready"), objectStatus("A/held", { phase: "Stalled" })];
+  const objects = [objectStatus("A/ready"), objectStatus("A/stuck", { phase: "Stalled" })];
   expect(renderStatus({ stacks: [stackStatus({ objects })] }, { nowMs: NOW_MS, palette })).toBe(
     [
-      "\u001B[1mshop\u001B[0m: \u001B[31mstalled at 1a2b3c4, A/held is making no progress\u001B[0m",
+      "\u001B[1mshop\u001B[0m: \u001B[31mstalled at 1a2b3c4, A/stuck is making no progress\u001B[0m",
       "  tier 0",
       "    A/ready  \u001B[32mReady\u001B[0m",
-      "    A/held   \u001B[31mStalled\u001B[0m",
+      "    A/stuck  \u001B[31mStalled\u001B[0m",
       "",
     ].join("\n"),
   );

@@ -5,6 +5,7 @@ import { type Line, paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { ago, NOW_MS } from "../../../support/documents/status-builder.ts";
 
+// Columns: the line, the width, and the result. A `tone` selects a colour.
 const rows: readonly (readonly [Line, number, string])[] = [
   [["abcdef"], 6, "abcdef"],
   [["abcdef"], 5, "abcd…"],

@@ -30,7 +30,7 @@ class Screen {
 
   write(text: string): void {
     this.writes.push(text);
-    // oxlint-disable-next-line no-control-regex -- what a terminal reads
+    // oxlint-disable-next-line no-control-regex -- matches ANSI escape sequences
     for (const [token] of text.matchAll(/\u001B\[\d*[A-Za-z]|[\s\S]/g)) this.#handleToken(token);
   }
 
@@ -39,7 +39,7 @@ class Screen {
   }
 
   #handleToken(token: string): void {
-    // oxlint-disable-next-line no-control-regex -- the cursor's way up
+    // oxlint-disable-next-line no-control-regex -- matches the ANSI cursor-up sequence
     const up = /^\u001B\[(\d+)A$/.exec(token);
     if (up !== null) this.#row = Math.max(0, this.#row - Number(up[1]));
     else if (token === "\r") this.#column = 0;
@@ -68,7 +68,7 @@ class Screen {
   }
 }
 
-describe("a frame on a terminal", () => {
+describe("a frame (a block of live lines) on a terminal", () => {
   test("is redrawn in place, also when it grows and shrinks", () => {
     const screen = new Screen(40);
     screen.write("$ lockstep sync\n");

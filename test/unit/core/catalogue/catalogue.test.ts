@@ -21,7 +21,7 @@ function parseStack(stackConfig: object): ReturnType<typeof parseConfig> {
 }
 
 test.each(CATALOGUE)(
-  "$name names its sources and is valid stack configuration",
+  "$name cites its documentation and is valid stack configuration",
   ({ name: _name, sources, ...stackConfig }) => {
     expect(sources.length).toBeGreaterThan(0);
     const parsed = parseStack(stackConfig);
@@ -122,6 +122,7 @@ test.each([
   });
 });
 
+// Columns: title, the stack's `health` entries, the object's status, and the verdict.
 describe("a stack's health rule for a catalogue kind", () => {
   const kind = "Rollout.argoproj.io";
   test.each([

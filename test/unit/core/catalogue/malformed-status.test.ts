@@ -51,7 +51,7 @@ test.each([
   "ready | | status: active, nodeStatus: [{name: a}]",
   "ready | | status: active, replicaStatus: {mode: streaming, lastResult: Failed}",
   "ready | | status: active, httpStatus: 200, previousState: [Failed]",
-])("a state field of an unexpected type holds the gate if it may hide a failure: %s", (line) => {
+])("a status field of an unexpected type is not ready if it may hide a failure: %s", (line) => {
   const state = parseState("Thing.example.com", line);
   expect(assessState(state)).toBe(state.label);
 });

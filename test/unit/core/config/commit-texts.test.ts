@@ -12,7 +12,9 @@ test("by default, report commits use the agent's name and have no trailers or si
     branch: "lockstep/demo/shop",
     everyMs: 300_000,
     values: true,
+    // How long a reverted manual edit stays in the pull request.
     proposalMs: 604_800_000,
+    // Extra field managers that count as users' tools.
     people: [],
     pullRequest: undefined,
     author: undefined,
@@ -31,6 +33,7 @@ test("the author, trailers and signing key can be configured", () => {
   });
 });
 
+// Errors are written as `problem -> what is expected`.
 const NAME =
   "is not a valid committer name -> 1 to 256 characters without < and >, and no leading or trailing space or punctuation";
 const EMAIL = "is not a valid email address -> an address such as lockstep@example.org";

@@ -33,7 +33,7 @@ test.each([
   },
 ])("zod's own messages are never shown: $message", ({ schema, text, message }) => {
   const yaml = locateYaml(text, "a.yaml");
-  if (!yaml.ok) throw new Error("the test's YAML is wrong");
+  if (!yaml.ok) throw new Error("the test's YAML is invalid");
   const parsed = schema.safeParse(yaml.value.json);
   const problems = (parsed.error?.issues ?? []).flatMap((issue) =>
     describeIssue(issue, yaml.value),

@@ -18,6 +18,7 @@ test("the embedded cluster's address and pod start time can be configured", () =
   });
 });
 
+// `secrets` configures how workloads restart when their Secrets or ConfigMaps change.
 test("the restart settings can be configured", () => {
   const settings =
     "secrets: { watch: all, window: 1m, imagePullSecrets: true, rollAtOnce: 1, budget: 2, duringRollout: wait, templates: [{ kind: Rollout.argoproj.io, path: spec.template }] }";

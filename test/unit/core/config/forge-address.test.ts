@@ -14,6 +14,7 @@ function read(source: object, pullRequest?: object): unknown {
     : parsed.problems.map(({ what }) => what);
 }
 
+// The result is written as `<forge> <API URL> <repository>`.
 test.each([
   ["https://GitHub.com/A/b.git/", {}, "github https://api.github.com A/b"],
   ["git@github.com:a/b.git", {}, "github https://api.github.com a/b"],

@@ -78,7 +78,7 @@ describe("health", () => {
       ],
     ],
     [
-      "a version of a kind that has it in its pod template",
+      "a version rule for a kind whose version comes from its pod template",
       `health:\n  - kind: Deployment.apps\n    version: { declared: spec.v, running: status.v }`,
       [
         "7:18 stacks[0].health[0].version has no effect: the version of this kind comes from its pod template -> the key to be removed",

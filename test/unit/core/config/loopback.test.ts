@@ -24,10 +24,10 @@ test.each([
 ])("all checks agree on whether %s is loopback: %s", (host, expected) => {
   const url = `http://${host}:3000/team/stack`;
   expect({
-    list: isLoopback(host),
-    config: checkSourceUrl(url).ok,
-    page: isAllowedHost(`${host}:1`, { host: "10.0.0.1", port: 80 }),
-  }).toEqual({ list: expected, config: expected, page: expected });
+    isLoopback: isLoopback(host),
+    isValidSourceUrl: checkSourceUrl(url).ok,
+    isAllowedHost: isAllowedHost(`${host}:1`, { host: "10.0.0.1", port: 80 }),
+  }).toEqual({ isLoopback: expected, isValidSourceUrl: expected, isAllowedHost: expected });
 });
 
 test("a plain HTTP repository is accepted only on loopback", () => {

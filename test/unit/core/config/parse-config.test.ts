@@ -146,7 +146,7 @@ describe("a valid configuration", () => {
 
   test.each<Row>([
     {
-      title: "off is a mode, not false",
+      title: "mode: off is read as a string, not as the YAML boolean false",
       line: "mode: off",
       select: (stack) => stack.mode,
       expected: "off",
@@ -158,7 +158,7 @@ describe("a valid configuration", () => {
       expected: { budget: 3, windowMs: 10_000, onBudget: "stop" },
     },
     {
-      title: "a folder loses the slashes at its ends",
+      title: "a folder path is normalized",
       line: "reports: { path: ./a/b/ }",
       select: (stack) => stack.reports.path,
       expected: "a/b",

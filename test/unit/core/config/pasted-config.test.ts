@@ -4,11 +4,15 @@ import { briefConfig, MINIMAL_CONFIG } from "../../../support/cli/config-text.ts
 test.each([
   ["CR line ends are accepted", MINIMAL_CONFIG.replaceAll("\n", "\r"), /^ok$/],
   [
-    "a non-breaking space is named",
+    "the error points out a non-breaking space",
     MINIMAL_CONFIG.replace("  - name: ", "  - name:\u00A0"),
     /^3:1 .*non-breaking space/,
   ],
-  ["a code fence is named", `\`\`\`yaml\n${MINIMAL_CONFIG}\`\`\`\n`, /^1:1 .*Markdown code fence/],
+  [
+    "the error points out a Markdown code fence",
+    `\`\`\`yaml\n${MINIMAL_CONFIG}\`\`\`\n`,
+    /^1:1 .*Markdown code fence/,
+  ],
 ])("%s", (_, text, expected) => {
   expect(briefConfig(text).join("\n")).toMatch(expected);
 });

@@ -10,6 +10,7 @@ test("no protected kind may be pruned by default", () => {
   expect(allowedKinds("{}")).toEqual([]);
 });
 
+// `prune.protected` is an alias of `prune.allowKinds`.
 test.each(["allowKinds", "protected"])("prune.%s lists the kinds that may be pruned", (key) => {
   expect(allowedKinds(`{ ${key}: [PersistentVolumeClaim, Namespace] }`)).toEqual([
     "PersistentVolumeClaim",

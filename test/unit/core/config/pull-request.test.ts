@@ -14,7 +14,7 @@ function reportsOf(text: string): unknown {
   return parsed.ok ? parsed.value.config.stacks[0]?.reports : parsed.problems;
 }
 
-test("a pull request gets its branch name, and its API URL loses trailing slashes", () => {
+test("a pull request's branch name is derived, and trailing slashes are removed from its API URL", () => {
   expect(reportsOf(configWith("api/v1,", "api/v1//,"))).toMatchObject({
     pullRequest: {
       forge: "gitea",
@@ -30,7 +30,9 @@ test("a pull request gets its branch name, and its API URL loses trailing slashe
   });
 });
 
-test("offer is converted to milliseconds, and people accepts manager patterns", () => {
+// `offer` is how long a reverted manual edit stays in the pull request. `people` lists extra field
+// managers that count as users' tools.
+test("reports.offer is converted to milliseconds, and reports.people accepts manager patterns", () => {
   const lines = "reports: { offer: 24h, people: ['kubectl*', '/^alice@/'] }";
   expect(reportsOf(stackWith(lines))).toMatchObject({
     proposalMs: 86_400_000,
@@ -66,6 +68,7 @@ test.each([
   expect(briefConfig(configWith(from, to))).toEqual(["ok"]);
 });
 
+// Each expected error is `line:column problem -> what is expected`.
 const EXPECTED_API_URL =
   "a URL such as https://git.example/api/v1, https://api.github.com or https://gitlab.example/api/v4 (http:// only for localhost)";
 const KEY_PATH = "stacks[0].reports.pullRequest";

@@ -52,7 +52,7 @@ test("pull requests need a branch", () => {
   ]);
 });
 
-test("a report branch pushed over SSH cannot be a source over HTTPS", () => {
+test("a report branch cannot be another stack's source branch, even if one uses SSH and the other HTTPS", () => {
   const reader = { source: { url: "https://git.example/a/b.git", branch: "lockstep/demo/s0" } };
   expect(check({ source: {} }, reader)).toEqual([
     expect.stringContaining("stacks[0].reports.branch"),

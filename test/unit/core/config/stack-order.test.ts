@@ -31,11 +31,11 @@ test.each([
   ["remote repository", [{ promote, source: { url: "folder" } }]],
   ["has no forge", [{ promote: { ...promote, pullRequest: true } }]],
   ["other settings", [{ promote }, { promote: { ...promote, after: "1h" } }]],
-])("the configuration is rejected: %s", (message, stacks) => {
+])("the configuration is rejected with an error containing %j", (message, stacks) => {
   expect(briefConfig(configOf(stacks))).toEqual([expect.stringContaining(message)]);
 });
 
-test("indirect dependencies count, and stacks with one target branch are promoted together", () => {
+test("indirect dependencies are included, and stacks with the same target branch are promoted together", () => {
   const parsed = readConfig(
     configOf([{ dependsOn: ["b"], promote }, { dependsOn: ["c"] }, { promote }]),
   );

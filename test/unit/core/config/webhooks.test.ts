@@ -32,6 +32,7 @@ test("the webhook listener is off by default, and binds all addresses unless lis
   });
 });
 
+// Each expected error is `line:column problem -> what is expected`.
 test.each([
   [
     "no secret at all",
@@ -54,7 +55,7 @@ test.each([
     '2:34 unknown key "secret" in agent.hooks -> secretFile or secretEnv instead: secrets do not belong in the configuration file',
   ],
   [
-    "the page's port",
+    "the status page's port",
     "{ secretFile: a, listen: 0.0.0.0:8080 }",
     "2:42 agent.hooks.listen and agent.page have the same port -> different ports",
   ],
@@ -77,7 +78,7 @@ test.each([
   expect(briefConfig(withHooks(hooks))).toEqual([problem]);
 });
 
-test("the page cannot use the default webhook port", () => {
+test("the status page cannot use the default webhook port", () => {
   expect(briefConfig(withHooks("{ secretFile: a }", ", page: 127.0.0.1:8082"))).toEqual([
     "2:17 agent.hooks.listen and agent.page have the same port -> different ports",
   ]);

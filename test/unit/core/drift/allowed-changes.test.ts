@@ -22,10 +22,12 @@ const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap" };
 const ROUTES = { apiVersion: "networking.istio.io/v1", kind: "VirtualService" };
 const RULES = {
   ...ownershipRules(),
+  // Field managers that count as users' tools.
   people: [compilePattern("console")],
   revertPaths: ["/spec/pinned"],
 };
 
+/** The managedFields entry of `manager` on the object `git`, and the context to check it in. */
 function writtenBy(git, manager, otherFields, liveFields = {}) {
   const managedFields = [{ manager, operation: "Update", fieldsV1: OTHER_FIELDS[otherFields] }];
   const live = { ...git, ...liveFields, metadata: { managedFields } };
@@ -81,6 +83,8 @@ describe("an addition that no rule covers", () => {
 
 describe("a controller's change inside an atomic list", () => {
   test.each([
+    // Columns: desired, live, and why it is allowed. `serialization` is the same value written
+    // differently, `controller` an addition by the controller, and undefined is drift.
     ["[{a: 1}]", "[{a: 1, b: {c: null}}]", "serialization"],
     ["[{a: 1, b: false}]", "[{a: 1}]", "serialization"],
     ["[{a: 1h}]", "[{a: 1h0m0s}]", "serialization"],
@@ -108,6 +112,7 @@ describe("a controller's change inside an atomic list", () => {
 
 describe("catalogue rules", () => {
   test.each([
+    // `integration` means that a catalogue rule allows the change.
     ["[{name: a, route: [{host: x, weight: 80}]}]", "integration"],
     ["[{name: header}, {name: a, route: [{host: x, weight: 100}]}]", "integration"],
     ["[{name: a, route: [{host: z, weight: 80}]}]", undefined],

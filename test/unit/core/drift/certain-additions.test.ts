@@ -13,12 +13,12 @@ const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 function certainAdditions(manager: string, lastApplied: string | undefined): readonly string[] {
   const annotations: JsonObject = lastApplied === undefined ? {} : { [LAST_APPLIED]: lastApplied };
   const live = withManagedFields(
-    { metadata: { labels: { a: "1" }, annotations }, spec: { given: 1, filled: 2 } },
+    { metadata: { labels: { a: "1" }, annotations }, spec: { explicit: 1, defaulted: 2 } },
     [
       rawEntry("lockstep/Apply", { "f:spec": { "f:git": {} } }),
       rawEntry(manager, {
         "f:metadata": { "f:labels": { "f:a": {} } },
-        "f:spec": { "f:given": {}, "f:filled": {} },
+        "f:spec": { "f:explicit": {}, "f:defaulted": {} },
       }),
     ],
   );
@@ -33,8 +33,8 @@ test.each([
   {
     what: "for a client-side apply, labels and the fields in its annotation are certain",
     manager: "kubectl-client-side-apply",
-    lastApplied: '{"spec":{"given":1}}',
-    paths: ["/metadata/labels/a", "/spec/given"],
+    lastApplied: '{"spec":{"explicit":1}}',
+    paths: ["/metadata/labels/a", "/spec/explicit"],
   },
   {
     what: "for a client-side apply without its annotation, only labels are certain",
@@ -57,14 +57,14 @@ test.each([
   {
     what: "for before-first-apply, only the fields in kubectl's annotation are certain",
     manager: "before-first-apply",
-    lastApplied: '{"spec":{"given":1}}',
-    paths: ["/spec/given"],
+    lastApplied: '{"spec":{"explicit":1}}',
+    paths: ["/spec/explicit"],
   },
   {
     what: "for any other manager, all its fields are certain",
     manager: "k9s",
     lastApplied: undefined,
-    paths: ["/metadata/labels/a", "/spec/filled", "/spec/given"],
+    paths: ["/metadata/labels/a", "/spec/defaulted", "/spec/explicit"],
   },
 ])("$what", ({ manager, lastApplied, paths }) => {
   expect(certainAdditions(manager, lastApplied)).toEqual(paths);

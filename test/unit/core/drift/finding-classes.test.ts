@@ -10,7 +10,7 @@ import {
 import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
-// and `!` marks an ownership transfer.
+// `!` marks an ownership transfer, and the attribution `recorded` means that the writer is certain.
 describe("findDrift for each drift class", () => {
   const ownedFields = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
@@ -113,7 +113,7 @@ describe("findDrift for each drift class", () => {
       expected: [`removed /data/a "1" → - by nobody (unknown)`],
     },
     {
-      what: "a change is unattributed if one of its owners is a merged entry",
+      what: "a change is unattributed if one of its owners is the API server's ancient-changes entry",
       input: {
         live: live(
           { a: "9" },
@@ -207,7 +207,7 @@ describe("findDrift for each drift class", () => {
     expect(driftLines(input)).toEqual(expected);
   });
 
-  test("an addition needs a probe until a dry-run create is available", () => {
+  test("an addition needs a dry-run create (`needsProbe`) to rule out a default", () => {
     const input = {
       live: live({ a: "1", b: "2" }, lockstepEntry, rawEntry("x", { "f:data": { "f:b": {} } })),
       desired,

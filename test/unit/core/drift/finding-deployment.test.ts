@@ -10,8 +10,10 @@ import {
 import { foreignDeployment } from "../../../support/ownership/foreign-deployment.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
-// and `!` marks an ownership transfer.
+// `!` marks an ownership transfer, and the attribution `recorded` means that the writer is certain.
 describe("findDrift on a Deployment with foreign changes, recorded from kube-apiserver 1.34", () => {
+  // In the fixture, `intent` is the manifest, `clean` its dry-run create, and `applied` its dry-run
+  // apply.
   const web = {
     id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
     live: foreignDeployment("live"),
@@ -40,7 +42,7 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
     `added /spec/template/spec/volumes/[name=cfg] - → {"name":"cfg","configMap":{"name":"c","defaultMode":420}} by kubectl-edit/Update (recorded) !`,
   ];
 
-  test("with a dry run, reports each change once at its most natural path", () => {
+  test("with a dry run, reports each change once at the path of the whole changed value", () => {
     expect(driftLines({ ...web, dryRunApplied: foreignDeployment("applied") })).toEqual(allDrifts);
   });
 

@@ -11,7 +11,7 @@ import {
 import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
-// and `!` marks an ownership transfer.
+// `!` marks an ownership transfer, and the attribution `recorded` means that the writer is certain.
 describe("findDrift in keyed lists", () => {
   const allPortFields = {
     ".": {},

@@ -29,6 +29,7 @@ test("server-injected fields of a Pod are not claimed after its ownership was lo
   const kubelet = rawEntry("kubelet", { "f:status": { "f:phase": {} } }, { subresource: "status" });
   const live = withManagedFields(LIVE, [kubelet]);
   expect(driftLines({ id: ID, live, desired: DESIRED, dryRunCreated: DRY_RUN_CREATED })).toEqual([
+    // Lockstep's managedFields entry is lost: the class `legacy`, with no path, values or writer.
     "legacy  - → - by nobody (unknown)",
   ]);
 });

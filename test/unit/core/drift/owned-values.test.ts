@@ -19,7 +19,7 @@ function serializeOwned(body: JsonObject): string {
   return serializeOwnedValues(live, entryOf(live, "lockstep/Apply"));
 }
 
-describe("ownedText", () => {
+describe("serializeOwnedValues", () => {
   const base = {
     metadata: { labels: { a: "1" } },
     spec: { args: ["p"], items: [{ name: "x" }, { name: "y" }] },

@@ -8,7 +8,7 @@ import {
 import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
 // `driftLines` gives `class path desired → live by manager (attribution)`. `-` is an absent value,
-// and `!` marks an ownership transfer.
+// `!` marks an ownership transfer, and the attribution `recorded` means that the writer is certain.
 describe("findDrift for ownership drift", () => {
   const ownedFields = { "f:data": { "f:a": {} } };
   const desired = body({ a: "1" });
@@ -46,6 +46,7 @@ describe("findDrift for ownership drift", () => {
         desired,
       },
       expected: [
+        // `legacy` is leftover ownership, such as from a client-side apply.
         `legacy /data - → - by kubectl-client-side-apply/Update (recorded) !`,
         `added /data/b - → "2" by kubectl-client-side-apply/Update (recorded) !`,
       ],
@@ -127,11 +128,13 @@ describe("findDrift for ownership drift", () => {
       desired: labelled({ a: "1" }),
     };
     expect(findDriftWithDefaults(input)).toMatchObject({
+      // A dry-run create is needed to rule out defaults.
       needsProbe: true,
       found: [{ drift: { class: "legacy" } }],
     });
     expect(driftLines({ ...input, dryRunCreated: labelled({ a: "1", d: "default" }) })).toEqual([
       "legacy  - → - by nobody (unknown)",
+      // `claim` means that the revert takes ownership of an unowned field.
       `added /data/b - → "2" by nobody (unknown) claim`,
     ]);
   });

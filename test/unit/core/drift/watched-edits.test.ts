@@ -38,7 +38,7 @@ function brief(edits: readonly WatchedEdit[]): readonly string[] {
 }
 
 describe("recording which write removed or set a field", () => {
-  test.each<{ what: string; after: JsonObject; seen: readonly string[] }>([
+  test.each<{ what: string; after: JsonObject; expected: readonly string[] }>([
     {
       what: "the writer also set a field, and has a new entry",
       after: live(
@@ -47,12 +47,12 @@ describe("recording which write removed or set a field", () => {
         rawEntry("k9s", fields("c")),
         rawEntry("edit", fields("d")),
       ),
-      seen: [`/data/a = "1" by edit/Update`],
+      expected: [`/data/a = "1" by edit/Update`],
     },
     {
       what: "the writer's entry has a new time",
       after: live({ b: "1", c: "2" }, lockstepEntryWithoutA, rawEntry("k9s", fields("c"), LATER)),
-      seen: [`/data/a = "1" by k9s/Update`],
+      expected: [`/data/a = "1" by k9s/Update`],
     },
     {
       what: "the writer's entry gained fields within the same second",
@@ -61,17 +61,17 @@ describe("recording which write removed or set a field", () => {
         lockstepEntryWithoutA,
         rawEntry("k9s", fields("c", "d")),
       ),
-      seen: [`/data/a = "1" by k9s/Update`],
+      expected: [`/data/a = "1" by k9s/Update`],
     },
     {
       what: "the write only removed a field, so the writer is unknown",
       after: live({ b: "1", c: "1" }, lockstepEntryWithoutA, rawEntry("k9s", fields("c"))),
-      seen: [`/data/a = "1" by ?`],
+      expected: [`/data/a = "1" by ?`],
     },
     {
       what: "an entry that only shrank does not identify the writer",
       after: live({ b: "1" }, lockstepEntryWithoutA),
-      seen: [`/data/a = "1" by ?`, `/data/c = "1" by ?`],
+      expected: [`/data/a = "1" by ?`, `/data/c = "1" by ?`],
     },
     {
       what: "two entries gained fields, because the server merged old ones",
@@ -81,9 +81,13 @@ describe("recording which write removed or set a field", () => {
         rawEntry("ancient-changes", fields("c")),
         rawEntry("edit", fields("d")),
       ),
-      seen: [`/data/a = "1" by ?`],
+      expected: [`/data/a = "1" by ?`],
     },
-    { what: "ownership was reset", after: live({ b: "1", c: "1" }), seen: [`/data/a = "1" by ?`] },
+    {
+      what: "ownership was reset",
+      after: live({ b: "1", c: "1" }),
+      expected: [`/data/a = "1" by ?`],
+    },
     {
       what: "an apply set a value",
       after: live(
@@ -92,20 +96,20 @@ describe("recording which write removed or set a field", () => {
         rawEntry("k9s", fields("c")),
         rawEntry("helm/Apply", fields("a", "d")),
       ),
-      seen: [`/data/a = "1" → "2" by helm/Apply`, `/data/d = undefined → "1" by helm/Apply`],
+      expected: [`/data/a = "1" → "2" by helm/Apply`, `/data/d = undefined → "1" by helm/Apply`],
     },
     {
       what: "Lockstep's own apply is not recorded",
       after: live({ a: "2", b: "1", c: "1" }, reappliedEntry, rawEntry("k9s", fields("c"))),
-      seen: [],
+      expected: [],
     },
     {
       what: "only the status changed",
       after: { ...before, status: { a: 1 } },
-      seen: [],
+      expected: [],
     },
-  ])("$what", ({ after, seen }) => {
-    expect(brief(recordEdits([], before, after))).toEqual(seen);
+  ])("$what", ({ after, expected }) => {
+    expect(brief(recordEdits([], before, after))).toEqual(expected);
   });
 
   test("a later write to the same path replaces the earlier edit", () => {
@@ -156,24 +160,29 @@ const REMOVED: Drift = {
   sharedWith: [],
 };
 
+// Each result is `manager (attribution)`, where `recorded` means that the writer is certain.
 describe("attributing a removal", () => {
   const previous = { x: "1", list: [{ y: 1, isDefault: true }], more: "2" };
   const k9s = { manager: "k9s", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{
     what: string;
-    seen?: Partial<WatchedEdit>;
-    value?: Json;
+    edit?: Partial<WatchedEdit>;
+    valueBefore?: Json;
     drift?: Partial<Drift>;
     expected: string;
   }>([
     { what: "the write removed the whole desired value", expected: "k9s (recorded)" },
-    { what: "part of it was gone before", value: { x: "1" }, expected: " (unknown)" },
-    { what: "it had another value before", value: { ...previous, x: "2" }, expected: " (unknown)" },
-    { what: "an edit of another path", seen: { path: "/data/b" }, expected: " (unknown)" },
-    { what: "the writer is unknown", seen: { writer: undefined }, expected: " (unknown)" },
+    { what: "part of it was gone before", valueBefore: { x: "1" }, expected: " (unknown)" },
+    {
+      what: "it had another value before",
+      valueBefore: { ...previous, x: "2" },
+      expected: " (unknown)",
+    },
+    { what: "an edit of another path", edit: { path: "/data/b" }, expected: " (unknown)" },
+    { what: "the writer is unknown", edit: { writer: undefined }, expected: " (unknown)" },
     {
       what: "Lockstep's own apply",
-      seen: { writer: { ...k9s, manager: "lockstep", operation: "Apply" } },
+      edit: { writer: { ...k9s, manager: "lockstep", operation: "Apply" } },
       expected: " (unknown)",
     },
     {
@@ -181,8 +190,10 @@ describe("attributing a removal", () => {
       drift: { class: "changed" },
       expected: " (unknown)",
     },
-  ])("$what → $expected", ({ seen = {}, value = previous, drift = {}, expected }) => {
-    const edits = [{ path: "/data/a", before: value, after: undefined, writer: k9s, ...seen }];
+  ])("$what → $expected", ({ edit = {}, valueBefore = previous, drift = {}, expected }) => {
+    const edits = [
+      { path: "/data/a", before: valueBefore, after: undefined, writer: k9s, ...edit },
+    ];
     const { manager, attribution } = attributeFromWatch(
       { ...REMOVED, ...drift },
       { edits, ownManager: "lockstep" },
@@ -196,18 +207,18 @@ describe("attributing a value that an apply set", () => {
   const helm = { manager: "helm", operation: "Apply", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{
     what: string;
-    seen?: Partial<WatchedEdit>;
+    edit?: Partial<WatchedEdit>;
     drift?: Partial<Drift>;
     expected: string;
   }>([
     { what: "the watch saw a writer that no longer owns the value", expected: "helm (recorded)" },
     {
       what: "the live value has changed since",
-      seen: { after: "3" },
+      edit: { after: "3" },
       expected: "argocd (unknown)",
     },
-    { what: "an edit of another path", seen: { path: "/data/b" }, expected: "argocd (unknown)" },
-    { what: "the writer is unknown", seen: { writer: undefined }, expected: "argocd (unknown)" },
+    { what: "an edit of another path", edit: { path: "/data/b" }, expected: "argocd (unknown)" },
+    { what: "the writer is unknown", edit: { writer: undefined }, expected: "argocd (unknown)" },
     {
       what: "an Update owner keeps its attribution",
       drift: { operation: "Update", attribution: "recorded" },
@@ -218,8 +229,8 @@ describe("attributing a value that an apply set", () => {
       drift: { class: "coowned", attribution: "recorded" },
       expected: "argocd (recorded)",
     },
-  ])("$what → $expected", ({ seen = {}, drift = {}, expected }) => {
-    const edits = [{ path: "/data/a", before: "1", after: "2", writer: helm, ...seen }];
+  ])("$what → $expected", ({ edit = {}, drift = {}, expected }) => {
+    const edits = [{ path: "/data/a", before: "1", after: "2", writer: helm, ...edit }];
     const { manager, attribution } = attributeFromWatch(
       { ...REMOVED, class: "changed", ...previous, ...drift },
       { edits, ownManager: "lockstep" },

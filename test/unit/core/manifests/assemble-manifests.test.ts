@@ -5,7 +5,7 @@ import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { objectKey, parseObjectId } from "../../../../src/core/model/object/object-id.ts";
 
 function scopeFromDiscovery({ kind }: { readonly kind: string }): ReturnType<ScopeOf> {
-  return kind === "Served" ? "cluster" : undefined;
+  return kind === "Discovered" ? "cluster" : undefined;
 }
 
 function assembled(...texts: readonly string[]): ReturnType<typeof assembleManifests> {
@@ -29,7 +29,7 @@ function brief(...texts: readonly string[]): readonly string[] {
     ...result.value.manifests.map(
       ({ id, body }) => `${objectKey(id)} ${JSON.stringify(body["metadata"])}`,
     ),
-    ...result.value.warnings.map(({ where, what }) => `lint ${where} ${what}`),
+    ...result.value.warnings.map(({ where, what }) => `warning ${where} ${what}`),
   ];
 }
 
@@ -73,10 +73,14 @@ describe("assembleManifests, namespaces", () => {
       object("Namespace", "name: a, namespace: b"),
       [
         'Namespace/a {"name":"a"}',
-        'lint f0.yaml:1:1 Namespace/a is cluster-scoped; namespace "b" is ignored',
+        'warning f0.yaml:1:1 Namespace/a is cluster-scoped; namespace "b" is ignored',
       ],
     ],
-    ["the scope comes from discovery", object("Served", "name: a"), ['Served/a {"name":"a"}']],
+    [
+      "the scope comes from discovery",
+      object("Discovered", "name: a"),
+      ['Discovered/a {"name":"a"}'],
+    ],
     [
       "an unknown kind counts as namespaced",
       object("Unknown", "name: a"),

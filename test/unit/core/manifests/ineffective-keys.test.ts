@@ -42,17 +42,17 @@ describe("findIneffectiveKeys", () => {
       'metadata.labels: label "lockstep.dev/team" has no effect here',
     ],
     [
-      "an annotation that was made a label",
+      "an annotation that is written as a label",
       { metadata: { labels: { "lockstep.dev/mode": "observe" } } },
       'metadata.labels: label "lockstep.dev/mode" has no effect here; it is expected as annotation',
     ],
     [
-      "a label that was made an annotation",
+      "a label that is written as an annotation",
       { metadata: { annotations: WATCHED } },
       'metadata.annotations: annotation "lockstep.dev/watched-by" has no effect here; it is expected as label',
     ],
     [
-      "a version beside the pod template",
+      "a version on the workload instead of its pod template",
       { metadata: { annotations: { "lockstep.dev/version": "1.9" } } },
       'metadata.annotations: annotation "lockstep.dev/version" has no effect here; it is expected as annotation of the pod template',
     ],

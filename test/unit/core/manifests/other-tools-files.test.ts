@@ -14,7 +14,7 @@ test.each([
   [{ "app/.sourceignore": "/a.yaml" }, "app/a.yaml", "/a.yaml"],
   [{ "app/.sourceignore": "a.yaml" }, "application/a.yaml", undefined],
   [{ "app/.sourceignore": "!a.yaml", ".sourceignore": "a.yaml" }, "app/a.yaml", undefined],
-])("with %j, Flux excludes %s by %s", (files, path, pattern) => {
+])("with the files %j, the Flux pattern that excludes %s is %s", (files, path, pattern) => {
   expect(findFluxExclusions([path], new Map(Object.entries(files))).get(path)?.pattern).toBe(
     pattern,
   );

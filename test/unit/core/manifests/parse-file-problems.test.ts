@@ -126,7 +126,7 @@ describe("parseFile, errors", () => {
       ["f.yaml:1:1 the document is larger than 4 MiB"],
     ],
     [
-      "2 Mi characters of 3 bytes",
+      "a document over 4 MiB in bytes but not in characters",
       `${CONFIG_MAP}a: ${"€".repeat(2 * 1024 * 1024)}`,
       ["f.yaml:1:1 the document is larger than 4 MiB"],
     ],

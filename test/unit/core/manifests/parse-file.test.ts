@@ -16,7 +16,7 @@ function brief(text: string): readonly string[] {
       ({ id, location }) =>
         `${objectKey(id)} at ${String(location.line)}:${String(location.column)}`,
     ),
-    ...parsed.value.warnings.map(({ where, what }) => `lint ${where} ${what}`),
+    ...parsed.value.warnings.map(({ where, what }) => `warning ${where} ${what}`),
   ];
 }
 
@@ -104,6 +104,7 @@ describe("parseFile, objects", () => {
 function skipReport(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `problem ${where} ${what}`);
+  // `fault` is why the file could not be read, if so.
   const reported = parsed.value.leftOut.map(({ where, fault }) => `${where} ${fault ?? ""}`.trim());
   return [...reported, ...brief(text)];
 }
@@ -157,14 +158,14 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
   test("a non-object document among objects gives a warning", () => {
     expect(brief(`${CONFIG_MAP}---\nfoo: bar\n---\n# nothing\n`)).toEqual([
       "ConfigMap/a at 1:1",
-      "lint f.yaml:6:1 skipped a document that is not a Kubernetes object",
+      "warning f.yaml:6:1 skipped a document that is not a Kubernetes object",
     ]);
   });
 
   test("config.kubernetes.io/local-config skips an object", () => {
     const text = `${CONFIG_MAP}  annotations: {config.kubernetes.io/local-config: "true"}\n`;
     expect(brief(text)).toEqual([
-      "lint f.yaml:1:1 skipped an object annotated with config.kubernetes.io/local-config",
+      "warning f.yaml:1:1 skipped an object annotated with config.kubernetes.io/local-config",
     ]);
   });
 });
@@ -174,9 +175,9 @@ describe("parseFile normalises objects", () => {
     const text = `${CONFIG_MAP}  creationTimestamp: t\n  uid: x\nstatus: {a: 1}\n`;
     expect(brief(text)).toEqual([
       "ConfigMap/a at 1:1",
-      "lint f.yaml:7:1 status is set by the server and is ignored",
-      "lint f.yaml:5:3 metadata.creationTimestamp is set by the server and is ignored",
-      "lint f.yaml:6:3 metadata.uid is set by the server and is ignored",
+      "warning f.yaml:7:1 status is set by the server and is ignored",
+      "warning f.yaml:5:3 metadata.creationTimestamp is set by the server and is ignored",
+      "warning f.yaml:6:3 metadata.uid is set by the server and is ignored",
     ]);
     expect(bodyOf(text)).toBe('[{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}]');
   });

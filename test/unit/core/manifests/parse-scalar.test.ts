@@ -12,6 +12,7 @@ function brief(text: string): string {
  */
 const KUBECTL_RESULTS: readonly (readonly [means: string, ...texts: readonly string[]])[] = [
   ["null", "", "~", "null", "Null", "NULL"],
+  // The type `text` is a string.
   ["text nULL", "nULL"],
   ["boolean true", "y", "Y", "yes", "Yes", "YES", "on", "On", "ON", "true", "True", "TRUE"],
   ["boolean false", "n", "N", "no", "No", "NO", "off", "Off", "OFF", "false", "False", "FALSE"],

@@ -12,14 +12,14 @@ function treeOf(lines: readonly string[]): {
   const parsed = lines.map((line) => {
     const [, path = "", separator = "", text = ""] =
       /^(.*?)(?:( -> |: | @)(.*))?$/s.exec(line) ?? [];
-    return { path, sign: separator, text };
+    return { path, separator, text };
   });
   const kinds = new Map<string, TreeEntry["kind"]>([
     [" -> ", "symlink"],
     [" @", "submodule"],
   ]);
   return {
-    entries: parsed.map(({ path, sign: separator }) => ({
+    entries: parsed.map(({ path, separator }) => ({
       path,
       kind: kinds.get(separator) ?? "file",
       oid: path,
@@ -30,7 +30,7 @@ function treeOf(lines: readonly string[]): {
 
 /**
  * Formats the selection, joined by `|`: `path`, `link = target`, `build <folder>`, `chart <folder>`
- * or `unread <path>: <reason>`. Errors replace it.
+ * or `unread <path>: <reason>`. If there are errors, it formats only those.
  */
 function brief(
   lines: readonly string[],

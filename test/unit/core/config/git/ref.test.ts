@@ -8,7 +8,7 @@ test.each([
   ["*", ["1.0.0+9", "1.0.0+10"], "1.0.0+10"],
   ["*", ["1.0.0", "v1.0.0"], "v1.0.0"],
   ["*", ["latest", "v3", "shop-1.0.0", "shop/v1.0.0"], undefined],
-])("%s among %j selects %s in any order", (range, tags, expected) => {
+])("the range %s among the tags %j selects %s, whatever their order", (range, tags, expected) => {
   expect(highestTag(tags, range)).toBe(expected);
   expect(highestTag(tags.toReversed(), range)).toBe(expected);
 });

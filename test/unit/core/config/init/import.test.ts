@@ -9,7 +9,7 @@ import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 const url = "https://git.example/team/fleet.git";
 
 /**
- * Imports the objects, checks that the rendered file is a valid configuration, and returns its
+ * Imports the objects, checks that the generated file is a valid configuration, and returns its
  * stacks and the notes.
  */
 function importAndRender(importer, ...objects) {
@@ -115,7 +115,7 @@ describe("from Flux", () => {
     ]);
   });
 
-  test("equal and long names stay distinct", () => {
+  test("duplicate and truncated names get distinct stack names", () => {
     const long = "a".repeat(45);
     const objects = [{}, { namespace: "other" }, { name: `${long}1` }, { name: `${long}2` }].map(
       (each) => kustomization({}, each),
@@ -148,7 +148,7 @@ describe("from Flux", () => {
 });
 
 describe("from Argo CD", () => {
-  test("an Application keeps its release, values and ignored fields", () => {
+  test("an Application keeps its Helm release name, values and ignored fields", () => {
     const helm = {
       valueFiles: ["prod.yaml"],
       values: "a: &a {tls: yes, day: 2024-01-02, at: 12:30}\nb: *a",

@@ -9,7 +9,7 @@ function configOf(stacks, connect = "kubeconfig") {
 
 const url = "https://git.example/shop.git";
 
-test("each file and variable gets its own key, and chart values stay as they are", () => {
+test("each credential file and variable gets its own Secret key, and chart values are unchanged", () => {
   const helm = { values: { logFile: "a.log", nodeEnv: "production" } };
   const { config, credentials } = podConfigOf(
     ...configOf([

@@ -13,6 +13,7 @@ const permission = fc.record({
   verb: fc.constantFrom("get", "delete"),
 });
 
+/** Whether `wide` grants `narrow`. An empty namespace or name means all. */
 function includes(wide, narrow) {
   return (
     ["group", "resource", "verb"].every((field) => wide[field] === narrow[field]) &&

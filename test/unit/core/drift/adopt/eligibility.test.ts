@@ -34,6 +34,8 @@ const hook = {
   namespace: "",
 };
 
+// Reasons: `rights` is an RBAC or admission object, `control-key` a label or annotation that
+// controls Lockstep, and `ownership` a drift of owners only.
 test.each<Row>([
   { what: "a value in a file", reason: undefined },
   { what: "a Secret", drift: { id: secret }, reason: "secret" },
@@ -49,7 +51,7 @@ test.each<Row>([
     reason: undefined,
   },
   { what: "a Role", drift: { id: role }, reason: "rights" },
-  { what: "a webhook", drift: { id: hook }, reason: "rights" },
+  { what: "an admission webhook", drift: { id: hook }, reason: "rights" },
   {
     what: "a Role, with the opt-in",
     drift: { id: role },
@@ -64,7 +66,11 @@ test.each<Row>([
   },
   { what: "a deleted object", drift: { class: "missing", path: "" }, reason: "missing-object" },
   { what: "a co-owner", drift: { class: "coowned" }, reason: "ownership" },
-  { what: "a legacy owner", drift: { class: "legacy" }, reason: "ownership" },
+  {
+    what: "a leftover owner, such as a client-side apply",
+    drift: { class: "legacy" },
+    reason: "ownership",
+  },
   { what: "a large value", drift: { live: "x".repeat(70_000) }, reason: "too-large" },
   { what: "the whole object", drift: { path: "" }, reason: "unclear-path" },
   { what: "an invalid path", drift: { path: "data" }, reason: "unclear-path" },

@@ -99,22 +99,22 @@ describe("the parsing cost of editing a large file", () => {
   });
 
   test("reports the remaining edits as too large once one-by-one edits exhaust the budget", () => {
-    const maxParses = 20 * ANCHORED.length;
+    const maxChars = 20 * ANCHORED.length;
     const { parsedChars, count, outcomes } = edit(
       ANCHORED,
       times(100, (index) => [0, `b${index}`, index]),
-      maxParses,
+      maxChars,
     );
     expect(count).toBeGreaterThan(5);
     expect(outcomes.at(-1)?.outcome).toBe("too-large");
-    expect(parsedChars).toBeLessThanOrEqual(maxParses + 4 * ANCHORED.length);
+    expect(parsedChars).toBeLessThanOrEqual(maxChars + 4 * ANCHORED.length);
   });
 });
 
 test("charges every file to the shared parse budget", () => {
   const text = `${MANIFEST_HEADER}a: old\n`;
   const [manifest] = manifestsOf(text);
-  if (manifest === undefined) throw new Error("a manifest");
+  if (manifest === undefined) throw new Error("the text has no manifest");
   const { id } = manifest;
   const drifts = [{ id, class: "changed", path: "/a", desired: "old", live: "new" }] as const;
   const request = { manifests: [manifest], files: new Map([[FILE, text]]), drifts };

@@ -37,6 +37,7 @@ describe("a scalar", () => {
     ["a: &x old\n", "new", "a: &x new\n"],
     ["a: &x old\nb: *x\n", "new", "shared-anchor"],
     ["b: &x old\na: *x # c\n", "new", "b: &x old\na: new # c\n"],
+    // `tagged`: the value has a YAML tag.
     ["a: !!str old\n", "new", "tagged"],
     ["a: 1\n", 1e20, "no-safe-edit"],
     ["{b: 1, a: old, c: 2}\n", "x, y", '{b: 1, a: "x, y", c: 2}\n'],
@@ -123,6 +124,7 @@ describe("anchors and merges", () => {
     [`${BASE}m: *base\n`, ["/m/a", undefined], `${BASE}m:\n  b: 2\n`],
     [`${BASE}m: [*base]\n`, ["/m/0/a", 3], `${BASE}m: [{<<: *base, a: 3}]\n`],
     [`${BASE}m:\n  <<: *base\n  c: 1\n`, ["/m/a", 3], `${BASE}m:\n  <<: *base\n  c: 1\n  a: 3\n`],
+    // `merged`: the key comes from a YAML merge key.
     [`${BASE}m:\n  <<: *base\n`, ["/m/a", undefined], "merged"],
     [`${BASE}m: *base\n`, ["/base/a", 3], "shared-anchor"],
   ])("%j with the change %j becomes %j", (body, change, expected) => {
@@ -138,11 +140,11 @@ describe("anchors and merges", () => {
   });
 
   test("changes an anchor after its last alias was replaced", () => {
-    const each: readonly Change[] = [
+    const differentChanges: readonly Change[] = [
       ["/a", "one"],
       ["/b", "two"],
     ];
-    expect(adopt("a: &x old\nb: *x\n", ...each)).toBe("a: &x one\nb: two\n");
+    expect(adopt("a: &x old\nb: *x\n", ...differentChanges)).toBe("a: &x one\nb: two\n");
   });
 });
 
@@ -169,7 +171,7 @@ test("an item of a List and the second of several documents are found", () => {
   const first = "# head\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n--- # next\n";
   const text = `${first}${MANIFEST_HEADER}m: 1\n`;
   const second = manifestsOf(text)[1];
-  if (second === undefined) throw new Error("there are two");
+  if (second === undefined) throw new Error("the text has no second manifest");
   const drift: AdoptableDrift = {
     id: second.id,
     class: "changed",
@@ -193,6 +195,8 @@ describe("drifts that cannot be adopted", () => {
   const drift: AdoptableDrift = { id, class: "changed", path: "/m", desired: 1, live: 2 };
 
   test.each<readonly [string, Partial<AdoptableDrift> & { readonly file?: string }]>([
+    // `rights`: an RBAC or admission object. `control-key`: a key that controls Lockstep.
+    // `already`: Git has the live value. `git-moved`: Git changed after the drift was found.
     ["secret", { id: { ...id, group: "", kind: "Secret" } }],
     ["rights", { id: { ...id, group: "rbac.authorization.k8s.io", kind: "Role" } }],
     ["rights", { id: { ...id, group: "admissionregistration.k8s.io", kind: "X" } }],
@@ -216,7 +220,7 @@ describe("drifts that cannot be adopted", () => {
     ["unclear-path", { path: "/m/[name=a]" }],
     ["too-large", { live: "x".repeat(70_000) }],
   ])("the reason is %s for %j", (reason, { file = FILE, ...change }) => {
-    if (manifest === undefined) throw new Error("there is one");
+    if (manifest === undefined) throw new Error("the text has no manifest");
     const requestedDrift: AdoptableDrift = { ...drift, ...change };
     const plan = planAdoption({
       manifests: [{ ...manifest, location: { file, line: 1, column: 1 } }],

@@ -57,7 +57,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 | 1:00-end",
     },
     {
-      title: "changes that stop after the sixth end the fight ten minutes later",
+      title: "if the changes stop after the sixth, the fight ends ten minutes later",
       changes: changesEvery(15_000, 90_000),
       until: HOUR_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 | 1:00-12:00",
@@ -99,7 +99,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
     },
     {
-      title: "a path that stays changed for an hour after a stop does not count as quiet",
+      title: "with onBudget: stop, the fight does not end while the path stays changed",
       changes: [...changesEvery(15_000, 90_000)],
       rules: STOP,
       until: HOUR_MS,
@@ -119,7 +119,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
       const { reverts, fights } = simulateFight(changesEvery(stepMs, 6 * HOUR_MS), 6 * HOUR_MS);
       expect(reverts.length).toBeGreaterThanOrEqual(7 + 70);
       expect(reverts.length).toBeLessThanOrEqual(7 + 72);
-      const gaps = reverts.slice(1).map((context, index) => context - (reverts[index] ?? 0));
+      const gaps = reverts.slice(1).map((atMs, index) => atMs - (reverts[index] ?? 0));
       expect(Math.max(...gaps)).toBeLessThanOrEqual(5 * MINUTE_MS + stepMs);
       expect(fights.paths.get("/data/x")?.count).toBe(reverts.length);
     },
@@ -128,7 +128,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
   test("changing a new path each time uses up the object's budget of 20, and reverts continue", () => {
     const changes = changesEvery(15_000, HOUR_MS, (index) => ({ path: `/data/x${index}` }));
     const { reverts, fights } = simulateFight(changes, HOUR_MS);
-    expect(reverts.filter((context) => context <= 5 * MINUTE_MS)).toHaveLength(20);
+    expect(reverts.filter((atMs) => atMs <= 5 * MINUTE_MS)).toHaveLength(20);
     expect(reverts.slice(20).map(clockText)).toEqual(
       [
         "5:45",
@@ -155,6 +155,7 @@ describe("with the default rules, five reverts are immediate and later ones wait
     }));
     const { reverts, fights } = simulateFight(changes, HOUR_MS);
     expect(reverts.length).toBeLessThanOrEqual(20 + 2 + 12);
+    // `whole` is the fight over the object as a whole.
     expect(fights.whole?.managers).toHaveLength(10);
     expect(simulateFight(changes, HOUR_MS, STOP).reverts).toEqual(reverts);
   });

@@ -22,6 +22,10 @@ test.each<{
   readonly atMinute: number;
   readonly rules?: FightRules;
   readonly unenforced?: UnenforcedPaths;
+  /**
+   * The expected fights, as `briefRow` formats them. The state `quiet` is unchanged since it was
+   * contested, and `left` is no longer reverted.
+   */
   readonly rows: readonly string[];
 }>([
   { what: "one revert is not a fight", times: 1, atMinute: 1, rows: [] },
@@ -57,19 +61,17 @@ test.each<{
     unenforced: new Map([["/data/y", "ignored"]]),
     rows: ["5 contested, contested now"],
   },
-])(
-  "$what",
-  ({ times, atMinute, rules = FIGHT_RULES, unenforced: unenforcedPaths = new Map(), rows }) => {
-    const { fights } = simulateFight(changesEvery(15_000, times * 15_000), 2 * MINUTE_MS, rules);
-    const context = { rules, nowMs: atMinute * MINUTE_MS, unenforced: unenforcedPaths };
-    expect(listFights(fights, context).map(briefRow)).toEqual(rows);
-  },
-);
+])("$what", ({ times, atMinute, rules = FIGHT_RULES, unenforced = new Map(), rows }) => {
+  const { fights } = simulateFight(changesEvery(15_000, times * 15_000), 2 * MINUTE_MS, rules);
+  const context = { rules, nowMs: atMinute * MINUTE_MS, unenforced };
+  expect(listFights(fights, context).map(briefRow)).toEqual(rows);
+});
 
 test("a path that changes again after a quiet window gets a new budget and keeps its history", () => {
   const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
   const context = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
   const after = recordReverts(recordForeignChanges(fights, [change], context), [change], context);
+  // The state `again` is contested earlier, and now within a new budget.
   expect(listFights(after, context).map(briefRow)).toEqual(["6 again"]);
 });
 
@@ -77,9 +79,9 @@ test("a path that changes again after a quiet window gets a new budget and keeps
 function briefRow({
   count,
   state,
-  unenforcedReason: unenforcedPaths,
+  unenforcedReason,
   isContested,
 }: ReturnType<typeof listFights>[number]): string {
-  const reason = unenforcedPaths === undefined ? "" : `: ${unenforcedPaths}`;
+  const reason = unenforcedReason === undefined ? "" : `: ${unenforcedReason}`;
   return `${count} ${state}${reason}${isContested ? ", contested now" : ""}`;
 }

@@ -46,7 +46,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       }),
       rawEntry("operator", { "f:spec": { "f:volumes": { [item]: { ".": {} } } } }),
       rawEntry(
-        "somebody",
+        "reporter",
         { "f:spec": { "f:volumes": { [item]: { ".": {} } } } },
         { subresource: "status" },
       ),
@@ -66,7 +66,7 @@ describe("findRemovedPaths and findCoOwners", () => {
     ]);
     expect(formatMoves(found.retainedPaths)).toEqual([
       `operator {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
-      `somebody {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
+      `reporter {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
     ]);
   });
 
@@ -93,44 +93,44 @@ describe("findRemovedPaths and findCoOwners", () => {
     {
       what: "a map that would be left empty is taken from a foreign co-owner",
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
-      other: rawEntry("kubectl-create", { "f:spec": { ".": {}, "f:rules": { ".": {} } } }),
+      coOwner: rawEntry("kubectl-create", { "f:spec": { ".": {}, "f:rules": { ".": {} } } }),
       moves: [`kubectl-create {"f:spec":{".":{},"f:rules":{}}}`],
-      releases: {},
+      disowned: {},
     },
     {
       what: "a map that would be left empty is taken from an allowed manager that owns nothing in it",
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
-      other: rawEntry("operator", { "f:spec": { "f:rules": {}, "f:size": {} } }),
+      coOwner: rawEntry("operator", { "f:spec": { "f:rules": {}, "f:size": {} } }),
       moves: [`operator {"f:spec":{"f:rules":{}}}`],
-      releases: {},
+      disowned: {},
     },
     {
       what: "a map with an allowed manager's field is disowned, so that the field remains",
       owned: { "f:spec": { "f:rules": { ".": {}, "f:a": {} } } },
-      other: rawEntry("operator", { "f:spec": { "f:rules": { ".": {}, "f:tuned": {} } } }),
+      coOwner: rawEntry("operator", { "f:spec": { "f:rules": { ".": {}, "f:tuned": {} } } }),
       moves: [],
-      releases: { "f:spec": { "f:rules": {} } },
+      disowned: { "f:spec": { "f:rules": {} } },
     },
     {
       what: "replicas that a user scaled to the same number are taken over",
       owned: { "f:spec": { "f:replicas": {} } },
-      other: rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
+      coOwner: rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
       moves: [`kubectl {"f:spec":{"f:replicas":{}}}`],
-      releases: {},
+      disowned: {},
     },
     {
       what: "replicas that an autoscaler set are kept",
       owned: { "f:spec": { "f:replicas": {} } },
-      other: rawEntry(
+      coOwner: rawEntry(
         "kube-controller-manager",
         { "f:spec": { "f:replicas": {} } },
         { subresource: "scale" },
       ),
       moves: [],
-      releases: {},
+      disowned: {},
     },
-  ])("$what", ({ owned, other, moves, releases }) => {
-    const live = withManagedFields({}, [rawEntry("lockstep/Apply", owned), other]);
+  ])("$what", ({ owned, coOwner, moves, disowned }) => {
+    const live = withManagedFields({}, [rawEntry("lockstep/Apply", owned), coOwner]);
     const { fields } = entryOf(live, "lockstep/Apply");
     const found = findCoOwners({
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
@@ -140,7 +140,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       rules,
     });
     expect(formatMoves(found.moves)).toEqual(moves);
-    expect(formatFieldSet(found.disownedContainers)).toEqual(releases);
+    expect(formatFieldSet(found.disownedContainers)).toEqual(disowned);
   });
 
   test("removes nothing if the desired object sets every owned path, or none is owned", () => {

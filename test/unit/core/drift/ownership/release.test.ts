@@ -12,6 +12,7 @@ import { rawEntry, withManagedFields } from "../../../../support/ownership/manag
 const TIME = "2030-01-01T00:00:00Z";
 const FIELDS = { "f:data": { "f:a": {} } };
 const LOCKSTEP_ENTRY = rawEntry("lockstep/Apply", FIELDS);
+/** An entry under an earlier name of the agent. */
 const OLD_NAME_ENTRY = rawEntry("keel/Apply", FIELDS);
 const USER_ENTRY = rawEntry("kubectl-edit", { "f:data": { "f:b": {} } });
 const UNREADABLE = rawEntry("lockstep/Apply", { "?": {} });
@@ -63,38 +64,42 @@ describe("planObjectRelease", () => {
   test.each([
     {
       live: withManagedFields(WITH_STACK_LABELS, [LOCKSTEP_ENTRY]),
-      plan: `${REMOVED_KEYS} | lockstep-released Update | at "7"`,
+      expected: `${REMOVED_KEYS} | lockstep-released Update | at "7"`,
     },
     {
       live: withManagedFields(WITH_STACK_LABELS, [LOCKSTEP_ENTRY, USER_ENTRY]),
-      plan: `${REMOVED_KEYS} | kubectl-edit Update, lockstep-released Update | at "7"`,
+      expected: `${REMOVED_KEYS} | kubectl-edit Update, lockstep-released Update | at "7"`,
     },
     {
       live: withManagedFields(WITH_SOURCE_LABELS, [LOCKSTEP_ENTRY]),
-      plan: '-source.lockstep.dev~1u1 | -lockstep.dev~1seen-0123 | lockstep-released Update | at "7"',
+      expected:
+        '-source.lockstep.dev~1u1 | -lockstep.dev~1seen-0123 | lockstep-released Update | at "7"',
     },
     {
       live: withManagedFields(WITHOUT_LABELS, [OLD_NAME_ENTRY, LOCKSTEP_ENTRY]),
-      plan: 'lockstep-released Update | at "7"',
+      expected: 'lockstep-released Update | at "7"',
     },
     {
       live: withManagedFields(WITHOUT_LABELS, [UNREADABLE]),
-      plan: 'lockstep-released Update | at "7"',
+      expected: 'lockstep-released Update | at "7"',
     },
     {
       live: withManagedFields(WITHOUT_LABELS, [SCALE, LOCKSTEP_ENTRY]),
-      plan: 'lockstep Apply, lockstep-released Update | at "7"',
+      expected: 'lockstep Apply, lockstep-released Update | at "7"',
     },
-    { live: withManagedFields(WITH_STACK_LABELS, [USER_ENTRY]), plan: `${REMOVED_KEYS} | at "7"` },
-    { live: withManagedFields(WITH_STACK_LABELS, []), plan: `${REMOVED_KEYS} | at "7"` },
-    { live: withManagedFields(WITHOUT_LABELS, [USER_ENTRY]), plan: "" },
-    { live: withManagedFields(WITHOUT_LABELS, [OLDER_RELEASE_MARKER, USER_ENTRY]), plan: "" },
+    {
+      live: withManagedFields(WITH_STACK_LABELS, [USER_ENTRY]),
+      expected: `${REMOVED_KEYS} | at "7"`,
+    },
+    { live: withManagedFields(WITH_STACK_LABELS, []), expected: `${REMOVED_KEYS} | at "7"` },
+    { live: withManagedFields(WITHOUT_LABELS, [USER_ENTRY]), expected: "" },
+    { live: withManagedFields(WITHOUT_LABELS, [OLDER_RELEASE_MARKER, USER_ENTRY]), expected: "" },
     {
       live: withManagedFields(WITHOUT_LABELS, [OLDER_RELEASE_MARKER, LOCKSTEP_ENTRY]),
-      plan: 'lockstep-released Update | at "7"',
+      expected: 'lockstep-released Update | at "7"',
     },
-  ])("plans the patch $plan", ({ live, plan }) => {
-    expect(brief(live)).toBe(plan);
+  ])("plans the patch $expected", ({ live, expected }) => {
+    expect(brief(live)).toBe(expected);
   });
 
   test("keeps other entries unchanged, and adds a marker that owns no existing field", () => {

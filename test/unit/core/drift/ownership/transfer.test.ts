@@ -42,7 +42,7 @@ function brief(plan: TransferPlan, before: JsonObject): readonly string[] {
   const list = plan.patch[0]?.value;
   const after = readManagerEntries({ metadata: { managedFields: list ?? [] } }).entries;
   return after.map((entry) => {
-    const isSame = rawEntries.includes(entry.raw) ? " (as read)" : "";
+    const isSame = rawEntries.includes(entry.raw) ? " (unchanged)" : "";
     return `${entry.manager}/${entry.operation} ${JSON.stringify(formatFieldSet(entry.fields))}${isSame}`;
   });
 }
@@ -64,12 +64,12 @@ describe("planTransfer", () => {
     expected: readonly string[];
   }>([
     {
-      what: "moves only the given path, and keeps other entries as read",
+      what: "moves only the given path, and leaves other entries unchanged",
       entries: [lockstepEntry, peer, edit],
       moves: [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]],
       expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
-        `peer/Apply {"f:data":{"f:b":{}}} (as read)`,
+        `peer/Apply {"f:data":{"f:b":{}}} (unchanged)`,
         `kubectl-edit/Update {"f:data":{".":{},"f:c":{}}}`,
       ],
     },
@@ -79,7 +79,7 @@ describe("planTransfer", () => {
       moves: [["peer/Apply", { "f:data": { "f:b": {} } }]],
       expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
-        `kubectl-edit/Update {"f:data":{".":{},"f:b":{},"f:c":{}}} (as read)`,
+        `kubectl-edit/Update {"f:data":{".":{},"f:b":{},"f:c":{}}} (unchanged)`,
       ],
     },
     {
@@ -180,6 +180,7 @@ describe("planTransfer", () => {
         paths: set({ "f:data": { ".": {}, "f:b": {} } }),
       },
     ];
+    // `releases` are the paths whose ownership Lockstep gives up.
     const releases = set({ "f:data": { ".": {}, "f:a": {} } });
     const input = { live, manager: "lockstep", apiVersion: "v1", moves, releases };
     expect(brief(planTransfer(input), live)).toEqual([
@@ -216,7 +217,7 @@ describe("planTransfer", () => {
   test("does not change a subresource entry of the same manager", () => {
     const live = withManagedFields(body, [lockstepEntry, edit, status]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
-    expect(brief(plan, live)[2]).toBe(`kubectl-edit/Update {"f:data":{"f:b":{}}} (as read)`);
+    expect(brief(plan, live)[2]).toBe(`kubectl-edit/Update {"f:data":{"f:b":{}}} (unchanged)`);
   });
 
   test("keeps unparsable entries, and does not create Lockstep's entry beside one", () => {
@@ -237,7 +238,7 @@ describe("planTransfer", () => {
     const live = withManagedFields(body, [peer]);
     expect(brief(planTransfer({ ...input, live }), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:z":{}}}`,
-      `peer/Apply {"f:data":{"f:b":{}}} (as read)`,
+      `peer/Apply {"f:data":{"f:b":{}}} (unchanged)`,
     ]);
     expect(planTransfer({ ...input, live: body }).patch).toEqual([]);
   });

@@ -26,6 +26,8 @@ const PRIVATE_VALUES = new PrivateValues([MANIFEST], new SecretValues(["hunter2"
   "9.1.0",
 ]);
 
+// Reasons: `rendered` comes from a substituted variable, `generated` differs between two renders,
+// and `encrypted` contains a secret.
 test.each([
   ["/data/zone", "us", "rendered"],
   ["/data", undefined, "rendered"],

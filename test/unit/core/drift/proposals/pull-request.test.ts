@@ -43,6 +43,7 @@ These values come from the cluster, so review them like an untrusted contributio
 | --- | --- |
 | \`Service/shop/web\` \`spec.type\` | the value shares a YAML anchor with other fields, which would change too: edit it by hand (\`shop/web.yaml:3\`) |
 `);
+    // The `Lockstep-Offer` trailer marks the commit as this stack's proposal.
     expect(message).toBe(`${title}
 
 - ConfigMap/shop/colours data.sky
@@ -53,7 +54,7 @@ Lockstep-Offer: demo/shop
   });
 
   test("name the report without a link if its URL is unknown", () => {
-    const { body } = render({ edited: [drift()], page: "" });
+    const { body } = render({ edited: [drift()], reportUrl: "" });
     expect(body).toContain("The full drift report is `drift-reports/demo/shop.md` on branch");
   });
 
@@ -140,14 +141,16 @@ function render({
   refused = [],
   states = STATES,
   bodyMax = BODY_MAX,
-  page = "https://git.example/report",
+  reportUrl = "https://git.example/report",
 }: {
+  /** The drifts that were written into the manifests. */
   readonly edited: readonly ProposedDrift[];
+  /** The drifts that could not be adopted. */
   readonly refused?: readonly ProposedDrift[];
   readonly states?: readonly ProposedChange["state"][];
   readonly bodyMax?: number;
   /** The report's URL, or empty if it is unknown. */
-  readonly page?: string;
+  readonly reportUrl?: string;
 }): ReturnType<typeof renderPullRequest> {
   const proposals = edited.map((each, index): [ProposedDrift, ProposedChange] => {
     const state = states[index % states.length] ?? "open";
@@ -177,7 +180,7 @@ function render({
     report: {
       path: "drift-reports/demo/shop.md",
       branch: "lockstep/demo/shop",
-      page: page === "" ? undefined : page,
+      page: reportUrl === "" ? undefined : reportUrl,
     },
     bodyMax,
   });

@@ -31,6 +31,8 @@ describe("proposals in the state ConfigMap", () => {
     );
     const stored = {
       proposals,
+      // `notes` is the stored state of the pull request: the last pushed commit, and the newest
+      // pull request number before it was opened.
       notes: { ...EMPTY_PULL_REQUEST_RECORD, pushed: "0123abcd", newest: 7, isUnlabelled: true },
     };
     expect(parseProposals(serializeProposals(stored))).toEqual(stored);
@@ -64,7 +66,7 @@ describe("proposals in the state ConfigMap", () => {
       proposals: proposalsAfterPass([], 3, drifts),
       notes: EMPTY_PULL_REQUEST_RECORD,
     });
-    const { proposals } = parseProposals(text.replace('"open"', '"lost"'));
+    const { proposals } = parseProposals(text.replace('"open"', '"no-such-state"'));
     expect(proposals.map(({ drift }) => drift.path)).toEqual(["/data/y"]);
   });
 
@@ -128,13 +130,14 @@ test.each<[string, Partial<ProposedDrift>, boolean]>([
   ["a value that a report truncates", { live: "x".repeat(2000) }, false],
   ["an object that is gone", { class: "missing", path: "" }, false],
   ["a co-owned field", { class: "coowned" }, false],
-  ["our own annotation", { path: "/metadata/annotations/lockstep.dev~1revision" }, false],
+  ["an annotation of Lockstep", { path: "/metadata/annotations/lockstep.dev~1revision" }, false],
   ["a manager that a report masks", { manager: "https://bot:hunter2@host" }, false],
   ["a path that a report masks", { path: "/data/https:~1~1bot:hunter2@host" }, false],
 ])("%s: proposable is %o", (_, drift, expected) => {
   expect(isProposable(proposedDrift("x", drift))).toBe(expected);
 });
 
+/** The stored text of one proposal, with these fields overridden. */
 function textWith(change: Readonly<Record<string, string>>): string {
   const proposal = {
     id: "ConfigMap/shop/a",
@@ -148,5 +151,6 @@ function textWith(change: Readonly<Record<string, string>>): string {
     isDeclined: false,
     ...change,
   };
+  // `offers` is the stored name of the proposals.
   return JSON.stringify({ notes: EMPTY_PULL_REQUEST_RECORD, offers: [proposal] });
 }

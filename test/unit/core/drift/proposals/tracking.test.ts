@@ -19,53 +19,54 @@ import {
   RULES,
 } from "../../../../support/documents/proposal-builder.ts";
 
-// Each expected proposal is `state path=live [in <pull request>] [declined]`.
+// Each expected proposal is `state path=live [in <pull request>] [declined]`. The second argument
+// of `proposalsAfterPass` is the day of the pass.
 describe("which drift is proposed", () => {
   test.each<[string, ProposalCandidate, readonly string[]]>([
     [
-      "is observed is proposed",
+      "observed drift is proposed",
       proposalCandidate(proposedDrift("x"), "observed"),
       ["open /data/x=2"],
     ],
     [
-      "a controller made is proposed in observe mode",
+      "a controller's change is proposed in observe mode",
       proposalCandidate(proposedDrift("x", { manager: "bot" }), "observed"),
       ["open /data/x=2"],
     ],
     [
-      "create-only mode keeps is not proposed",
+      "drift in create-only mode is not proposed",
       proposalCandidate(proposedDrift("x"), "observed", "create-only"),
       [],
     ],
     [
-      "a user made is proposed after its revert",
+      "a user's change is proposed after its revert",
       proposalCandidate(proposedDrift("x"), "reverted"),
       ["reverted /data/x=2"],
     ],
     [
-      "a controller made is not proposed after its revert",
+      "a controller's change is not proposed after its revert",
       proposalCandidate(proposedDrift("x", { manager: "bot" }), "reverted"),
       [],
     ],
     [
-      "could not be reverted is proposed",
+      "drift whose revert failed is proposed",
       proposalCandidate(proposedDrift("x", { manager: "bot" }), "failed"),
       ["open /data/x=2"],
     ],
     [
-      "a controller contests is not proposed",
+      "a field that a controller contests is not proposed",
       proposalCandidate(proposedDrift("x", { manager: "bot" }), "contested"),
       [],
     ],
     [
-      "a user contests is proposed",
+      "a field that a user contests is proposed",
       proposalCandidate(proposedDrift("x"), "contested"),
       ["open /data/x=2"],
     ],
-    ["is ignored is not proposed", proposalCandidate(proposedDrift("x"), "ignored"), []],
-    ["is skipped is not proposed", proposalCandidate(proposedDrift("x"), "skipped"), []],
-  ])("a drift that %s", (_, drift, proposalIds) => {
-    expect(formatProposals(proposalsAfterPass([], 0, [drift]))).toEqual(proposalIds);
+    ["ignored drift is not proposed", proposalCandidate(proposedDrift("x"), "ignored"), []],
+    ["skipped drift is not proposed", proposalCandidate(proposedDrift("x"), "skipped"), []],
+  ])("%s", (_, drift, expected) => {
+    expect(formatProposals(proposalsAfterPass([], 0, [drift]))).toEqual(expected);
   });
 
   test.each([
@@ -133,7 +134,7 @@ describe("which drift is proposed", () => {
     ]);
   });
 
-  test("the list keeps its identity if nothing changes", () => {
+  test("the same array is returned if nothing changes", () => {
     const drifts = [proposalCandidate(proposedDrift("x"), "observed")];
     const proposals = proposalsAfterPass([], 0, drifts);
     expect(proposalsAfterPass(proposals, 1, drifts)).toBe(proposals);

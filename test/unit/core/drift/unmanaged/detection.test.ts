@@ -23,10 +23,7 @@ function rule(overrides: Partial<IgnoreRule>): IgnoreRule {
   };
 }
 
-/**
- * Formats each unmanaged path as `kind path by cause`, and each rule that points into an atomic
- * value as `not rule in path`.
- */
+/** Formats each unmanaged path as `kind path by cause`, then the rules inside atomic values. */
 function lines(
   inputs: Partial<UnmanagedPathInputs>,
   entries: readonly ReturnType<typeof rawEntry>[] = [],
@@ -37,7 +34,7 @@ function lines(
   );
   return [
     ...paths.map(({ kind, path, by }) => `${kind} ${path} by ${by}`),
-    ...atomic.map(({ rule: path, location }) => `not ${path} in ${location}`),
+    ...atomic.map(({ rule: path, location }) => `${path} is inside the atomic ${location}`),
   ];
 }
 
@@ -57,16 +54,17 @@ describe("findUnmanagedPaths", () => {
     expect(lines({ ignore: [rule(overrides)] })).toEqual(expected);
   });
 
-  test("a rule with a manager covers its leaves with everything below them, and its items without their children", () => {
+  test("an ignore rule with a manager covers that manager's leaf fields fully, and its list items without their children", () => {
     const tool = rawEntry("tool", {
       "f:spec": { "f:items": { 'k:{"name":"a"}': { ".": {}, "f:name": {}, "f:value": {} } } },
     });
     const other = rawEntry("other", { "f:spec": { "f:items": { 'k:{"name":"b"}': { ".": {} } } } });
     const status = rawEntry("tool", { "f:spec": { "f:items": {} } }, { subresource: "status" });
     const manager = { kind: "exact", text: "tool" } as const;
+    const itemKind = "member";
     const ignore = [rule({ path: "/spec/items/*", manager })];
     expect(lines({ ignore }, [tool, other, status])).toEqual([
-      "member /spec/items/[name=a] by ignore",
+      `${itemKind} /spec/items/[name=a] by ignore`,
       "path /spec/items/[name=a]/name by ignore",
       "path /spec/items/[name=a]/value by ignore",
     ]);
@@ -78,7 +76,7 @@ describe("findUnmanagedPaths", () => {
     });
     expect(lines({ ignore: [rule({ path: "/spec/args/0" }), rule({})] }, [lockstepEntry])).toEqual([
       ...REPLICAS,
-      "not /spec/args/0 in /spec/args",
+      "/spec/args/0 is inside the atomic /spec/args",
     ]);
   });
 
@@ -122,5 +120,6 @@ test("without a readable CRD, the scale entry shows which path an autoscaler set
   const fieldsV1 = { "f:spec": { "f:count": {} } };
   const entry = { manager: "scaler", operation: "Update", subresource: "scale", fieldsV1 };
   const autoscalers = new Map([[objectKey(ID), ["HorizontalPodAutoscaler.autoscaling/shop/web"]]]);
+  // `copied`: an apply repeats the live value instead of omitting the path.
   expect(lines({ autoscalers }, [entry])).toEqual(["copied /spec/count by controller"]);
 });

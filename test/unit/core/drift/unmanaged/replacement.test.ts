@@ -72,12 +72,12 @@ test.each<{
       '{"replicas":2,"ports":[{"port":80,"name":"web"}],"containers":[{"name":"web","image":"web:1"},{"name":"side","image":"side:1"}],"args":["x","y"]}',
   },
 ])("omits $omittedPaths", ({ paths, omittedPaths, remainingSpec }) => {
-  const { body, unmanagedValues: found } = replaceUnmanaged(BODY, {
+  const { body, unmanagedValues } = replaceUnmanaged(BODY, {
     unmanaged: paths,
     shape: SHAPE,
     choose: () => undefined,
   });
-  expect(found.map(({ path }) => formatPath(path))).toEqual(omittedPaths);
+  expect(unmanagedValues.map(({ path }) => formatPath(path))).toEqual(omittedPaths);
   expect(JSON.stringify(body["spec"])).toBe(remainingSpec);
 });
 

@@ -68,7 +68,7 @@ it("adds no cycle, and keeps unreferenced objects between pre and post hooks", (
   const hook = fc.record({
     event: fc.constantFrom("PreSync", "Sync", "PostSync"),
     wave,
-    uses: fc.nat(4),
+    configMapIndex: fc.nat(4),
   });
   fc.assert(
     fc.property(
@@ -84,7 +84,7 @@ it("adds no cycle, and keeps unreferenced objects between pre and post hooks", (
             hookJob(
               `${each.event}${index}`,
               { ...argoHook(each.event), ...syncWave(each.wave) },
-              { pod: { volumes: [{ name: "v", configMap: { name: `c${each.uses}` } }] } },
+              { pod: { volumes: [{ name: "v", configMap: { name: `c${each.configMapIndex}` } }] } },
             ),
           ),
         ]);

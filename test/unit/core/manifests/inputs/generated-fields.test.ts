@@ -115,7 +115,7 @@ function renderTwice(apiVersion: string, kind: string) {
   return markRendering(file, parseFile(file), parseFile({ ...file, text: secondText }));
 }
 
-test("a Job loses its random suffix, and another kind with one is rejected", () => {
+test("a random name suffix is removed from a Job, and rejected on other kinds", () => {
   expect(renderTwice("batch/v1", "Job")).toMatchObject({
     value: { manifests: [{ id: { name: "db-init" } }] },
   });

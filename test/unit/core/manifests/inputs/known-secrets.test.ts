@@ -30,13 +30,13 @@ test("a value that Git shows in the same field is not withheld", () => {
   expect(secrets.isPasted("postgres:17", "mysql:8")).toBe(true);
 });
 
-test("a message has quoted secrets masked, but keeps object names", () => {
+test("quoted secrets in a message are masked, but object names are not", () => {
   expect(secrets.maskMessages({ message: 'pod postgres-0: bad "pässw0rd", port 4711' })).toEqual({
     message: 'pod postgres-0: bad "(secret)", port 4711',
   });
 });
 
-test("a path has a pasted set item masked", () => {
+test("a secret in a list item of a path is masked", () => {
   expect(secrets.maskPath('/spec/list/[="from~1a~1sops~1file"]')).toBe('/spec/list/[="(secret)"]');
 });
 

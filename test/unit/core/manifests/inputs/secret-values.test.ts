@@ -5,25 +5,25 @@ const LONG = "correct-horse-battery-staple";
 const secrets = new SecretValues([LONG, "p@ss/1", "x7", ""]);
 
 test.each([
-  ["inside a URL", "pg://app:p%40ss%2F1@db", true],
+  ["URL-encoded", "pg://app:p%40ss%2F1@db", true],
   ["in base64 with other text", btoa("user:p@ss/1"), true],
   ["truncated and in upper case", "CORRECT-HORSE", true],
-  ["as a short word", "pin=x7", true],
-  ["possibly as a checksum", "ab".repeat(32), true],
-  ["only as a whole word if it is short", "nginx7", false],
-  ["as a checksum only outside image digests", `web@sha256:${"ab".repeat(32)}`, false],
-])("a secret is found %s", (_, text, isFound) => {
+  ["a short secret as a whole word", "pin=x7", true],
+  ["a checksum that may be of a secret", "ab".repeat(32), true],
+  ["a short secret inside a longer word", "nginx7", false],
+  ["an image digest", `web@sha256:${"ab".repeat(32)}`, false],
+])("%s: %j contains a secret: %s", (_, text, isFound) => {
   expect(secrets.occursIn({ list: [{ text }] })).toBe(isFound);
 });
 
-test("messages are masked even where a server truncated the value, and ids stay", () => {
+test("messages are masked even where a server truncated the value, but ids are not", () => {
   const masked = secrets.maskMessages([
     { id: "p@ss/1", message: `bad "${LONG.slice(0, 20)}…" and p@ss/1` },
   ]);
   expect(masked).toEqual([{ id: "p@ss/1", message: 'bad "(secret)…" and (secret)' }]);
 });
 
-test("masking a list keeps the identity of what is unchanged", () => {
+test("masking a list returns unchanged items as they are, and caches its results", () => {
   const values = new SecretValues(["hunter2-hunter2"]);
   const items = [{ message: "ready" }, { message: "bad hunter2-hunter2" }];
   const masked = values.maskEach(items);

@@ -14,7 +14,7 @@ const VARIABLES = {
     N: "3",
     quote: '"',
     LIST: "[a, b]",
-    ODD: "x: ${N} # $&",
+    SPECIAL_CHARS: "x: ${N} # $&",
     TOKEN: "hunter2",
   },
   secretNames: ["TOKEN"],
@@ -31,7 +31,7 @@ test.each([
   ["${HOST/./-} ${HOST//./-}", "a-b.org a-b-org"],
   ["${HOST^^}", "A.B.ORG"],
   ["$HOST $(HOST) $${HOST}", "$HOST $(HOST) ${HOST}"],
-  ["${ODD}", "x: ${N} # $&"],
+  ["${SPECIAL_CHARS}", "x: ${N} # $&"],
   ["${N}", 3],
   ["${UNSET:=true}", true],
   ["${quote}${N}${quote}", "3"],
@@ -122,6 +122,7 @@ test("a ConfigMap inside chart values keeps its strings", () => {
 });
 
 test.each([
+  // The values contain "ample", which no warning may quote.
   ["v1 Secret", "stringData.password", "ex$$ample", 'turns "$$" into "$"'],
   ["v1 Secret", "stringData.password", "ex$${ample}", 'turns "$$" into "$"'],
   ["v1 ConfigMap", "data.hash", "$$2y$$05$$ample", 'turns "$$" into "$"'],

@@ -17,7 +17,7 @@ import type { Json } from "../../../../../../src/core/model/object/json.ts";
 
 function brief(json: Json): string {
   const parsed = parseFieldSet(json);
-  return parsed.ok ? JSON.stringify(formatFieldSet(parsed.value)) : `refused: ${parsed.what}`;
+  return parsed.ok ? JSON.stringify(formatFieldSet(parsed.value)) : `invalid: ${parsed.what}`;
 }
 
 function setFrom(json: Json): ReturnType<typeof fieldSetOf> {
@@ -30,17 +30,17 @@ describe("parseFieldSet, then formatFieldSet", () => {
   test.each<{ what: string; json: Json; expected: string }>([
     { what: "a leaf", json: { "f:a": {} }, expected: `{"f:a":{}}` },
     {
-      what: "a container that is not a member",
+      what: "a container that is not itself in the set",
       json: { "f:a": { "f:b": {} } },
       expected: `{"f:a":{"f:b":{}}}`,
     },
     {
-      what: "a container that is a member",
+      what: "a container that is itself in the set",
       json: { "f:a": { "f:b": {}, ".": {} } },
       expected: `{"f:a":{".":{},"f:b":{}}}`,
     },
-    { what: "a leaf with a dot", json: { "f:a": { ".": {} } }, expected: `{"f:a":{}}` },
-    { what: "a dot at the root", json: { ".": {} }, expected: `{}` },
+    { what: "a leaf with a `.` key", json: { "f:a": { ".": {} } }, expected: `{"f:a":{}}` },
+    { what: "a `.` key at the root", json: { ".": {} }, expected: `{}` },
     {
       what: "names with dots or spaces, and the empty name",
       json: { "f:a.b c\\d": {}, "f:": {} },
@@ -62,7 +62,7 @@ describe("parseFieldSet, then formatFieldSet", () => {
       expected: `{"k:{\\"a\\":1,\\"b\\":2}":{"f:x":{},"f:y":{}}}`,
     },
     {
-      what: "set values, an index",
+      what: "set values and an index",
       json: { "i:3": {}, 'v:"x"': {}, "v:1": {} },
       expected: `{"v:1":{},"v:\\"x\\"":{},"i:3":{}}`,
     },
@@ -97,52 +97,52 @@ describe("parseFieldSet, then formatFieldSet", () => {
     {
       what: "no colon",
       json: { fa: {} },
-      expected: `refused: "fa" has no colon as its second character`,
+      expected: `invalid: "fa" has no colon as its second character`,
     },
     {
       what: "one character",
       json: { f: {} },
-      expected: `refused: "f" has no colon as its second character`,
+      expected: `invalid: "f" has no colon as its second character`,
     },
     {
       what: "broken JSON",
       json: { "k:{": {} },
-      expected: `refused: "k:{" does not contain a supported JSON object`,
+      expected: `invalid: "k:{" does not contain a supported JSON object`,
     },
     {
       what: "something after the JSON",
       json: { "v:1 2": {} },
-      expected: `refused: "v:1 2" does not contain a supported JSON value`,
+      expected: `invalid: "v:1 2" does not contain a supported JSON value`,
     },
     {
       what: "a key given twice",
       json: { 'k:{"a":1,"a":2}': {} },
-      expected: `refused: "k:{\\"a\\":1,\\"a\\":2}" does not contain a supported JSON object`,
+      expected: `invalid: "k:{\\"a\\":1,\\"a\\":2}" does not contain a supported JSON object`,
     },
     {
       what: "an index with a space",
       json: { "i: 0": {} },
-      expected: `refused: "i: 0" is not a valid index`,
+      expected: `invalid: "i: 0" is not a valid index`,
     },
     {
       what: "a non-numeric index",
       json: { "i:x": {} },
-      expected: `refused: "i:x" is not a valid index`,
+      expected: `invalid: "i:x" is not a valid index`,
     },
     {
       what: "an integer beyond 2^53",
       json: { "v:9007199254740993": {} },
-      expected: `refused: "v:9007199254740993" does not contain a supported JSON value`,
+      expected: `invalid: "v:9007199254740993" does not contain a supported JSON value`,
     },
     {
       what: "a child that is not an object",
       json: { "f:a": 1 },
-      expected: "refused: a field set is not an object",
+      expected: "invalid: a field set is not an object",
     },
     {
       what: "a root that is not an object",
       json: null,
-      expected: "refused: a field set is not an object",
+      expected: "invalid: a field set is not an object",
     },
   ])("$what → $expected", ({ json, expected }) => {
     expect(brief(json)).toBe(expected);
@@ -151,12 +151,12 @@ describe("parseFieldSet, then formatFieldSet", () => {
   test("rejects extremely deep nesting without overflowing the stack", () => {
     let json: Json = {};
     for (let depth = 0; depth < 50_000; depth += 1) json = { "f:a": json };
-    expect(brief(json)).toBe("refused: nested deeper than 200");
-    expect(brief({ [`v:${"[".repeat(50_000)}`]: {} })).toContain("refused");
+    expect(brief(json)).toBe("invalid: nested deeper than 200");
+    expect(brief({ [`v:${"[".repeat(50_000)}`]: {} })).toContain("invalid");
   });
 });
 
-describe("sets", () => {
+describe("set operations", () => {
   const a = setFrom({ "f:x": { ".": {}, "f:y": {}, "f:z": {} } });
   const b = setFrom({ "f:x": { "f:y": {} }, "f:w": {} });
 

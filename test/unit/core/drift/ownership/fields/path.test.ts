@@ -90,8 +90,8 @@ describe("resolvePath and setsPath", () => {
       none: null,
       scalar: 1,
       empty: {},
-      dup: [{ region: "eu", a: 1 }, { a: 2 }],
-      twice: [
+      oneMatch: [{ region: "eu", a: 1 }, { a: 2 }],
+      twoMatches: [
         { region: "eu", a: 1 },
         { region: "eu", a: 2 },
       ],
@@ -120,13 +120,13 @@ describe("resolvePath and setsPath", () => {
     },
     {
       what: "the only item that matches without an omitted key",
-      path: [spec, field("dup"), item({ region: "eu", zone: "1" }), field("a")],
+      path: [spec, field("oneMatch"), item({ region: "eu", zone: "1" }), field("a")],
       value: 1,
       isSet: true,
     },
     {
       what: "two items that match without an omitted key are ambiguous",
-      path: [spec, field("twice"), item({ region: "eu", zone: "1" })],
+      path: [spec, field("twoMatches"), item({ region: "eu", zone: "1" })],
       value: undefined,
       isSet: false,
     },
@@ -155,6 +155,7 @@ describe("resolvePath and setsPath", () => {
       isSet: true,
     },
     {
+      // A parent of another type replaces the path, which counts as setting it.
       what: "a path below null",
       path: [spec, field("none"), field("a")],
       value: undefined,

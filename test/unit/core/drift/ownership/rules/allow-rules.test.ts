@@ -37,6 +37,8 @@ function id(text: string): NonNullable<ReturnType<typeof parseObjectId>> {
   return parsed;
 }
 
+// Roles: `own` is Lockstep's Apply entry, `legacy` a client-side apply or an earlier name of
+// Lockstep, and `other` is foreign unless a rule allows it.
 describe("managerRoleOf", () => {
   test.each([
     { writer: "lockstep/Apply", role: "own" },
@@ -216,7 +218,7 @@ describe("isNeverTouched", () => {
     expect(isNeverTouched(id(`${kind}/x`), path, options)).toBe(expected);
   });
 
-  test("ownership.revert overrides the list", () => {
+  test("ownership.revert overrides the never-touched paths", () => {
     const path = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
     expect(isNeverTouched(id("Deployment.apps/web"), path, { revert: [path], labels: [] })).toBe(
       false,
