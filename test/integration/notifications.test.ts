@@ -77,29 +77,35 @@ test.each([
   [404, 1],
   [307, 1],
   [0, 5],
-])("status %i (0: a reset) is tried %i times", async (status, attempts) => {
-  const { url, requests } = await startReceiver((response) =>
-    status === 0 ? response.destroy() : response.writeHead(status, { location: "/other" }).end(),
-  );
-  const { deliver, warnings } = open({ url });
-  expect([await deliver(), requests.length, warnings.length]).toEqual(["dropped", attempts, 1]);
-  expect(warnings[0]).not.toContain("s3cret");
-});
+])(
+  "a delivery that gets HTTP %i (0 is a connection reset) is attempted %i times",
+  async (status, attempts) => {
+    const { url, requests } = await startReceiver((response) =>
+      status === 0 ? response.destroy() : response.writeHead(status, { location: "/other" }).end(),
+    );
+    const { deliver, warnings } = open({ url });
+    expect([await deliver(), requests.length, warnings.length]).toEqual(["dropped", attempts, 1]);
+    expect(warnings[0]).not.toContain("s3cret");
+  },
+);
 
 test.each([
   [{ urlEnv: "UNSET" }, "the variable UNSET is empty or not set"],
-  [{ urlEnv: "WRONG" }, "its URL is not a valid"],
+  [{ urlEnv: "INVALID_URL" }, "its URL is not a valid"],
   [{ urlFile: "missing" }, "missing cannot be read"],
-])("%o is logged and not retried", async (config, warning) => {
-  const { deliver, warnings, delays } = open(config, { WRONG: "s3cret" });
-  expect([await deliver(), warnings, delays]).toEqual([
-    "dropped",
-    [expect.stringContaining(warning)],
-    [],
-  ]);
-});
+])(
+  "a receiver with the unusable URL setting %o logs a warning and does not retry",
+  async (config, warning) => {
+    const { deliver, warnings, delays } = open(config, { INVALID_URL: "s3cret" });
+    expect([await deliver(), warnings, delays]).toEqual([
+      "dropped",
+      [expect.stringContaining(warning)],
+      [],
+    ]);
+  },
+);
 
-test("a receiver that never answers holds at most 100 notifications, and does not block shutdown", async () => {
+test("at most 100 notifications are queued for an unresponsive receiver, and they do not block shutdown", async () => {
   const { url } = await startReceiver(() => undefined);
   const { receiver, warnings } = open({ url });
   for (let count = 0; count < 102; count += 1) receiver.send(DRIFT);

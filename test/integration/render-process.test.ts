@@ -98,13 +98,16 @@ test.each([
 test.each([
   ["exec yes", "printed more than 64 MiB"],
   ["echo partial; kill -9 $$", "was killed by SIGKILL"],
-])("%s is an error, not a short result", async (script, reason) => {
-  const { render } = await withScript(script);
-  expect(await render(APP)).toMatchObject({
-    files: [],
-    errors: [`app/kustomization.yaml: kustomize ${reason}`],
-  });
-});
+])(
+  "a program that runs `%s` causes an error, and its partial output is discarded",
+  async (script, reason) => {
+    const { render } = await withScript(script);
+    expect(await render(APP)).toMatchObject({
+      files: [],
+      errors: [`app/kustomization.yaml: kustomize ${reason}`],
+    });
+  },
+);
 
 test("the exit handler kills a running program", async () => {
   const { render, starts } = await withScript("sleep 100");
@@ -120,6 +123,7 @@ test("a hanging program keeps the last good revision active, and is retried with
   const good = fake.source.commit({ "old.yaml": configMapText("old", "1") });
   await pass(fake);
   fake.source.commit(APP);
+  // The status lists failed operations under `refusals`.
   const refusals = [
     { code: "timed-out", message: "app/kustomization.yaml: kustomize timed out after 0.2s" },
   ];

@@ -18,14 +18,15 @@ const KIND = {
 };
 
 /** Starts the watches of six stacks on a server whose lists are empty. */
-async function startStacks({ isWideForbidden = false } = {}) {
+async function startStacks({ isSharedWatchForbidden = false } = {}) {
   const server = {
     version: "10",
     watches: [] as ServerResponse[],
     beforeList: async (): Promise<unknown> => undefined,
   };
   const { client } = await startScriptedApi((request, response) => {
-    if (isWideForbidden && !request.url?.includes("%3D")) {
+    // Only the selector of a single stack contains `=`, which is encoded as %3D.
+    if (isSharedWatchForbidden && !request.url?.includes("%3D")) {
       sendJson(response, { status: 403, body: {} });
     } else if (request.url?.includes("watch=true")) {
       response.flushHeaders();
@@ -61,7 +62,7 @@ async function startStacks({ isWideForbidden = false } = {}) {
   return { server, stacks, watch, add, allAt };
 }
 
-test("a stack that joins gets the events that are newer than its list, and no older ones", async () => {
+test("a stack that joins a shared watch gets only the events that are newer than its list", async () => {
   const { server, watch, add, allAt } = await startStacks();
   server.version = "12";
   server.beforeList = async () => {
@@ -87,7 +88,7 @@ test("when one stack's list shows a rebuilt cluster, all stacks list again", asy
 });
 
 test("stacks watch separately if the shared watch is forbidden", async () => {
-  const { server } = await startStacks({ isWideForbidden: true });
+  const { server } = await startStacks({ isSharedWatchForbidden: true });
   await expect.poll(() => server.watches.length).toBe(6);
 });
 

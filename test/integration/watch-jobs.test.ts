@@ -40,9 +40,9 @@ async function serve(kind: Kind, count: number): Promise<ScriptedApi> {
 }
 
 test.each([
-  { title: "for the last 100 Jobs", kind: JOB, gone: 100 },
-  { title: "for no other kind", kind: CONFIG_MAP, gone: 0 },
-])("remembers the last state of deleted objects, $title", async ({ kind, gone }) => {
+  { title: "the last 100 deleted Jobs", kind: JOB, rememberedCount: 100 },
+  { title: "no deleted object of another kind", kind: CONFIG_MAP, rememberedCount: 0 },
+])("remembers the last state of $title", async ({ kind, rememberedCount }) => {
   const { client } = await serve(kind, 101);
   const informer = new Informer({
     client,
@@ -65,8 +65,8 @@ test.each([
   const newest = state.deletedJobs.get(objectKey(idOf(objectOf(kind, "j100"))));
   const oldest = state.deletedJobs.get(objectKey(idOf(objectOf(kind, "j0"))));
   expect([state.deletedJobs.size, newest?.["status"], oldest]).toEqual([
-    gone,
-    gone === 0 ? undefined : "ended",
+    rememberedCount,
+    rememberedCount === 0 ? undefined : "ended",
     undefined,
   ]);
 });

@@ -171,7 +171,7 @@ describe("Informer", () => {
     },
   );
 
-  test("a page that is not a list does not count as an empty one", async () => {
+  test("an HTML response does not count as an empty list", async () => {
     const informer = startInformer(
       await startScriptedApi((_, response) => response.end("<html>Log in</html>")),
     );
@@ -224,7 +224,7 @@ describe("Informer", () => {
     expect(new Set(errors)).toEqual(new Set(["a watch event handler failed; the watch continues"]));
   });
 
-  test("the objects of a state are updated in place", async () => {
+  test("the informer updates its map of objects in place, and increases the state's version", async () => {
     const api = await startScriptedApi(
       serve({
         list: () => [configMap("a", "1")],

@@ -57,15 +57,15 @@ function driftOf(edit: LiveEdit, values: readonly Json[], id: Manifest["id"]): A
 }
 
 /**
- * Whether skipping an edit is justified: the value is already there, has a shared anchor, or is a
- * number that YAML cannot represent.
+ * Whether skipping an edit is justified: the value is already in Git (`already`), comes from a
+ * shared anchor or a YAML merge key (`merged`), or is a number that YAML cannot represent.
  */
 function isSkipJustified(outcome: string, { live }: AdoptableDrift, text: string): boolean {
   if (outcome === "already" || /1e\+21/.test(JSON.stringify(live ?? ""))) return true;
   return /[&*]x\d/.test(text) && ["shared-anchor", "merged"].includes(outcome);
 }
 
-test("an adopt edit writes exactly the live value, and touches no other line", () => {
+test("adopting writes exactly the live value, and changes no other line", () => {
   const outcomeCounts = new Map<string, number>();
   fc.assert(
     fc.property(fc.gen(), (draw) => {
@@ -91,7 +91,7 @@ test("an adopt edit writes exactly the live value, and touches no other line", (
       const changed = changedLines(text, after);
       if (changed.first < editableLines.first || changed.last > editableLines.last) {
         throw new Error(
-          `${JSON.stringify({ own: editableLines, changed, drift })}\n${text}\n-----\n${after}`,
+          `${JSON.stringify({ editableLines, changed, drift })}\n${text}\n-----\n${after}`,
         );
       }
       const originalComments = commentsAbove(text, edit);

@@ -32,11 +32,11 @@ const manifests: fc.Arbitrary<Manifest[]> = fc
         fc
           .record({
             after: fc.uniqueArray(reference, { maxLength: 3, selector: (each) => each.name }),
-            monitor: fc.constantFrom(...NAMES),
+            monitoringTarget: fc.constantFrom(...NAMES),
           })
-          .map(({ after, monitor }) =>
+          .map(({ after, monitoringTarget }) =>
             manifest(`Elasticsearch/n/${name}`, {
-              spec: `{monitoring: {logs: {elasticsearchRefs: [{name: ${monitor}}]}}}`,
+              spec: `{monitoring: {logs: {elasticsearchRefs: [{name: ${monitoringTarget}}]}}}`,
               ...(after.length === 0 ? {} : { after: after.map(afterItem).join(", ") }),
             }),
           ),
@@ -107,7 +107,7 @@ describe("buildGraph", () => {
     );
   });
 
-  test("refuses exactly the objects that can reach themselves, and each cycle is made of edges", () => {
+  test("marks as refused (not writable) exactly the objects in a cycle, and reports cycles that follow real edges", () => {
     fc.assert(
       fc.property(manifests, (generated) => {
         const graph = graphOf(generated);
@@ -154,16 +154,16 @@ function withSpec(generated: Manifest, spec: JsonObject): Manifest {
   return { ...generated, body: { ...generated.body, spec } };
 }
 
-describe("bounds", () => {
-  test("any annotation text gives items or errors, and never throws", () => {
+describe("unusual and large input", () => {
+  test("any `after` annotation parses to items or errors, and never throws", () => {
     fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (value) => {
-        const { items, errors: faults } = parseAfter({
+        const { items, errors } = parseAfter({
           object: idFrom("ConfigMap/n/a"),
           value,
           scopeOf: () => undefined,
         });
-        expect(items.length + faults.length).toBeGreaterThan(0);
+        expect(items.length + errors.length).toBeGreaterThan(0);
       }),
     );
   });
@@ -205,7 +205,7 @@ describe("bounds", () => {
     expect(findComponents(ring)).toHaveLength(1);
   });
 
-  test("builds the graph of thousands of objects with budgets, references and annotations", () => {
+  test("builds the graph of thousands of objects with PodDisruptionBudgets, references and annotations", () => {
     const count = suiteSize({ sample: 500, soak: 2_500 });
     const generated = Array.from({ length: count }, (_, index) => [
       manifest(`Secret/n/s${index}`),
@@ -227,8 +227,8 @@ describe("bounds", () => {
       manifests: [manifest("Namespace/n"), ...generated],
       associations: [],
     });
-    // Each object depends on its namespace, and each index adds four edges. The last annotation
-    // points outside the set.
+    // Each index adds four objects, which depend on their namespace, and four other edges. The last
+    // annotation points to an object that is not in the stack.
     expect(graph.edges).toHaveLength(count * (4 + 4));
     expect(Math.max(...graph.tiers.values())).toBe(count + 2);
   });

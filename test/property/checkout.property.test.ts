@@ -17,13 +17,13 @@ import { runs } from "../support/runner/property-runs.ts";
 const CHOICES = {
   data: ["one", "two", "two\nlines\n", "${SECRET}"],
   image: ["web:1.0.0", "web:2.0.0", "web"],
-  uses: ["settings", "other"],
+  configMapRefName: ["settings", "other"],
   podLabel: ["web", "api"],
   budgetSelects: ["web", "api"],
   serviceSelects: ["web", "api"],
-  otherName: ["other", "renamed", "settings"],
-  otherFile: ["other.yaml", "moved/other.yml", "other.txt"],
-  otherAnnotations: [
+  secondConfigMapName: ["other", "renamed", "settings"],
+  secondConfigMapFile: ["other.yaml", "moved/other.yml", "other.txt"],
+  secondConfigMapAnnotations: [
     {},
     { "lockstep.dev/after": "Deployment.apps/web" },
     { "lockstep.dev/after": "nonsense" },
@@ -32,7 +32,7 @@ const CHOICES = {
     { "argocd.argoproj.io/hook": "Skip" },
     { "argocd.argoproj.io/hook": "PreSync" },
   ],
-  header: ["", "# moves the lines\n", "kind: [\n---\n"],
+  filePrefix: ["", "# moves the lines\n", "kind: [\n---\n"],
   hook: [undefined, "PreSync", "PreSync,PostSync"],
   jobImage: ["job:1", "job:2"],
   crdScope: ["Cluster", "Namespaced"],
@@ -40,7 +40,7 @@ const CHOICES = {
   widgetGroup: ["one", "two"],
   widgetNamespace: [undefined, "elsewhere"],
   elasticsearch: ["one", "two"],
-  ignored: ["", "service.yaml"],
+  ignoreFileText: ["", "service.yaml"],
   servedScope: [undefined, "cluster"],
   secret: ["first-password", "second-password"],
   digestKey: ["first", "second"],
@@ -60,17 +60,20 @@ function manifestYaml(type: string, metadata: object, fields: object = {}): stri
 function filesOf(state: State): Record<string, string> {
   const name = "web";
   const containers = [
-    { name, image: state.image, envFrom: [{ configMapRef: { name: state.uses } }] },
+    { name, image: state.image, envFrom: [{ configMapRef: { name: state.configMapRefName } }] },
   ];
   const template = { metadata: { labels: { app: state.podLabel } }, spec: { containers } };
   return {
-    ".lockstepignore": state.ignored,
+    ".lockstepignore": state.ignoreFileText,
     "web.yaml":
       manifestYaml("v1 ConfigMap", { name: "settings" }, { data: { value: state.data } }) +
       manifestYaml("apps/v1 Deployment", { name }, { spec: { template } }),
-    [state.otherFile]:
-      state.header +
-      manifestYaml("v1 ConfigMap", { name: state.otherName, annotations: state.otherAnnotations }),
+    [state.secondConfigMapFile]:
+      state.filePrefix +
+      manifestYaml("v1 ConfigMap", {
+        name: state.secondConfigMapName,
+        annotations: state.secondConfigMapAnnotations,
+      }),
     "secret.yaml": manifestYaml("v1 Secret", { name }, { stringData: { password: "${SECRET}" } }),
     "budget.yaml": manifestYaml(
       "policy/v1 PodDisruptionBudget",
@@ -155,7 +158,7 @@ const change = fc.noBias(
   ),
 );
 
-it("gives the result of a cold checkout after any history, and keeps the identity of unchanged manifests", async () => {
+it("a cached checkout equals an uncached one after any history, and reuses unchanged manifest objects", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(change, { maxLength: 25, size: "max" }), async (changes) => {
       const source = new FakeSource();
@@ -198,11 +201,11 @@ it.each([
   [{ image: "web:2.0.0" }, true],
   [{ widgetSize: 2 }, true],
   [{ image: "web" }, false],
-  [{ uses: "other" }, false],
+  [{ configMapRefName: "other" }, false],
   [{ podLabel: "api" }, false],
   [{ serviceSelects: "api" }, false],
   [{ elasticsearch: "two" }, false],
-])("reads one manifest file for the change %j; the graph is kept: %s", async (edit, isKept) => {
+])("reads one manifest file for the change %j (graph reused: %s)", async (edit, isKept) => {
   const source = new FakeSource();
   const options = optionsOf(INITIAL, source);
   const before = await checkOut(source.commit(filesOf(INITIAL)), options);

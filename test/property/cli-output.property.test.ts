@@ -42,6 +42,7 @@ const blocker = fc.record({
     hostile,
     fc.constantFrom("VersionBehind", "OwnedByOther", "RollingOut", "VersionUnsatisfiable"),
   ),
+  // What the gate requires of the target, and what the target has.
   want: hostile,
   have: hostile,
   since: hostile,
@@ -93,6 +94,7 @@ const stack: fc.Arbitrary<StackStatus> = fc.record({
   problems: fc.array(fc.record({ where: hostile, what: hostile, expected: hostile }), {
     maxLength: 2,
   }),
+  // `lints` are warnings, and `refusals` are errors from the API server, Git or the forge.
   lints: fc.array(fc.record({ where: hostile, what: hostile }), { maxLength: 2 }),
   refusals: fc.array(fc.record({ id: hostile, code: hostile, message: hostile }), { maxLength: 2 }),
 });
@@ -142,7 +144,7 @@ test("JSON output parses back to the same document", () => {
   );
 });
 
-test("a fitted line never exceeds the width, and is complete when it fits", () => {
+test("a truncated line never exceeds the width, and a line that fits is complete", () => {
   const span: fc.Arbitrary<Span> = fc.oneof(
     hostile,
     hostile.map((text) => ({ text, tone: "bad" as const })),
@@ -157,7 +159,7 @@ test("a fitted line never exceeds the width, and is complete when it fits", () =
   );
 });
 
-test("a frame fits in the terminal", () => {
+test("the progress display fits in the terminal", () => {
   fc.assert(
     fc.property(fc.array(stack, { maxLength: 3 }), fc.nat(80), fc.nat(12), (stacks, ...size) => {
       const [columns, rows] = size;

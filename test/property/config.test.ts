@@ -45,7 +45,7 @@ describe("the config parser", () => {
     );
   });
 
-  test("never throws on any JSON, and never repeats a value", () => {
+  test("never throws on any JSON, and never quotes an input value in its errors", () => {
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
         { depthSize: "small" },

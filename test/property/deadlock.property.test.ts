@@ -50,7 +50,7 @@ function manifestSpec(version: string): fc.Arbitrary<ManifestSpec> {
 interface Member {
   /** The manifest at the previous commit, or `undefined` for a new object. */
   readonly before: ManifestSpec | undefined;
-  readonly now: ManifestSpec;
+  readonly current: ManifestSpec;
 }
 
 /**
@@ -67,7 +67,7 @@ const members: fc.Arbitrary<readonly Member[]> = fc
             { weight: name.startsWith("Config") ? 1 : 5, arbitrary: manifestSpec(previous) },
             fc.constant(undefined),
           ),
-          now: manifestSpec(nextVersion),
+          current: manifestSpec(nextVersion),
         }),
       ),
     ),
@@ -115,9 +115,9 @@ function openFixture(stackMembers: readonly Member[]): {
   readonly write: (keys: readonly string[]) => void;
   readonly isRollingOut: () => boolean;
 } {
-  const git = stackMembers.map(({ now }, index) => manifestOf(index, now));
-  const before = stackMembers.map(({ before: previous, now }, index) =>
-    manifestOf(index, previous ?? now),
+  const git = stackMembers.map(({ current }, index) => manifestOf(index, current));
+  const before = stackMembers.map(({ before: previous, current }, index) =>
+    manifestOf(index, previous ?? current),
   );
   const live = new Map<string, JsonObject>();
   for (const [index, desired] of before.entries()) {
@@ -136,7 +136,7 @@ function openFixture(stackMembers: readonly Member[]): {
       for (const [index, desired] of git.entries()) {
         const key = objectKey(desired.id);
         if (rollingKeys.has(key)) {
-          live.set(key, liveAfterRollout(desired, NEW, stackMembers[index]?.now.version ?? ""));
+          live.set(key, liveAfterRollout(desired, NEW, stackMembers[index]?.current.version ?? ""));
         }
         if (keys.includes(key)) live.set(key, liveDuringRollout(desired, live.get(key)));
       }
@@ -146,7 +146,7 @@ function openFixture(stackMembers: readonly Member[]): {
   };
 }
 
-test("an object reported as deadlocked is never written, and every permanent hold leads to a deadlock or to an object that is not held", () => {
+test("an object reported as deadlocked is never written, and every permanent hold traces back to a deadlock or to a target that is not held", () => {
   fc.assert(
     fc.property(members, (stackMembers) => {
       expect(runScenario(stackMembers)).toEqual({ falseDeadlocks: [], unexplained: [] });

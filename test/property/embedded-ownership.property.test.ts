@@ -56,6 +56,7 @@ const SPEC: fc.Arbitrary<JsonObject> = fc.record(
     items: ITEMS,
     tags: SOME_NAMES,
     list: fc.array(TEXT, { maxLength: 2 }),
+    // In the Widget schema, `whole` is an atomic map and `open` is untyped.
     whole: fc.dictionary(fc.constantFrom("a", "b"), TEXT),
     map: MAP,
     maps: fc.dictionary(fc.constantFrom("k", "l"), MAP),
@@ -66,6 +67,7 @@ const SPEC: fc.Arbitrary<JsonObject> = fc.record(
   { requiredKeys: [] },
 );
 
+/** An apply or an update by one of three field managers (`by`). */
 const WRITE: fc.Arbitrary<Write> = fc
   .record({ by: fc.constantFrom("a", "b", "c"), isApply: fc.boolean(), spec: SPEC })
   .map(({ by, isApply, spec }) =>
@@ -131,7 +133,7 @@ describe("typed values", () => {
   });
 });
 
-describe("histories", () => {
+describe("sequences of writes", () => {
   test("an applier owns exactly what it applied last, and all of those fields exist", () => {
     fc.assert(
       fc.property(HISTORY, WRITE, (history, last) => {

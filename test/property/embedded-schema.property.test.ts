@@ -23,7 +23,11 @@ const CRD = schemaOfCrd({
       properties: {
         list: { type: "array", "x-kubernetes-list-type": "set", items: { type: "string" } },
         map: { type: "object", additionalProperties: { type: "integer", nullable: true } },
-        given: { type: "object", default: {}, properties: { a: { type: "string", default: "x" } } },
+        defaulted: {
+          type: "object",
+          default: {},
+          properties: { a: { type: "string", default: "x" } },
+        },
         any: { "x-kubernetes-preserve-unknown-fields": true },
       },
     },
@@ -103,17 +107,17 @@ test("a strategic merge patch gives an object or an API error, and an empty one 
       const { object, decodeError } = decodeObject(live, schema);
       if (decodeError !== undefined) return;
       expect(strategicMerge(object, {}, schema)).toEqual(object);
-      expect(outcomeOf(() => strategicMerge(object, patch, schema))).not.toBe("defect");
+      expect(outcomeOf(() => strategicMerge(object, patch, schema))).not.toBe("unexpected");
     }),
     { numRuns: 200 },
   );
 });
 
-function outcomeOf(run: () => Json): "object" | "refusal" | "defect" {
+function outcomeOf(run: () => Json): "object" | "api-error" | "unexpected" {
   try {
-    return isJsonObject(run()) ? "object" : "defect";
+    return isJsonObject(run()) ? "object" : "unexpected";
   } catch (error) {
-    return error instanceof StatusError ? "refusal" : "defect";
+    return error instanceof StatusError ? "api-error" : "unexpected";
   }
 }
 

@@ -75,7 +75,7 @@ test("a reopened store has the same state after any sequence of writes", () => {
   );
 });
 
-test("a list at an old revision never changes, and each later revision has one change", () => {
+test("a list at an old revision never changes, and the store has one change per later revision", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const store = openTestStore();

@@ -57,7 +57,7 @@ describe("field sets", () => {
     );
   });
 
-  test("union, difference and intersection are those of the member paths", () => {
+  test("union, difference and intersection contain the expected paths", () => {
     fc.assert(
       fc.property(paths, paths, (left, right) => {
         const [a, b] = [fieldSetOf(left), fieldSetOf(right)];

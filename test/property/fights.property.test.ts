@@ -47,7 +47,7 @@ function maxPerWindow(times: readonly number[], windowMs: number): number {
   );
 }
 
-test("reverts of an object never exceed the budget plus the slow rate", () => {
+test("the number of reverts per window never exceeds the budget plus what slow mode allows", () => {
   fc.assert(
     fc.property(foreignChanges, rules, (moves, fightRules) => {
       const { reverts } = simulateFight(moves, 12 * HOUR_MS, fightRules);

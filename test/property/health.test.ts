@@ -131,7 +131,7 @@ describe("health", () => {
     );
   });
 
-  test("a missing field never makes a rule ready", () => {
+  test("a condition on missing fields always evaluates to unknown", () => {
     const bare = { apiVersion: "example.com/v1", kind: "Thing", metadata: {} };
     const operators = fc.constantFrom("==", "!=", "<", "<=", ">", ">=");
     const leaf = fc.tuple(

@@ -24,6 +24,7 @@ test.each(SEEDS)(
       const { plan, snapshot } = decide(stack.observe(), { live: stack.live }, replan);
       if (plan.queries.length > 0) continue;
       const results = stack.execute(plan, snapshot);
+      // Only `active` objects are processed again, so listing all forces a full computation.
       const everything = { ...plan, active: plan.objects };
       expect(findHistoryUpdates(plan, results, snapshot)).toEqual(
         findHistoryUpdates(everything, results, snapshot),

@@ -31,7 +31,7 @@ describe("nothing throws on arbitrary YAML text", () => {
     );
   });
 
-  test("an object whose keys are in any other case is a problem that names the right key", () => {
+  test("a top-level key in the wrong letter case is reported with the correct spelling", () => {
     const keys = ["apiVersion", "kind", "metadata"] as const;
     const mixedCaseKeys = fc.tuple(...keys.map((key) => fc.mixedCase(fc.constant(key))));
     fc.assert(
@@ -51,6 +51,7 @@ describe("nothing throws on arbitrary YAML text", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text });
+        // `leftOut` lists the skipped files.
         const outputs = parsed.ok
           ? [...parsed.value.manifests, ...parsed.value.warnings, ...parsed.value.leftOut]
           : parsed.problems;

@@ -50,21 +50,21 @@ const { tree } = fc.letrec<{ tree: JsonObject; item: JsonObject; map: JsonObject
 
 interface Write {
   readonly manager: string;
-  readonly how: "apply" | "update" | "delete";
+  readonly operation: "apply" | "update" | "delete";
   readonly config: JsonObject;
 }
 
 const write: fc.Arbitrary<Write> = fc.record({
   manager: fc.constantFrom("x", "y", "z"),
-  how: fc.constantFrom("apply", "update", "delete"),
+  operation: fc.constantFrom("apply", "update", "delete"),
   config: tree,
 });
 
-/** Our apply of a desired object, then writes by other managers. */
+/** Lockstep's apply of a desired object, then writes by other field managers. */
 const history = fc.record({ desired: tree, writes: fc.array(write, { maxLength: 5 }) });
 
-function applyWrite(live: JsonObject, { manager, how, config }: Write): JsonObject {
-  switch (how) {
+function applyWrite(live: JsonObject, { manager, operation, config }: Write): JsonObject {
+  switch (operation) {
     case "apply":
       return applyAs(manager, live, config);
     case "update":
@@ -95,13 +95,13 @@ function valueDrifts(finding: DriftFinding): readonly FoundDrift[] {
 
 function transferOwnership(live: JsonObject, drifts: readonly FoundDrift[]): JsonObject {
   const moves = drifts.flatMap((each) => each.moves);
-  const { patch, skipped: left } = planTransfer({
+  const { patch, skipped } = planTransfer({
     live,
     manager: "lockstep",
     apiVersion: "v1",
     moves,
   });
-  expect(left).toEqual([]);
+  expect(skipped).toEqual([]);
   const [list] = patch;
   if (list === undefined) return live;
   return { ...live, metadata: { ...objectAt(live, "metadata"), managedFields: list.value } };
@@ -156,7 +156,7 @@ describe("drift and its revert, on a model of the API server", () => {
     );
   });
 
-  test("the transfer removes exactly the moved paths from the foreign entries, and loses none", () => {
+  test("the ownership transfer removes exactly the moved paths from foreign entries, and every path keeps an owner", () => {
     fc.assert(
       fc.property(history, ({ desired, writes }) => {
         const live = writes.reduce(applyWrite, applyAs("lockstep", {}, desired));
@@ -164,11 +164,11 @@ describe("drift and its revert, on a model of the API server", () => {
         const after = fieldsByManager(transferOwnership(live, drifts));
         const ours = after.get("lockstep/Apply") ?? EMPTY_SET;
         for (const [managerKey, fields] of fieldsByManager(live)) {
-          const left = after.get(managerKey) ?? EMPTY_SET;
-          expect(formatFieldSet(left)).toEqual(
+          const remainingFields = after.get(managerKey) ?? EMPTY_SET;
+          expect(formatFieldSet(remainingFields)).toEqual(
             formatFieldSet(expectedAfter(managerKey, fields, drifts)),
           );
-          expect(isEmptySet(differenceSets(fields, unionSets(left, ours)))).toBe(true);
+          expect(isEmptySet(differenceSets(fields, unionSets(remainingFields, ours)))).toBe(true);
         }
       }),
     );

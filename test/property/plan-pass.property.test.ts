@@ -28,7 +28,7 @@ interface ObjectCase {
   readonly name: string;
   /** The names of the objects that it depends on. `z` does not exist. */
   readonly after: readonly string[];
-  readonly state: "absent" | "applied" | "edited" | "added" | "unowned";
+  readonly state: "absent" | "applied" | "field-edited" | "field-added" | "unowned";
   readonly isPreflighted: boolean;
 }
 
@@ -42,7 +42,7 @@ const objectCases: fc.Arbitrary<readonly ObjectCase[]> = fc
           after: fc.uniqueArray(fc.constantFrom(...NAMES.filter((each) => each < name), "z"), {
             maxLength: 2,
           }),
-          state: fc.constantFrom("absent", "applied", "edited", "added", "unowned"),
+          state: fc.constantFrom("absent", "applied", "field-edited", "field-added", "unowned"),
           isPreflighted: fc.boolean(),
         }),
       ),
@@ -65,9 +65,9 @@ function liveOf(each: ObjectCase): readonly JsonObject[] {
       return [];
     case "applied":
       return [appliedAt(desired, NEW)];
-    case "edited":
+    case "field-edited":
       return [editObject(appliedAt(desired, NEW), "kubectl-edit", yaml("data: {x: '9'}"))];
-    case "added":
+    case "field-added":
       return [editObject(appliedAt(desired, NEW), "kubectl-edit", yaml("data: {y: '9'}"))];
     case "unowned":
       return [applyObject(undefined, desired.body, "kubectl")];

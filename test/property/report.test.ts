@@ -119,6 +119,7 @@ test("a report matches its schema, does not depend on the order of detection, an
       expect(json === undefined).toBe(drifts.length === 0);
       const tip: unknown = json === undefined ? undefined : JSON.parse(json);
       expect(tip === undefined || driftReportSchema.safeParse(tip).success).toBe(true);
+      // `keep` means that the report is unchanged, so no commit is needed.
       expect(planReport({ ...input, previous: parseReport(tip), drifts }).kind).toBe("keep");
     }),
     runs(100),

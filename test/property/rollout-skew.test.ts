@@ -14,7 +14,9 @@ import {
 } from "../support/rollout/model.ts";
 import { runs } from "../support/runner/property-runs.ts";
 
-/** One event in a scenario. */
+/**
+ * One event in a scenario. In a `rollout`, the controllers of some objects take `times` steps each.
+ */
 type ModelEvent =
   | {
       readonly kind: "commit";
@@ -22,7 +24,7 @@ type ModelEvent =
       readonly isSatisfiable: boolean;
     }
   | { readonly kind: "pass"; readonly order: readonly number[] }
-  | { readonly kind: "roll"; readonly objects: readonly number[]; readonly times: number }
+  | { readonly kind: "rollout"; readonly objects: readonly number[]; readonly times: number }
   | { readonly kind: "edit"; readonly object: number; readonly spec: ModelSpec }
   | { readonly kind: "delete"; readonly object: number };
 
@@ -32,6 +34,7 @@ const indexes = [...Array(SIZE_MAX).keys()];
 const spec: fc.Arbitrary<ModelSpec> = fc.record({
   version: fc.integer({ min: 1, max: 4 }),
   config: fc.integer({ min: 0, max: 1 }),
+  // Whether the rollout of this spec never finishes.
   bad: fc.oneof({ weight: 4, arbitrary: fc.constant(false) }, fc.boolean()),
 });
 const specs = fc.array(spec, { minLength: SIZE_MAX, maxLength: SIZE_MAX });
@@ -51,7 +54,7 @@ const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
   {
     weight: 6,
     arbitrary: fc.record({
-      kind: fc.constant("roll" as const),
+      kind: fc.constant("rollout" as const),
       objects: fc.subarray(indexes, { minLength: 1 }),
       times: fc.integer({ min: 1, max: 6 }),
     }),
@@ -63,7 +66,10 @@ const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("delete" as const), object: someObject }) },
 );
 
-/** Chains and other graphs of two to six objects: each depends on some of those before it. */
+/**
+ * Chains and other graphs of two to six objects: each depends on some of those before it. An object
+ * is either a StatefulSet with visible pods, or a kind that reports its version only in its status.
+ */
 const graph: fc.Arbitrary<() => ModelObject[]> = fc
   .record({
     size: fc.oneof(fc.integer({ min: 2, max: 3 }), fc.integer({ min: 2, max: SIZE_MAX })),
@@ -121,7 +127,7 @@ function applyEvent(
     case "pass":
       runPass(model, event.order, onWrite);
       return;
-    case "roll":
+    case "rollout":
       for (const index of event.objects) rollTimes(model[index], event.times);
       return;
     case "edit":
@@ -160,7 +166,7 @@ function violations(
 describe("the version skew rule in a small model", () => {
   const scenario = fc.array(modelEvent, { minLength: 20, maxLength: 60 });
 
-  test("no write by the agent puts a dependent above its target's lowest version", () => {
+  test("no write by the agent puts a dependent's version above its target's lowest version", () => {
     fc.assert(
       fc.property(graph, scenario, (start, events) => {
         const model = start();

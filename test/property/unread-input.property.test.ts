@@ -81,7 +81,10 @@ const ORDINARY: Tree = {
   "empty/.gitkeep": "",
 };
 
-/** Syncs the object from a plain manifest, then a commit that has `tree` in place of that manifest. */
+/**
+ * Applies the object from a plain manifest, then runs passes on a commit that has `tree` in place
+ * of that manifest.
+ */
 async function replaceManifest(
   tree: Tree,
 ): Promise<{ isLive: boolean; isDesired: boolean; reasons: string }> {
@@ -101,7 +104,7 @@ async function replaceManifest(
   };
 }
 
-test("a manifest that moved is read, or its new location is named; its object is never pruned", async () => {
+test("a moved manifest is either read or named in a problem or orphan reason, and its object is never pruned", async () => {
   await fc.assert(
     fc.asyncProperty(movedManifest, async (tree) => {
       const { isLive, isDesired, reasons } = await replaceManifest(tree);
@@ -112,7 +115,7 @@ test("a manifest that moved is read, or its new location is named; its object is
   );
 });
 
-test("ignoring the new location prunes the object, whatever else an ordinary repository holds", async () => {
+test("a moved manifest's object is pruned once .lockstepignore lists its new location", async () => {
   await fc.assert(
     fc.asyncProperty(movedManifest, async (tree) => {
       const outcome = await replaceManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });

@@ -60,14 +60,14 @@ function summarize(documents: Iterable<YamlDocument>): unknown {
   if (all.some(({ isBroken }) => isBroken)) return "syntax error";
   return all
     .filter(({ value, problems }) => value !== null || problems.length > 0)
-    .map(({ value, positionOf: placeOf, ...rest }) => ({
+    .map(({ value, positionOf, ...rest }) => ({
       ...rest,
       json: JSON.stringify(value),
-      places: [placeOf([]), ...Object.keys(value ?? {}).map((key) => placeOf([key, 0]))],
+      positions: [positionOf([]), ...Object.keys(value ?? {}).map((key) => positionOf([key, 0]))],
     }));
 }
 
-it("agrees with the full parser on values, positions and validity, with or without typos", () => {
+it("the fast YAML parser agrees with the full parser on values, positions and validity, with or without typos", () => {
   fc.assert(
     fc.property(
       fc.array(documentText, { minLength: 1, maxLength: 3 }),

@@ -17,9 +17,9 @@ import {
 } from "../../support/git/report-branch.ts";
 
 describe.each([
-  { location: "a folder", make: makeFolderFixture },
-  { location: "https", make: makeServedFixture },
-])("a report branch in $location", ({ make: createFixture }) => {
+  { location: "a folder", createFixture: makeFolderFixture },
+  { location: "https", createFixture: makeServedFixture },
+])("a report branch in $location", ({ createFixture }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await createFixture();
@@ -34,6 +34,7 @@ describe.each([
     const reportBranch = fixture.openReportBranch(url, { clock: instantClock });
     expect(await reportBranch.readFiles([PATH])).toEqual(new Map());
     const commit = await reportBranch.commit(reportChange("# Drift ü\n"));
+    // Hash, author name and email, committer, author time and date, parents, message.
     expect(await logOfBranch(folder, "%H|%an|%ae|%cn|%at %ai|%P|%B")).toBe(
       `${commit}|Lockstep lockstep|lockstep@demo|Lockstep lockstep|1700000000 2023-11-14 22:13:20 +0000||Report drift`,
     );
@@ -79,13 +80,14 @@ describe.each([
     await git(folder, ["fsck", "--strict"]);
   });
 
-  test("accepts a branch that was rewritten, deleted, or that has a file where our folder belongs", async () => {
+  test("accepts a branch that was rewritten, was deleted, or has a file in place of the reports folder", async () => {
     const { folder, url } = await fixture.makeRepository();
     const reportBranch = fixture.openReportBranch(url);
     await reportBranch.commit(reportChange("1"));
     const rewritten = await commitFiles(folder, {
       branch: BRANCH,
       files: { "drift-reports": "a file" },
+      // A commit without a parent.
       from: "none",
     });
     const commit = await reportBranch.commit(reportChange("1"));
@@ -163,7 +165,7 @@ describe.each([
     expect((await logOfBranch(folder, "%H")).split("\n")).toHaveLength(9);
   });
 
-  test("a branch whose name is a prefix of ours causes push-refused", async () => {
+  test("fails with push-refused if another branch's name is a prefix of the report branch's", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { branch: "lockstep", files: { a: "1" } });
     const reportBranch = fixture.openReportBranch(url, { clock: instantClock });

@@ -36,12 +36,15 @@ describe("a source over HTTPS that requires credentials", () => {
     { what: "a wrong token", options: { token: "wrong-token" } },
     { what: "a wrong user", options: { token: TOKEN, config: { username: "eve" } } },
     { what: "a missing token file", options: { config: { tokenFile: "no-such-file" } } },
-  ])("$what: unauthorized, and no credential in the message", async ({ options }) => {
-    const { url } = await fixture.makeRepository();
-    const failure = await errorOf(fixture.openSource(url, options).findTip());
-    expect(failure).toMatch(/^unauthorized: /);
-    expect(failure).not.toMatch(/wrong-token|s3cret/);
-  });
+  ])(
+    "with $what, fails with unauthorized and shows no credential in the message",
+    async ({ options }) => {
+      const { url } = await fixture.makeRepository();
+      const failure = await errorOf(fixture.openSource(url, options).findTip());
+      expect(failure).toMatch(/^unauthorized: /);
+      expect(failure).not.toMatch(/wrong-token|s3cret/);
+    },
+  );
 
   test("follows a redirect on the same server, and sends no credentials to another server", async () => {
     const { folder, url } = await fixture.makeRepository();

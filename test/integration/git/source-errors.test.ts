@@ -29,7 +29,7 @@ afterAll(async () => fixture.close());
 test.each([
   ["text/plain", "(HTTP 403: Authorize *** for single sign-on)"],
   ["text/html", "(HTTP 403)"],
-])("a 403 in %s is reported as %s", async (type, expected) => {
+])("a 403 with the content type %s is reported as %s", async (type, expected) => {
   fixture.server.intercept = (_, response) => {
     response
       .writeHead(403, { "content-type": type })
@@ -56,7 +56,7 @@ test.each(["GET", "POST"])(
   },
 );
 
-test("a failing proxy is named, without its password", async () => {
+test("the error for a failing proxy shows its address, but not its password", async () => {
   const [port] = await freePorts(1);
   const proxy = createServer().listen(port, "127.0.0.1");
   proxy.on("connect", (_, socket) =>
@@ -79,7 +79,7 @@ test.each([
   expect(await errorOf(fixture.openSource(url, options).findTip())).toContain(advice);
 });
 
-test("caFile adds to NODE_EXTRA_CA_CERTS", async () => {
+test("both caFile and NODE_EXTRA_CA_CERTS are trusted", async () => {
   const { caFile } = await makeCertificate(await mkdtemp(join(fixture.root, "ca-")));
   const options = { token, config: { caFile } };
   expect(await errorOf(fixture.openSource(url, options).findTip())).toContain("not trusted");

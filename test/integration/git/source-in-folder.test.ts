@@ -38,18 +38,22 @@ describe("a source in a folder", () => {
   });
 
   test.each([
-    { what: "missing", make: async () => await Promise.resolve(), message: /does not exist/ },
+    {
+      what: "missing",
+      createFixture: async () => await Promise.resolve(),
+      message: /does not exist/,
+    },
     {
       what: "empty",
-      make: async (folder: string) => await mkdir(folder),
+      createFixture: async (folder: string) => await mkdir(folder),
       message: /is not a Git repository/,
     },
     {
       what: "a file",
-      make: async (folder: string) => await writeFile(folder, ""),
+      createFixture: async (folder: string) => await writeFile(folder, ""),
       message: /does not exist/,
     },
-  ])("a folder that is $what is not-found", async ({ what, make: createFixture, message }) => {
+  ])("fails with not-found if the folder is $what", async ({ what, createFixture, message }) => {
     await createFixture(join(fixture.root, `no-${what}`));
     const source = fixture.openSource(`no-${what}`);
     const failure = await errorOf(source.findTip());
@@ -65,7 +69,7 @@ describe("a source in a folder", () => {
     expect(await errorOf(source.findTip())).toMatch(/^unsupported: .*git repack -a -d/);
   });
 
-  test("a damaged object is not-found, with its location", async () => {
+  test("reading a missing Git object fails with not-found", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const blob = (await git(folder, ["rev-parse", "main:a.yaml"])).trim();

@@ -95,7 +95,7 @@ describe("a source over HTTPS", () => {
       server: "forbids fetching by id, so the clone is deepened",
       config: ["uploadpack.allowAnySHA1InWant", "false"],
     },
-  ])("a commit lost with the clone is fetched again: the server $server", async ({ config }) => {
+  ])("a commit that the clone lacks is fetched when the server $server", async ({ config }) => {
     const { folder, url } = await fixture.makeRepository();
     await git(folder, ["config", ...config]);
     const one = await commitFiles(folder, { files: { "a.yaml": "1" } });
@@ -122,25 +122,25 @@ describe("a source over HTTPS", () => {
   test.each([
     {
       damage: "a truncated index",
-      files: ".idx",
-      harm: async (path: string) => await truncate(path, 600),
+      extension: ".idx",
+      corrupt: async (path: string) => await truncate(path, 600),
     },
     {
       damage: "a truncated pack",
-      files: ".pack",
-      harm: async (path: string) => await truncate(path, 100),
+      extension: ".pack",
+      corrupt: async (path: string) => await truncate(path, 100),
     },
     {
       damage: "an empty pack",
-      files: ".pack",
-      harm: async (path: string) => await truncate(path, 0),
+      extension: ".pack",
+      corrupt: async (path: string) => await truncate(path, 0),
     },
     {
       damage: "a pack with trailing garbage",
-      files: ".pack",
-      harm: async (path: string) => await appendFile(path, "xx"),
+      extension: ".pack",
+      corrupt: async (path: string) => await appendFile(path, "xx"),
     },
-  ])("repairs a clone with $damage", async ({ files, harm }) => {
+  ])("repairs a clone with $damage", async ({ extension, corrupt }) => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const workDir = join(fixture.root, `damaged-${commit.slice(0, 8)}-${Math.random()}`);
@@ -149,7 +149,7 @@ describe("a source over HTTPS", () => {
     const clone = join(workDir, "git", (await readdir(join(workDir, "git")))[0] ?? "");
     for (const name of await readdir(join(clone, "objects/pack"))) {
       const path = join(clone, "objects/pack", name);
-      if (name.endsWith(files)) await damageFile(path, harm);
+      if (name.endsWith(extension)) await damageFile(path, corrupt);
     }
     const source = fixture.openSource(url, { workDir });
     // Reads without fetching the tip first, as after a kill -9 between the two.
@@ -159,7 +159,7 @@ describe("a source over HTTPS", () => {
     expect(await source.findTip()).toBe(next);
   });
 
-  test("an interrupted transfer is unreachable, and the next one succeeds", async () => {
+  test("an interrupted transfer fails with unreachable, and the next one succeeds", async () => {
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { "a.yaml": "1" } });
     const source = fixture.openSource(url);
@@ -181,35 +181,38 @@ describe("a source over HTTPS", () => {
   });
 
   test.each([
-    { answer: "401", status: 401, code: "unauthorized" },
-    { answer: "403", status: 403, code: "forbidden" },
-    { answer: "404", status: 404, code: "not-found" },
-    { answer: "413", status: 413, code: "too-large" },
-    { answer: "503", status: 503, code: "unreachable" },
-    { answer: "a web page", status: 200, code: "not-found" },
-  ])("a server that responds with $answer: $code", async ({ status, code }) => {
-    const { url } = await fixture.makeRepository();
-    fixture.server.intercept = (_, response) => {
-      response.writeHead(status, { "content-type": "text/html" }).end("<html>Sign in</html>");
-      return true;
-    };
-    const source = fixture.openSource(url);
-    await expect(source.findTip()).rejects.toMatchObject({ code });
-    fixture.server.intercept = () => false;
-  });
+    { responseName: "401", status: 401, code: "unauthorized" },
+    { responseName: "403", status: 403, code: "forbidden" },
+    { responseName: "404", status: 404, code: "not-found" },
+    { responseName: "413", status: 413, code: "too-large" },
+    { responseName: "503", status: 503, code: "unreachable" },
+    { responseName: "a web page", status: 200, code: "not-found" },
+  ])(
+    "a server that responds with $responseName causes the error $code",
+    async ({ status, code }) => {
+      const { url } = await fixture.makeRepository();
+      fixture.server.intercept = (_, response) => {
+        response.writeHead(status, { "content-type": "text/html" }).end("<html>Sign in</html>");
+        return true;
+      };
+      const source = fixture.openSource(url);
+      await expect(source.findTip()).rejects.toMatchObject({ code });
+      fixture.server.intercept = () => false;
+    },
+  );
 
   test.each([
-    { part: "before the response", limits: { idleTimeoutMs: 100 } },
+    { when: "before the response", limits: { idleTimeoutMs: 100 } },
     {
-      part: "during the response",
+      when: "during the response",
       limits: { idleTimeoutMs: 100 },
-      begin: "001e# service=git-upload-pack\n",
+      partialBody: "001e# service=git-upload-pack\n",
     },
-    { part: "beyond the overall timeout", limits: { shortTimeoutMs: 100 } },
-  ])("a server that hangs $part: timed-out", async ({ limits, begin }) => {
+    { when: "beyond the overall timeout", limits: { shortTimeoutMs: 100 } },
+  ])("a server that hangs $when causes the error timed-out", async ({ limits, partialBody }) => {
     const { url } = await fixture.makeRepository();
     fixture.server.intercept = (_, response) => {
-      if (begin !== undefined) response.writeHead(200).write(begin);
+      if (partialBody !== undefined) response.writeHead(200).write(partialBody);
       return true;
     };
     const source = fixture.openSource(url, { limits });
@@ -217,7 +220,7 @@ describe("a source over HTTPS", () => {
     fixture.server.intercept = () => false;
   });
 
-  test("a repository over the limit is too-large and leaves nothing behind", async () => {
+  test("a repository over the size limit fails with too-large and leaves no files behind", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { "bulk.txt": randomText(50_000, 1) } });
     const workDir = join(fixture.root, "too-large");
@@ -226,7 +229,7 @@ describe("a source over HTTPS", () => {
     expect(await readdir(join(workDir, "git"))).toEqual([]);
   });
 
-  test("an unknown certificate is unreachable and names caFile; so is a server that is down", async () => {
+  test("an untrusted certificate or a server that is down fails with unreachable, and a missing caFile with not-found", async () => {
     const { url } = await fixture.makeRepository();
     const withoutCa = fixture.openSource(url, { config: { caFile: undefined } });
     expect(await errorOf(withoutCa.findTip())).toMatch(
@@ -261,7 +264,7 @@ function randomText(length: number, seed: number): string {
 }
 
 /** Makes a read-only pack file writable, and damages it. */
-async function damageFile(path: string, harm: (path: string) => Promise<void>): Promise<void> {
+async function damageFile(path: string, corrupt: (path: string) => Promise<void>): Promise<void> {
   await chmod(path, 0o644);
-  await harm(path);
+  await corrupt(path);
 }

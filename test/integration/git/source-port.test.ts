@@ -11,9 +11,9 @@ import { errorOf, readFileAt, summarizeTree } from "../../support/git/source-hel
 const UNKNOWN_COMMIT = "0123456789abcdef0123456789abcdef01234567";
 
 describe.each([
-  { location: "a folder", make: makeFolderFixture },
-  { location: "https", make: makeServedFixture },
-])("a source in $location", ({ make: createFixture }) => {
+  { location: "a folder", createFixture: makeFolderFixture },
+  { location: "https", createFixture: makeServedFixture },
+])("a source in $location", ({ createFixture }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await createFixture();
@@ -64,7 +64,7 @@ describe.each([
   });
 
   test.each(["missing", "a/file.yaml/x"])(
-    "a path that does not exist is not-found: %s",
+    "the missing path %s fails with not-found",
     async (path) => {
       const { folder, url } = await fixture.makeRepository();
       const commit = await commitFiles(folder, { files: { "a/file.yaml": "1", "file.yaml": "1" } });
@@ -105,6 +105,7 @@ describe.each([
     expect(await readFileAt(source, rewritten, "a.yaml")).toBe("2");
     expect(await readFileAt(source, lost, "a.yaml")).toBe("1");
     expect(await source.relate(lost, rewritten)).toBe("diverged");
+    // `from: "none"` creates a commit without a parent.
     const newRoot = await commitFiles(folder, { files: { "z.yaml": "9" }, from: "none" });
     expect(await source.findTip()).toBe(newRoot);
     expect(summarizeTree(await source.readTree(newRoot))).toEqual(["file z.yaml"]);
@@ -134,7 +135,7 @@ describe.each([
       code: "no-such-branch",
       message: /is empty; push a commit to branch prod/,
     },
-  ])("$what: $code", async ({ branches, code, message }) => {
+  ])("$what fails with $code", async ({ branches, code, message }) => {
     const { folder, url } = await fixture.makeRepository();
     for (const branch of branches) {
       await commitFiles(folder, { files: { a: "1" }, branch });
@@ -145,13 +146,13 @@ describe.each([
     expect(failure).toMatch(message);
   });
 
-  test("a missing repository is not-found", async () => {
+  test("a missing repository fails with not-found", async () => {
     const { url } = await fixture.makeRepository();
     const source = fixture.openSource(url.replace("shop", "none"));
     await expect(source.findTip()).rejects.toMatchObject({ code: "not-found" });
   });
 
-  test("an unknown commit is lost-commit", async () => {
+  test("an unknown commit fails with lost-commit", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
     const source = fixture.openSource(url);

@@ -42,7 +42,7 @@ test.each([
   },
 );
 
-test("a proxy that is down is unreachable", async () => {
+test("a proxy that is down causes the error unreachable", async () => {
   const { url } = await fixture.makeRepository();
   const source = fixture.openSource(url, { httpsProxy: "http://127.0.0.1:1" });
   await expect(source.findTip()).rejects.toMatchObject({ code: "unreachable" });
@@ -72,7 +72,7 @@ async function startProxy(): Promise<typeof proxy> {
   return { url: `http://127.0.0.1:${port}`, tunnels, server, sockets };
 }
 
-test("a proxy needs no scheme, and an invalid one is reported without its password", async () => {
+test("a proxy URL needs no scheme, and an invalid URL is reported without its password", async () => {
   proxy.tunnels.splice(0);
   const { folder, url } = await fixture.makeRepository();
   await commitFiles(folder, { files: { a: "1" } });

@@ -16,9 +16,9 @@ async function release(folder: string, tag: string, ...options: string[]): Promi
 }
 
 describe.each([
-  { location: "a folder", make: makeFolderFixture },
-  { location: "https", make: makeServedFixture },
-])("tags and commits in $location", ({ make: createFixture }) => {
+  { location: "a folder", createFixture: makeFolderFixture },
+  { location: "https", createFixture: makeServedFixture },
+])("tags and commits in $location", ({ createFixture }) => {
   let fixture: GitFixture;
   beforeAll(async () => {
     fixture = await createFixture();
@@ -39,7 +39,7 @@ describe.each([
     expect(await readFileAt(source, second, "version")).toBe("inner");
   });
 
-  test("a range follows the highest matching tag, up and down", async () => {
+  test("a semver range follows the highest matching tag as tags are added and deleted", async () => {
     const { folder, url } = await fixture.makeRepository();
     await release(folder, "v1.8.0", "-mrelease");
     const nine = await release(folder, "v1.9.0");
@@ -86,7 +86,7 @@ describe.each([
     expect(await errorOf(missing.findTip())).toMatch(/^lost-commit: /);
   });
 
-  test("a previewed name is a branch if there is one, and otherwise a tag", async () => {
+  test("with mayBeTag, a name resolves to the branch if there is one, and otherwise to the tag", async () => {
     const { folder, url } = await fixture.makeRepository();
     const tagged = await release(folder, "next", "-mrelease");
     const source = fixture.openSource(url, { config: { branch: "next", mayBeTag: true } });

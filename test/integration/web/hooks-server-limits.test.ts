@@ -15,16 +15,24 @@ beforeEach(async () => {
 });
 
 test.each([
-  { bytes: MIB, named: ["https://git.example/a/b"] },
-  { bytes: MIB + 1, named: [] },
-  { bytes: 25 * MIB, named: [] },
-])("a body of $bytes bytes is verified to its last byte", async ({ bytes, named }) => {
-  const body = '{"repository":{"clone_url":"https://git.example/a/b"}}'.padEnd(bytes);
-  const headers = githubHeaders(WEBHOOK_SECRET, body);
-  const altered = await sendWebhook(fixture.port, { body: `${body.slice(0, -1)}\n`, headers });
-  const intact = await sendWebhook(fixture.port, { body, headers });
-  expect([altered.status, intact.status, fixture.triggered]).toEqual([401, 202, [named]]);
-});
+  { bytes: MIB, repositoryUrls: ["https://git.example/a/b"] },
+  // A body above 1 MiB is verified but not parsed, so it names no repository.
+  { bytes: MIB + 1, repositoryUrls: [] },
+  { bytes: 25 * MIB, repositoryUrls: [] },
+])(
+  "the signature check covers the last byte of a body of $bytes bytes",
+  async ({ bytes, repositoryUrls }) => {
+    const body = '{"repository":{"clone_url":"https://git.example/a/b"}}'.padEnd(bytes);
+    const headers = githubHeaders(WEBHOOK_SECRET, body);
+    const altered = await sendWebhook(fixture.port, { body: `${body.slice(0, -1)}\n`, headers });
+    const intact = await sendWebhook(fixture.port, { body, headers });
+    expect([altered.status, intact.status, fixture.triggered]).toEqual([
+      401,
+      202,
+      [repositoryUrls],
+    ]);
+  },
+);
 
 describe("a request that is not a webhook", () => {
   test.each([
@@ -77,13 +85,14 @@ describe("a request that is not a webhook", () => {
     expect([fixture.triggered, fixture.outcomes]).toEqual([[], ["too-large"]]);
   });
 
-  test("the connection of a slow body is closed", async () => {
+  test("closes the connection of a client that sends its body too slowly", async () => {
     const { socket } = await beginHook("Content-Length: 1000");
     const trickle = setInterval(() => socket.write("x"), 200);
     await new Promise((resolve) => {
       socket.once("close", resolve);
     });
     clearInterval(trickle);
+    // `cut` is the outcome label for an incomplete body.
     await expect.poll(() => fixture.outcomes).toEqual(["cut"]);
     expect(fixture.triggered).toEqual([]);
   });

@@ -72,6 +72,7 @@ describe("a webhook with a valid signature", () => {
         "https://github.com/team/stack",
       ],
     ]);
+    // `rung` is the outcome label for an accepted webhook.
     expect([fixture.outcomes, fixture.logged]).toEqual([["rung"], []]);
   });
 
@@ -94,6 +95,7 @@ describe("a webhook with a valid signature", () => {
       body,
       headers: githubHeaders(WEBHOOK_SECRET, body),
     });
+    // One trigger with no repository URL, which means all stacks.
     expect([response.status, fixture.triggered]).toEqual([202, [[]]]);
   });
 
@@ -175,7 +177,7 @@ describe("a webhook without a valid signature", () => {
     expect([fixture.triggered, fixture.outcomes]).toEqual([[], [outcome]]);
   });
 
-  test("is logged once a minute, with a count of the others", async () => {
+  test("is logged once a minute, with a count of the rejections since the last log line", async () => {
     const headers = gitlabHeaders(wrongSecret);
     for (let count = 0; count < 10; count += 1) {
       await sendWebhook(fixture.port, { headers });
@@ -217,7 +219,7 @@ describe("the secret", () => {
     ["blank", { text: " \n" }, "is empty or too large"],
     ["missing", "no file", "cannot be read"],
   ] as const)(
-    "that is %s rejects all webhooks, and is logged at startup",
+    "that is %s causes all webhooks to be rejected, and is logged at startup",
     async (_, secret, reason) => {
       const { port, folder, triggered, logged } = await openWebhookFixture(secret);
       expect(logged).toEqual([

@@ -47,7 +47,10 @@ function shop(...names: readonly string[]): PageDocument {
   return pageOf(pageStack(stackStatus({ objects })));
 }
 
-/** Lists the events so far. A frame with only the changes is a `delta frame`. */
+/**
+ * Lists the types of the events so far. A frame is a page update. A `delta frame` has only the
+ * changes, and refers to unchanged elements as `kept`. `beat` is a heartbeat.
+ */
 function eventTypes({ events }: EventStream): readonly string[] {
   return events.map(({ event, data }) => {
     if (event !== "frame") return event;
@@ -114,7 +117,7 @@ describe("/events", () => {
   });
 
   test.each([["older%20frame"], ["1-1"], [""], ["%00"]])(
-    "a client with the frame id %s gets the whole page",
+    "a client with the unknown frame id %j gets the whole page",
     async (id) => {
       const { port, show } = await serve();
       show(shop("a", "b"));

@@ -135,7 +135,7 @@ describe("the page", () => {
 });
 
 describe("an address that cannot be listened on", () => {
-  test("a port in use names the address and the key", async () => {
+  test("the error for a port in use names the address and the configuration key", async () => {
     const port = await startProbes();
     await expect(
       startPageServer({ host: "127.0.0.1", port }, optionsOf(pageOf())),
@@ -149,7 +149,7 @@ describe("an address that cannot be listened on", () => {
   test.each([
     ["192.0.2.1", "no-such-address"],
     ["no-such-host.invalid", "no-such-address"],
-  ])("%s is %s", async (host, code) => {
+  ])("listening on %s fails with %s", async (host, code) => {
     await expect(startPageServer({ host, port: 0 }, optionsOf(pageOf()))).rejects.toMatchObject({
       name: "ListenError",
       code,
@@ -157,8 +157,8 @@ describe("an address that cannot be listened on", () => {
   });
 });
 
-describe("closing", () => {
-  test("ends idle and half-sent connections, and frees the port", async () => {
+describe("closing connections", () => {
+  test("closing the server ends idle connections and those with a partial request, and frees the port", async () => {
     const port = await startProbes();
     const sockets = await Promise.all([sendPartialRequest(port), sendPartialRequest(port)]);
     const [server] = openServers.splice(0);
@@ -197,18 +197,18 @@ describe("closing", () => {
   });
 
   test("a connection with a second request in flight does not count as idle after the first response", async () => {
-    const responses: (() => void)[] = [];
+    const sendCallbacks: (() => void)[] = [];
     const { port } = await startWithHandler(
       async () =>
         new Promise((resolve) => {
-          responses.push(() => resolve({ status: 200, contentType: "text/plain", body: "ok" }));
+          sendCallbacks.push(() => resolve({ status: 200, contentType: "text/plain", body: "ok" }));
         }),
     );
     const busy = await sendPartialRequest(port);
     busy.write("Host: x\r\n\r\nGET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
-    await expect.poll(() => responses.length).toBe(2);
+    await expect.poll(() => sendCallbacks.length).toBe(2);
     const first = new Promise((resolve) => busy.once("data", resolve));
-    responses[0]?.();
+    sendCallbacks[0]?.();
     await first;
     const sockets = await Promise.all(
       Array.from({ length: 100 }, async () => sendPartialRequest(port)),
@@ -219,8 +219,8 @@ describe("closing", () => {
   });
 });
 
-async function startWithHandler(response: ServerOptions["handle"]): Promise<RunningServer> {
-  const server = await startServer({ listen: LOOPBACK, key: "agent.page", handle: response });
+async function startWithHandler(handle: ServerOptions["handle"]): Promise<RunningServer> {
+  const server = await startServer({ listen: LOOPBACK, key: "agent.page", handle });
   openServers.push(server);
   return server;
 }

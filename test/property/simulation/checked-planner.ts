@@ -40,6 +40,7 @@ export class CheckedPlanner {
 
   summarize(record: PassResult): PassSummary {
     const summary = this.#summarizer.summarize(record);
+    // Only `active` objects are summarized again, so listing all forces a full computation.
     const plan = { ...record.plan, active: record.plan.objects };
     assertSame(summary.status, summarizePass({ ...record, plan }).status);
     return summary;
@@ -51,7 +52,7 @@ export class CheckedPlanner {
    */
   #findCachedManifest(lookupKey: string, { queries }: Plan): Manifest | undefined {
     const [key, commit] = lookupKey.split("\n");
-    if (queries.some(({ type: ask, ref }) => ask === "manifest-at" && objectKey(ref.id) === key)) {
+    if (queries.some(({ type, ref }) => type === "manifest-at" && objectKey(ref.id) === key)) {
       return undefined;
     }
     return this.#source.commits

@@ -88,10 +88,11 @@ function drawSpecCommit(
   const edgeRemoval =
     before !== undefined && random.chance(0.15) ? drawEdgeRemoval(random, before) : undefined;
   for (const identity of identities) {
-    const last = before?.specs[identity.index];
-    const specOptions = { identity, last, edgeRemoval, specs, options };
+    const previousSpec = before?.specs[identity.index];
+    const specOptions = { identity, previousSpec, edgeRemoval, specs, options };
     const isOmitted = drawIsOmitted(random, specOptions, before === undefined);
-    // An empty source is not satisfiable, because the agent deletes nothing for it.
+    // Keeps the last object if all others are gone, because the agent does not prune for an empty
+    // source and would never get in sync.
     const isKept =
       options.isSatisfiable && specs.length === identities.length - 1 && isEmpty(specs);
     specs.push(isOmitted && !isKept ? undefined : drawNextSpec(random, specOptions));
@@ -107,9 +108,12 @@ function drawConfigCommit(
 ): Commit {
   const specs: (DesiredSpec | undefined)[] = [];
   for (const { index } of identities) {
-    const last = before.specs[index];
+    const previousSpec = before.specs[index];
     const configOffset = random.chance(0.8) ? 1 + random.int(CONFIGS - 1) : 0;
-    const desiredSpec = last && { ...last, config: (last.config + configOffset) % CONFIGS };
+    const desiredSpec = previousSpec && {
+      ...previousSpec,
+      config: (previousSpec.config + configOffset) % CONFIGS,
+    };
     const good =
       desiredSpec && options.isHealthy
         ? { ...desiredSpec, neverGetsReady: false, isPaused: false }
@@ -133,10 +137,10 @@ function isEmpty(specs: readonly (DesiredSpec | undefined)[]): boolean {
  */
 function drawIsOmitted(
   random: Random,
-  { identity, last, edgeRemoval }: SpecOptions,
+  { identity, previousSpec, edgeRemoval }: SpecOptions,
   isFirst: boolean,
 ): boolean {
-  const stays = random.chance(isFirst || last !== undefined ? 0.87 : 0.35);
+  const stays = random.chance(isFirst || previousSpec !== undefined ? 0.87 : 0.35);
   if (edgeRemoval?.target === identity.index) return false;
   return (
     !stays || (edgeRemoval?.removesDependent === true && edgeRemoval.dependent === identity.index)
@@ -145,7 +149,7 @@ function drawIsOmitted(
 
 interface SpecOptions {
   readonly identity: ObjectIdentity;
-  readonly last: DesiredSpec | undefined;
+  readonly previousSpec: DesiredSpec | undefined;
   readonly edgeRemoval: EdgeRemoval | undefined;
   /** The specs of the objects with a lower index. */
   readonly specs: readonly (DesiredSpec | undefined)[];
@@ -153,11 +157,11 @@ interface SpecOptions {
 }
 
 function drawNextSpec(random: Random, specOptions: SpecOptions): DesiredSpec {
-  const { identity, last, edgeRemoval, options } = specOptions;
+  const { identity, previousSpec, edgeRemoval, options } = specOptions;
   const randomSpec = withEdgeRemoval(
     random,
-    { identity, last, edgeRemoval },
-    drawSpec(random, identity, last),
+    { identity, previousSpec, edgeRemoval },
+    drawSpec(random, identity, previousSpec),
   );
   const desiredSpec = options.isHealthy
     ? { ...randomSpec, neverGetsReady: false, isPaused: false }
@@ -186,11 +190,15 @@ function drawEdgeRemoval(random: Random, { specs }: Commit): EdgeRemoval | undef
 
 function withEdgeRemoval(
   random: Random,
-  { identity, last, edgeRemoval }: Pick<SpecOptions, "identity" | "last" | "edgeRemoval">,
+  {
+    identity,
+    previousSpec,
+    edgeRemoval,
+  }: Pick<SpecOptions, "identity" | "previousSpec" | "edgeRemoval">,
   desiredSpec: DesiredSpec,
 ): DesiredSpec {
   if (edgeRemoval?.target === identity.index) {
-    return { ...desiredSpec, version: 1 + random.int(last?.version ?? 1) };
+    return { ...desiredSpec, version: 1 + random.int(previousSpec?.version ?? 1) };
   }
   if (edgeRemoval?.dependent !== identity.index) return desiredSpec;
   return {
@@ -202,9 +210,9 @@ function withEdgeRemoval(
 function drawSpec(
   random: Random,
   identity: ObjectIdentity,
-  last: DesiredSpec | undefined,
+  previousSpec: DesiredSpec | undefined,
 ): DesiredSpec {
-  const base = last ?? firstSpec(random, identity);
+  const base = previousSpec ?? firstSpec(random, identity);
   return {
     version: random.chance(0.5) ? drawVersion(random) : base.version,
     config: random.chance(0.3) ? random.int(CONFIGS) : base.config,

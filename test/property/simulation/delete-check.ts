@@ -13,7 +13,7 @@ export interface ObservedDelete {
   /** The request has uid and resourceVersion preconditions. */
   readonly hasPreconditions: boolean;
   readonly others: readonly SimObject[];
-  /** The states of another object since the agent last read it. */
+  /** Returns the states that another object has had since the agent last read it. */
   readonly statesSinceRead: (object: SimObject) => readonly ObjectState[];
 }
 

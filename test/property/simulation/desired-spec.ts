@@ -59,7 +59,10 @@ export function versionText(version: number): string {
   return `9.${version}.0`;
 }
 
-/** Identifies the pod template. Pods with another revision are old. */
+/**
+ * Identifies the pod template. Pods with another revision are old. The suffix `bad` means that the
+ * pods never get ready.
+ */
 function revisionOf(desiredSpec: DesiredSpec): string {
   return `r${desiredSpec.version}-${desiredSpec.config}-${desiredSpec.neverGetsReady ? "bad" : "good"}`;
 }

@@ -39,14 +39,16 @@ function operateOne({ random, server, trace }: SimEnvironment, object: SimObject
 }
 
 /**
- * Operator steps per final round: few while writes wait for them, and otherwise enough for a whole
- * rollout.
+ * Operator steps per round of the final convergence. Once all is written, there are enough for a
+ * whole rollout.
  */
-const STEPS_PER_ROUND = { waiting: 14, written: 100 } as const;
+const STEPS_PER_ROUND = { writesPending: 14, allWritten: 100 } as const;
 
 /** Runs all operators for one round of the final convergence. */
 export function operateAll(environment: SimEnvironment): void {
-  const times = isAllWritten(environment) ? STEPS_PER_ROUND.written : STEPS_PER_ROUND.waiting;
+  const times = isAllWritten(environment)
+    ? STEPS_PER_ROUND.allWritten
+    : STEPS_PER_ROUND.writesPending;
   for (const object of environment.server.objects) {
     for (let time = 0; time < times; time += 1) operateOne(environment, object);
   }
@@ -244,6 +246,7 @@ function formatStatus(live: JsonObject): string {
   return `${observed}/${generationOf(live) ?? "-"} reports ${reportedVersion} ${textAt(live, "status", "phase") ?? ""}`;
 }
 
+/** Formats each object as `o1 Kibana 9.2 c0 x3 after [o0@exists]`: version, config, replicas. */
 function formatCommit(commit: Commit, objects: readonly SimObject[]): string {
   const specs = commit.specs.map((desiredSpec, index) => {
     const kind = objects[index]?.identity.kind ?? "";

@@ -34,14 +34,16 @@ export class FaultInjector {
   }
 
   /**
-   * Kills the process if its time has come. The request is then lost, served without a response, or
+   * Kills the process if a kill is due. The request is then lost, served without a response, or
    * served later.
+   *
    * @throws {Killed}
    */
   maybeKill(line: RequestLine, port: { isDead: boolean }): void {
     if (!this.#isTimeToDie(line)) return;
     this.#requestsUntilKill = undefined;
     port.isDead = true;
+    // 0 loses the request, 1 serves it now, and 2 serves it later.
     const outcome = WRITES.has(line.verb) ? this.#random.int(3) : 0;
     if (outcome === 1) serveLateRequest(line.send);
     if (outcome === 2) this.lateRequests.add(line.send);

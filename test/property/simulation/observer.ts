@@ -3,9 +3,11 @@ import { isTerminating } from "../../../src/core/model/object/live-object.ts";
 import { readSpec, type SimEdge } from "./desired-spec.ts";
 import { isSettled, podsOf, type SimObject } from "./sim-object.ts";
 
-/** The state of an object at one moment. */
+/** The state of an object at one moment. Versions are minor numbers: 2 stands for 9.2.0. */
 export interface ObjectState {
+  /** The server's change counter at that moment. */
   readonly serial: number;
+  /** The object exists and is not terminating. */
   readonly isActive: boolean;
   /** The version in the live spec, or -Infinity if the object is absent. */
   readonly specVersion: number;

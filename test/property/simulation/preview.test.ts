@@ -9,14 +9,17 @@ import { keyFrom } from "../../support/plan/snapshot-builder.ts";
 import { runs } from "../../support/runner/property-runs.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"] as const;
-/** The pass limit of a sync. No generated state needs this many, so reaching it fails the test. */
+/**
+ * The most passes that `passUntilSettled` runs. No generated state needs this many, so reaching it
+ * fails the test.
+ */
 const PASSES_MAX = 30;
 
 interface Entry {
   readonly value: string;
   /** The index of an earlier name that it depends on. A larger index means no dependency. */
   readonly after: number;
-  readonly isDisabled: boolean;
+  readonly isPruneDisabled: boolean;
 }
 
 /** The entry for each name at a commit, or `undefined` if it is not in Git. */
@@ -28,7 +31,7 @@ type Edit = "none" | "change" | "add" | "delete";
 const entry = fc.record({
   value: fc.constantFrom("1", "2"),
   after: fc.nat({ max: NAMES.length }),
-  isDisabled: fc.boolean(),
+  isPruneDisabled: fc.boolean(),
 });
 const commit: fc.Arbitrary<Commit> = fc.tuple(
   ...NAMES.map(() => fc.option(entry, { nil: undefined, freq: 3 })),
@@ -43,7 +46,7 @@ function filesOf(entries: Commit, isInOtherNamespace: boolean): Record<string, s
     const target = NAMES.slice(0, index)[each.after];
     const after =
       target === undefined ? [] : [`lockstep.dev/after: ConfigMap/shop/${target}@exists`];
-    const disabled = each.isDisabled ? ["lockstep.dev/prune: disabled"] : [];
+    const disabled = each.isPruneDisabled ? ["lockstep.dev/prune: disabled"] : [];
     const annotations = `{ ${[...after, ...disabled].join(", ")} }`;
     return [[`${NAMES[index]}.yaml`, configMapText(NAMES[index] ?? "", each.value, annotations)]];
   });
@@ -58,8 +61,8 @@ metadata: { name: inside, namespace: other }
   return { ...Object.fromEntries(files), ...(isInOtherNamespace ? { "other.yaml": other } : {}) };
 }
 
-function edit(fake: FakeStack, made: readonly Edit[]): void {
-  made.forEach((each, index) => {
+function edit(fake: FakeStack, userEdits: readonly Edit[]): void {
+  userEdits.forEach((each, index) => {
     const id = `ConfigMap/shop/${NAMES[index]}`;
     const live = fake.cluster.objects.get(keyFrom(id));
     if (live === undefined || each === "none") return;
@@ -71,7 +74,7 @@ function edit(fake: FakeStack, made: readonly Edit[]): void {
 
 /** Runs passes until one does not requeue. */
 async function sync(fake: FakeStack): Promise<void> {
-  for (let made = 0; made < PASSES_MAX; made += 1) {
+  for (let pass = 0; pass < PASSES_MAX; pass += 1) {
     await fake.stack.source.fetch();
     const { needsRequeue } = await fake.stack.pass();
     if (!needsRequeue) return;
@@ -91,7 +94,7 @@ function plannedIn(status: StackStatus): readonly string[] {
 }
 
 /**
- * Finds objects that wait, directly or indirectly, for something that does not exist. No sync will
+ * Finds objects that wait, directly or indirectly, for something that does not exist. No pass will
  * write them.
  */
 function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
@@ -122,20 +125,21 @@ function writtenSince({ cluster }: FakeStack, requestOffset: number): readonly s
   return [...new Set(ids)].filter((id) => !id.includes("/agents/")).toSorted();
 }
 
-test("a plan lists exactly the objects that the following sync writes, and writes none itself", async () => {
+test("a preview lists exactly the objects that the following passes write, and writes none itself", async () => {
   await fc.assert(
     fc.asyncProperty(
-      fc.record({ before: commit, after: commit, made: edits, hasNamespace: fc.boolean() }),
-      async ({ before, after, made, hasNamespace }) => {
+      fc.record({ before: commit, after: commit, userEdits: edits, hasNamespace: fc.boolean() }),
+      async ({ before, after, userEdits, hasNamespace }) => {
         const fake = openFakeStack();
         fake.source.commit({ ...filesOf(before, false), "keep.yaml": configMapText("keep", "1") });
         await sync(fake);
-        edit(fake, made);
+        edit(fake, userEdits);
         fake.source.commit({
           ...filesOf(after, hasNamespace),
           "keep.yaml": configMapText("keep", "1"),
         });
         const requestOffset = fake.cluster.requests.length;
+        // A second stack on the same cluster and repository.
         const planned = plannedIn(await previewStack(openFakeStack({ like: fake }).stack));
         expect(writtenSince(fake, requestOffset)).toEqual([]);
         await sync(fake);

@@ -48,8 +48,8 @@ export interface ScenarioResult {
  */
 const ROUNDS_MAX = 150;
 
-/** The most operator steps in a row, within one scenario step and between two requests. */
-const OPERATOR_STEPS_MAX = { step: 30, request: 14 } as const;
+/** The most operator steps in a row: as a scenario event, and between two requests of a pass. */
+const OPERATOR_STEPS_MAX = { perEvent: 30, betweenRequests: 14 } as const;
 
 /**
  * The probability of running a pass when nothing is left to write. Idle passes are as slow as
@@ -110,7 +110,7 @@ export class Scenario {
   async #runRandomEvent(): Promise<void> {
     const roll = this.#random.int(100);
     if (roll < 29) await this.#passIfUseful();
-    else if (roll < 48) operateSome(this.#environment, OPERATOR_STEPS_MAX.step);
+    else if (roll < 48) operateSome(this.#environment, OPERATOR_STEPS_MAX.perEvent);
     else if (roll < 62) addRandomCommit(this.#environment);
     else this.#injectFault();
   }
@@ -157,7 +157,7 @@ export class Scenario {
     const faults = this.#monitor.violations.length;
     const outcome = await passOnce(agent);
     for (const fault of this.#monitor.violations.slice(faults)) {
-      this.#environment.trace(() => `FAULT ${fault}`);
+      this.#environment.trace(() => `VIOLATION ${fault}`);
     }
     if (outcome !== undefined) return;
     this.#environment.trace(() => `${agent.name} is killed`);
@@ -239,7 +239,7 @@ export class Scenario {
   #interleaveEvent({ key }: RequestLine, agent: SimAgent): void {
     const roll = this.#random.int(9);
     this.#environment.trace(() => "  meanwhile:");
-    if (roll < 4) operateSome(this.#environment, OPERATOR_STEPS_MAX.request);
+    if (roll < 4) operateSome(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
     else if (roll < 6) editExternally(this.#environment);
     else if (roll < 7) this.#moveLease();
     else if (this.#server.find(key) !== undefined) {
@@ -275,7 +275,7 @@ export class Scenario {
     if (this.#monitor.violations.length > 0 || !rollBackPair(this.#environment)) return;
     for (let step = 0; step < 6; step += 1) {
       await this.#passIfTriggered();
-      operateSome(this.#environment, OPERATOR_STEPS_MAX.request);
+      operateSome(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
     }
     this.#stopFaults();
     await this.#runUntilInSync();

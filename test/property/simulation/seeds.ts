@@ -25,11 +25,11 @@ export function chunksOf(part: number): readonly SeedRange[] {
     return [{ from: singleSeed, to: part === 0 ? singleSeed + 1 : singleSeed }];
   }
   const size = Math.ceil((numberFrom("SIM_SEEDS") ?? SEEDS) / PARTS);
-  const [first, result] = [part * size, (part + 1) * size];
+  const [first, endSeed] = [part * size, (part + 1) * size];
   const count = Math.ceil(size / CHUNK);
   return Array.from({ length: count }, (_, index) => ({
     from: first + index * CHUNK,
-    to: Math.min(first + (index + 1) * CHUNK, result),
+    to: Math.min(first + (index + 1) * CHUNK, endSeed),
   }));
 }
 
@@ -52,8 +52,8 @@ export async function runSeeds({ from, to }: SeedRange): Promise<readonly string
   return faults;
 }
 
-async function traceOnce(seed: number, faults: number): Promise<readonly string[]> {
-  if (faults > 1) return [];
+async function traceOnce(seed: number, violationCount: number): Promise<readonly string[]> {
+  if (violationCount > 1) return [];
   const { trace } = await new Scenario(seed, { isTraced: true }).run();
   return trace.slice(0, TRACE_LINES_MAX);
 }

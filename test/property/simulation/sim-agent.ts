@@ -29,7 +29,7 @@ export interface SimAgent {
   readonly source: SimSource;
   /** The active commit. */
   commit: Commit | undefined;
-  /** A pass has been requested, by a requeue or an event. */
+  /** Whether a requeue or an event has requested a pass. */
   isPassRequested: boolean;
   requeueAtMs: number | undefined;
 }

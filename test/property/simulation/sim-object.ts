@@ -4,6 +4,7 @@ import { type LiveSpec, type ObjectIdentity, readSpec } from "./desired-spec.ts"
 
 /** A pod's true state. The API shows pods only for StatefulSets and Deployments. */
 export interface SimPod {
+  /** A unique number, in order of creation. */
   readonly serial: number;
   readonly ownerUid: string;
   readonly version: number;

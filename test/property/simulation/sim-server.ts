@@ -23,7 +23,7 @@ export class SimServer {
   readonly objects: readonly SimObject[];
   readonly #keyed: readonly (readonly [ObjectKey, SimObject])[];
   readonly #byKey: ReadonlyMap<string, SimObject>;
-  /** The agent's own objects. */
+  /** Objects that the agent creates for itself, such as the state ConfigMap. */
   readonly #agentObjects = new Map<ObjectKey, JsonObject>();
   #resourceVersion = 0;
   /** A counter that increases with each change of a simulated object. */

@@ -17,6 +17,7 @@ import type { SimServer } from "./sim-server.ts";
 
 interface AppliedRecord {
   readonly edges: readonly SimEdge[];
+  /** The applied spec and `after` annotation, serialized for comparison. */
   readonly text: string;
   readonly writer: Writer;
   /** The apply before this one. */
@@ -127,8 +128,8 @@ export class WriteMonitor {
   }
 
   /**
-   * The dependents according to Git, or to their last applied edges where Git no longer connects
-   * the two.
+   * Finds the live objects with a lockstep edge to the target, either in Git or, if Git has no edge
+   * between the two, in their last apply.
    */
   #dependentsOf(target: SimObject, commit: Commit | undefined): readonly SimObject[] {
     return this.#server.objects.filter((object) => {

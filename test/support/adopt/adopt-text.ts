@@ -15,7 +15,7 @@ export function manifestsOf(text: string, path = FILE): readonly Manifest[] {
   return parsed.value.manifests;
 }
 
-/** A path, its live value, and its value in Git when the drift was found. */
+/** A field path, its live value, and its value in Git when the drift was found. */
 export type Change = readonly [path: string, live: Json | undefined, desired?: Json];
 
 function driftsOf(text: string, changes: readonly Change[]): readonly AdoptableDrift[] {
@@ -29,7 +29,10 @@ function driftsOf(text: string, changes: readonly Change[]): readonly AdoptableD
   }));
 }
 
-/** The text after `MANIFEST_HEADER` once the changes are adopted, or the reasons why they were rejected. */
+/**
+ * Adopts the changes into a manifest, and returns its text without `MANIFEST_HEADER`, or the
+ * reasons why they were rejected.
+ */
 export function adopt(body: string, ...changes: readonly Change[]): string {
   const head = body.includes("\r\n") ? MANIFEST_HEADER.replaceAll("\n", "\r\n") : MANIFEST_HEADER;
   const text = /kind"?:/.test(body) ? body : head + body;

@@ -54,9 +54,12 @@ const NON_STRING_VALUES: readonly Json[] = [
 
 /** A live edit of one field of a document. */
 export interface LiveEdit {
+  /** The document's index in the file. */
   readonly document: number;
+  /** The keys and list indexes that lead to the field. */
   readonly steps: readonly Step[];
   readonly path: FieldPath;
+  /** The live value, or `undefined` if the field was removed. */
   readonly live: Json | undefined;
 }
 

@@ -27,7 +27,7 @@ interface GeneratorState {
   /** Anchors whose nodes are complete, so that aliases can refer to them. */
   readonly anchors: { readonly name: string; readonly isMap: boolean }[];
   /** The indentation of a list's dashes below its key. */
-  readonly dash: number;
+  readonly dashIndent: number;
   readonly indent: number;
   anchorCount: number;
 }
@@ -43,7 +43,7 @@ function drawDocument(draw: Draw, index: number): string {
   const state: GeneratorState = {
     draw,
     anchors: [],
-    dash: chance(draw, 2) ? 2 : 0,
+    dashIndent: chance(draw, 2) ? 2 : 0,
     indent: draw(() => fc.constantFrom(2, 2, 4)),
     anchorCount: 0,
   };
@@ -118,7 +118,7 @@ function mapLines(state: GeneratorState, depth: number): readonly string[] {
 
 function memberLines(state: GeneratorState, key: string, depth: number): readonly string[] {
   const { inlineText, nestedLines, isList } = drawValue(state, depth);
-  const columns = isList ? state.dash : state.indent;
+  const columns = isList ? state.dashIndent : state.indent;
   return [
     `${key}:${inlineText === "" ? "" : ` ${inlineText}`}${drawTrailingComment(state)}`,
     ...indentLines(nestedLines, columns),
@@ -157,7 +157,10 @@ function drawValue(state: GeneratorState, depth: number): YamlValue {
   return { ...value, inlineText: `&${name} ${value.inlineText}`.trimEnd() };
 }
 
-/** Draws a value without an anchor. `kind` is 0-3 scalar, 4 block text, 5-6 flow, 7-8 list, else map. */
+/**
+ * Draws a value without an anchor. `roll` selects its form: 0-3 scalar, 4 block text, 5-6 flow, 7-8
+ * list, otherwise map.
+ */
 function plainValue(state: GeneratorState, kind: number, depth: number): YamlValue {
   if (kind <= 3) return inline(drawScalar(state));
   if (kind === 4) return drawBlockText(state);

@@ -109,6 +109,7 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
     await this.#recordRequest("rebuild");
     const { branchTip } = this;
     const hasMoved = change.base !== this.#source.tip || change.expected !== branchTip?.commit;
+    // `lost` means that a concurrent push won the race.
     if (hasMoved) return { kind: "lost" };
     const isSame =
       branchTip?.base === change.base &&

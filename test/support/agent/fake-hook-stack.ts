@@ -10,7 +10,10 @@ import { applyObject, editObject } from "./server-side-apply.ts";
 /** Enough passes for the longest chain of hooks in the tests. */
 const SYNC_PASSES = 16;
 
-/** The in-memory counterpart of `HookStack`. Each Job that is not suspended completes after a pass. */
+/**
+ * A stack for tests of Helm and Argo CD hooks, the in-memory counterpart of `HookStack`. Each Job
+ * that is not suspended completes after a pass.
+ */
 export class FakeHookStack {
   #fake = openFakeStack();
   readonly #writes: string[] = [];
@@ -38,7 +41,7 @@ export class FakeHookStack {
     });
   }
 
-  /** Continues in a new agent that has none of the old one's memory. */
+  /** Replaces the agent with a new one, which has no in-memory state. */
   restart(): void {
     this.#fake = openFakeStack({ like: this.#fake });
   }
@@ -85,6 +88,7 @@ export class FakeHookStack {
     this.#fake.cluster.remove(keyOf(object));
   }
 
+  /** Patches the state ConfigMap. */
   patchState(merge: JsonObject): void {
     this.patch(settings("lockstep-shop", {}, { namespace: "agents" }), merge);
   }

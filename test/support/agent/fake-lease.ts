@@ -1,7 +1,10 @@
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import type { LeasePort, LeaseState } from "../../../src/ports/lease-port.ts";
 
-/** A Lease whose state the test sets. With `undefined`, the server is unreachable. */
+/**
+ * A Lease whose current state the test sets in `now`. With `undefined`, the server is unreachable.
+ * `released` becomes true when the agent gives up the Lease.
+ */
 export function fakeLease(leaseState: {
   now: LeaseState | undefined;
 }): LeasePort & { released: boolean } {
