@@ -51,4 +51,4 @@ type LeaseHolder =
        */
       readonly isAcquired?: boolean;
     }
-  | { readonly kind: "taken"; readonly holder: string; readonly expiresAtMs: number };
+  | { readonly kind: "not-held"; readonly holder: string; readonly expiresAtMs: number };

@@ -73,7 +73,7 @@ const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
 const graph: fc.Arbitrary<() => ModelObject[]> = fc
   .record({
     size: fc.oneof(fc.integer({ min: 2, max: 3 }), fc.integer({ min: 2, max: SIZE_MAX })),
-    kinds: fc.array(fc.constantFrom("pods" as const, "status" as const), {
+    kinds: fc.array(fc.constantFrom("StatefulSet" as const, "Elasticsearch" as const), {
       minLength: SIZE_MAX,
       maxLength: SIZE_MAX,
     }),
@@ -88,7 +88,7 @@ const graph: fc.Arbitrary<() => ModelObject[]> = fc
     (generated) => () =>
       indexes.slice(0, generated.size).map((index) => ({
         index,
-        kind: generated.kinds[index] ?? "pods",
+        kind: generated.kinds[index] ?? "StatefulSet",
         targets: indexes
           .slice(0, index)
           .filter((at) =>

@@ -150,7 +150,7 @@ export function handleWatch(
     lineCache,
     // Table lines cannot be shared: ages depend on the time, and only the first line has the
     // columns.
-    format: format.shape === "table" ? undefined : `${format.shape} ${format.version}`,
+    formatKey: format.shape === "table" ? undefined : `${format.shape} ${format.version}`,
     onInternalError,
     matches: (object: JsonObject) =>
       matches(object) && (name === "" || textAt(object, "metadata", "name") === name),
@@ -277,13 +277,13 @@ function listMetadata(body: JsonObject): JsonObject {
 }
 
 function wrongShapeError(
-  objectsRequest: string,
+  requestedKind: string,
   actualShape: string,
   { body, resource }: { readonly body: JsonObject; readonly resource: FormattedResource },
 ): StatusError {
   return new StatusError(406, {
     reason: "NotAcceptable",
-    message: `you requested ${objectsRequest}, but the requested object is ${actualShape} (*${goTypeName(body, resource)})`,
+    message: `you requested ${requestedKind}, but the requested object is ${actualShape} (*${goTypeName(body, resource)})`,
   });
 }
 

@@ -98,7 +98,7 @@ function handleDocument(
       return handleDiscovery(target.document, request, { resources, address });
     case "openapi":
       return handleOpenApi(target.document, request, openApi);
-    case "about":
+    case "server-info":
       return handleServerInfo(target.document, request, resources);
   }
 }

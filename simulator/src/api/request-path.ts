@@ -4,7 +4,7 @@ import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./server-info.ts";
 
 // An unknown path has the kind `nothing`, and `format` is the form of its 404.
 const NOT_FOUND_TEXT: RequestTarget = { kind: "nothing", format: "text" };
-const VERSION_TARGET: RequestTarget = { kind: "about", document: { kind: "version" } };
+const VERSION_TARGET: RequestTarget = { kind: "server-info", document: { kind: "version" } };
 const NOT_FOUND_STATUS: RequestTarget = { kind: "nothing", format: "status" };
 
 interface GroupVersionPath {
@@ -22,7 +22,7 @@ interface GroupVersionPath {
 export function parsePath(path: string, catalogue: Catalogue): RequestTarget {
   const parts = path.replace(/^\//, "").replace(/\/$/, "").split("/");
   const [first = "", ...segments] = parts;
-  if (path === "/") return { kind: "about", document: { kind: "paths" } };
+  if (path === "/") return { kind: "server-info", document: { kind: "paths" } };
   if (first === "api") return parseCore(segments, catalogue);
   if (first === "apis") return parseGroup(segments, catalogue);
   if (first === "openapi") return parseOpenApi(segments);
@@ -35,12 +35,12 @@ function parseHealth(path: string): RequestTarget {
   const isKnownEndpoint = HEALTH_ENDPOINTS.includes(endpoint) && extraSegments.length === 0;
   const isKnownCheck = check === "" || HEALTH_CHECKS.includes(check);
   if (!isKnownEndpoint || !isKnownCheck || path.endsWith("/")) return NOT_FOUND_TEXT;
-  return { kind: "about", document: { kind: "health", endpoint, check } };
+  return { kind: "server-info", document: { kind: "health", endpoint, check } };
 }
 
 function parseOpenApi([version, ...segments]: readonly string[]): RequestTarget {
   if (version === "v2" && segments.length === 0) {
-    return { kind: "openapi", document: { kind: "whole" } };
+    return { kind: "openapi", document: { kind: "v2" } };
   }
   if (version !== "v3") return NOT_FOUND_TEXT;
   if (segments.length === 0) return { kind: "openapi", document: { kind: "index" } };

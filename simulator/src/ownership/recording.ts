@@ -90,7 +90,7 @@ export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
 
 function requireReconciledManagers(managers: Managers, resource: TrackedResource): Managers {
   const current = reconcileWithSchema(managers, resource);
-  if (current.kind === "managers") return current.managers;
+  if (current.kind === "reconciled") return current.managers;
   const message = `request to convert CR to an invalid group/version: ${current.apiVersion}`;
   throw unclassifiedError(message);
 }
@@ -148,7 +148,7 @@ function trackedChanges(changes: Comparison, endpoint: Endpoint): Comparison {
 
 /** The managers under the current schema, or the unknown version that prevents computing them. */
 type ReconciledManagers =
-  | { readonly kind: "managers"; readonly managers: Managers }
+  | { readonly kind: "reconciled"; readonly managers: Managers }
   | { readonly kind: "unknown-version"; readonly apiVersion: string };
 
 /**
@@ -164,7 +164,7 @@ function reconcileWithSchema(managers: Managers, resource: TrackedResource): Rec
       current.set(identity, collapsed === fields ? manager : { ...manager, fields: collapsed });
     } else if (resource.isCustom) return { kind: "unknown-version", apiVersion };
   }
-  return { kind: "managers", managers: current };
+  return { kind: "reconciled", managers: current };
 }
 
 /** Whether an entry may have this API version. */

@@ -5,7 +5,7 @@ import { EmbeddedError } from "../base/embedded-error.ts";
 export type ReadFileResult =
   | { readonly kind: "absent" }
   /** A folder, pipe, socket or device, or a file above the size limit. */
-  | { readonly kind: "odd" }
+  | { readonly kind: "unusable" }
   | { readonly kind: "file"; readonly bytes: Buffer; readonly modifiedMs: number };
 
 /**
@@ -17,7 +17,7 @@ export function readRegularFile(path: string, bytesMax: number): ReadFileResult 
   if (typeof file !== "number") return file;
   try {
     const stats = fstatSync(file);
-    if (!stats.isFile() || stats.size > bytesMax) return { kind: "odd" };
+    if (!stats.isFile() || stats.size > bytesMax) return { kind: "unusable" };
     return { kind: "file", bytes: readFileSync(file), modifiedMs: stats.mtimeMs };
   } finally {
     closeSync(file);
@@ -31,7 +31,7 @@ function openToRead(path: string): number | ReadFileResult {
   } catch (error) {
     const code = systemCode(error);
     if (code === "ENOENT") return { kind: "absent" };
-    if (code === "ENXIO") return { kind: "odd" };
+    if (code === "ENXIO") return { kind: "unusable" };
     throw error;
   }
 }

@@ -92,7 +92,7 @@ function removeStaleLock(path: string, staleLock: { movedPath: string; text: str
 /** @throws {EmbeddedError} If the path is not a small regular file. */
 function readLock(path: string): { text: string; modifiedMs: number } | undefined {
   const lock = readRegularFile(path, LOCK_BYTES_MAX);
-  if (lock.kind === "odd") throw notRegularFileError(path);
+  if (lock.kind === "unusable") throw notRegularFileError(path);
   if (lock.kind === "absent") return undefined;
   return { text: lock.bytes.toString("utf8"), modifiedMs: lock.modifiedMs };
 }

@@ -174,7 +174,7 @@ function readBytes(path: string): Buffer | undefined {
   switch (contents.kind) {
     case "absent":
       return undefined;
-    case "odd":
+    case "unusable":
       throw new EmbeddedError(
         "state-damaged",
         `The embedded cluster's state file ${path} is not a regular file of at most ${String(FILE_BYTES_MAX / 2 ** 20)} MiB: remove it to start with an empty cluster, or restore a backup.`,

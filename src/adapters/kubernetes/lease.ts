@@ -162,8 +162,8 @@ export class KubernetesLease implements LeasePort {
     if (holder !== this.#options.holder) {
       const expiresAtMs =
         lease === undefined || holder === "" ? startedAtMs : this.#expiryOf(name, lease);
-      if (startedAtMs < expiresAtMs) return { kind: "taken", holder, expiresAtMs };
-      if (mayAcquire?.() === false) return { kind: "taken", holder: "", expiresAtMs };
+      if (startedAtMs < expiresAtMs) return { kind: "not-held", holder, expiresAtMs };
+      if (mayAcquire?.() === false) return { kind: "not-held", holder: "", expiresAtMs };
       this.#unreportedAcquisitions.add(name);
     }
     const response =

@@ -93,7 +93,7 @@ export class LeaderElector {
     if (state.wasReset === true) this.#options.onReset?.();
     this.#nextAttemptDelayMs = RENEW_MS;
     // Another process holds the Lease.
-    if (state.kind === "taken") {
+    if (state.kind === "not-held") {
       const remainingMs = state.expiresAtMs - this.#options.clock.now();
       const isRenewed = remainingMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;
       this.#otherExpiresAtMs = state.expiresAtMs;

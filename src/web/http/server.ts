@@ -64,9 +64,9 @@ function readRequest({ url = "/", headers }: IncomingMessage): Request {
   };
 }
 
-function sendResponse(response: ServerResponse, handle: HttpResponse, isHead: boolean): void {
-  writeHead(response, handle);
-  response.end(isHead ? undefined : handle.body);
+function sendResponse(response: ServerResponse, reply: HttpResponse, isHead: boolean): void {
+  writeHead(response, reply);
+  response.end(isHead ? undefined : reply.body);
 }
 
 function sendStream(response: ServerResponse, streaming: StreamingResponse, isHead: boolean): void {

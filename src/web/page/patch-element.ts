@@ -76,9 +76,9 @@ function findMatch(
   cursor: ChildNode | null,
   child: PageChild,
 ): ChildNode | undefined {
-  const name = idOf(child);
-  if (name !== undefined) {
-    const existing = document.getElementById(name);
+  const id = idOf(child);
+  if (id !== undefined) {
+    const existing = document.getElementById(id);
     return existing !== null && existing.parentNode === target ? existing : undefined;
   }
   if (cursor === null) return undefined;

@@ -5,7 +5,7 @@ export function setLeader({ elector }: Reconciler, isLeader: boolean): void {
   elector.observe(
     isLeader
       ? { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER }
-      : { kind: "taken", holder: "other", expiresAtMs: 0 },
+      : { kind: "not-held", holder: "other", expiresAtMs: 0 },
   );
 }
 

@@ -118,7 +118,7 @@ function resolveProbe(
   { key, body }: Extract<Query, { readonly type: "probe" }>,
   { probe }: QueryResults,
 ): Snapshot {
-  const result = probe ?? { kind: "clean", object: body };
+  const result = probe ?? { kind: "created", object: body };
   return { ...snapshot, probes: new Map([...snapshot.probes, [key, result]]) };
 }
 

@@ -24,7 +24,7 @@ export interface ModelSpec {
 export interface ModelObject {
   readonly index: number;
   /** A StatefulSet has visible pods. An Elasticsearch reports only its lowest version. */
-  readonly kind: "pods" | "status";
+  readonly kind: "StatefulSet" | "Elasticsearch";
   readonly targets: readonly number[];
   git: ModelSpec;
   applied: ModelSpec | undefined;
@@ -213,7 +213,7 @@ function endpointOfObject(object: ModelObject): EdgeEndpoint {
 function idOfObject(object: ModelObject): ObjectId {
   const name = [`o${object.index}`, ...object.targets].join("-");
   const kind =
-    object.kind === "pods" ? "StatefulSet.apps" : "Elasticsearch.elasticsearch.k8s.elastic.co";
+    object.kind === "StatefulSet" ? "StatefulSet.apps" : "Elasticsearch.elasticsearch.k8s.elastic.co";
   return idFrom(`${kind}/n/${name}`);
 }
 
@@ -226,7 +226,7 @@ function bodyOf(object: ModelObject, modelSpec: ModelSpec): JsonObject {
   const metadata = { name, namespace, uid: name };
   const version = `9.${modelSpec.version}.0`;
   const spec: JsonObject =
-    object.kind === "status"
+    object.kind === "Elasticsearch"
       ? { version }
       : {
           replicas: REPLICAS,
@@ -249,12 +249,12 @@ function rolloutStatusOfObject(object: ModelObject): RolloutStatus | undefined {
   if (live === undefined) return undefined;
   const { name } = idOfObject(object);
   const counts =
-    object.kind === "status"
+    object.kind === "Elasticsearch"
       ? elasticStatus(object, live.spec)
       : statefulSetStatus(object, live.spec);
   const status = { ...counts, observedGeneration: live.isObserved ? 2 : 1 };
   const metadata = { name, namespace: "n", uid: name, generation: 2 };
-  const pods = object.kind === "pods" ? object.pods.map((pod) => podOf(name, pod)) : [];
+  const pods = object.kind === "StatefulSet" ? object.pods.map((pod) => podOf(name, pod)) : [];
   return rolloutStatusOf({ ...bodyOf(object, live.spec), metadata, status }, { pods });
 }
 

@@ -38,7 +38,7 @@ export type ScenarioStep = { readonly afterMs: number; readonly isAfterRest: boo
 
 /** A foreign change to a live object. */
 export type Edit =
-  | { readonly field: "label" | "history" }
+  | { readonly field: "label" | "revisionHistoryLimit" }
   /** `all versions` rolls back the whole stack by hand. */
   | { readonly field: "replicas" | "version" | "all versions"; readonly value: number };
 
@@ -54,7 +54,7 @@ const VERSION_MAX = 9;
 
 const DIRECTIONS = ["up", "down", "both", "remove-edge"] as const;
 
-const FIELDS = ["label", "history", "replicas", "version", "version"] as const;
+const FIELDS = ["label", "revisionHistoryLimit", "replicas", "version", "version"] as const;
 
 export function generateScenario(seed: number): Scenario {
   const random = seededRandom(seed);
@@ -183,7 +183,7 @@ function generateKill(random: Random): readonly ScenarioStep[] {
 function generateEdit(random: Random, parts: readonly ScenarioObject[]): ScenarioStep {
   const field = random.pick(FIELDS);
   const edit: Edit =
-    field === "label" || field === "history"
+    field === "label" || field === "revisionHistoryLimit"
       ? { field }
       : { field, value: field === "replicas" ? 1 + random.int(3) : generateVersion(random) };
   return { what: "edit", ...generateTiming(random), part: random.int(parts.length), edit };

@@ -190,7 +190,7 @@ function patchOf({ name }: ScenarioObject, change: Edit, isWorkload: boolean): J
   switch (change.field) {
     case "label":
       return { metadata: { labels: { edited: "yes" } } };
-    case "history":
+    case "revisionHistoryLimit":
       return { spec: { revisionHistoryLimit: EDITED_LIMIT } };
     case "replicas":
       return { spec: { [isWorkload ? "replicas" : "count"]: change.value } };

@@ -21,7 +21,7 @@ const TEMPORARY_SUFFIX = /^(?:\.\d+)?\.new$/;
 export function readPrivateFile(path: string): string | undefined {
   const result = readFileOrThrow(path);
   // The path is not a regular file, or the file is too large.
-  if (result.kind === "odd") throw notRegularFileError(path);
+  if (result.kind === "unusable") throw notRegularFileError(path);
   return result.kind === "file" ? result.bytes.toString("utf8") : undefined;
 }
 

@@ -122,7 +122,7 @@ export function renderResources(
  * @see https://kubernetes.io/docs/concepts/overview/kubernetes-api/#aggregated-discovery
  */
 export function renderAggregated(
-  subresource: "core" | "groups",
+  scope: "core" | "groups",
   resources: readonly Resource[],
 ): JsonObject {
   const groups = groupsOf(resources);
@@ -130,7 +130,7 @@ export function renderAggregated(
     kind: "APIGroupDiscoveryList",
     apiVersion: "apidiscovery.k8s.io/v2",
     metadata: {},
-    items: (subresource === "core" ? [""] : groups).map((group) => ({
+    items: (scope === "core" ? [""] : groups).map((group) => ({
       metadata: group === "" ? {} : { name: group },
       versions: versionsOf(group, resources).map((version) => ({
         version,

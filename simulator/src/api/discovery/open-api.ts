@@ -78,9 +78,9 @@ export class OpenApiCache {
       .resources()
       .filter((each) => groupVersionPath(each) === path);
     if (versionResources.length === 0) return undefined;
-    const candidates = this.#groupCache.get(path);
-    if (candidates !== undefined && haveSameItems(candidates.versionResources, versionResources)) {
-      return candidates.document;
+    const cached = this.#groupCache.get(path);
+    if (cached !== undefined && haveSameItems(cached.versionResources, versionResources)) {
+      return cached.document;
     }
     const document = serializeWithHash(buildV3Document(versionResources, this.#context));
     this.#groupCache.set(path, { versionResources, document });
@@ -167,11 +167,11 @@ function customResourceSchema(
     (each) => textAt(each, "name") === resource.version,
   );
   const crdSchema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
-  const text = { type: "string" };
+  const stringSchema = { type: "string" };
   return {
     ...crdSchema,
     type: "object",
-    properties: { ...objectAt(crdSchema, "properties"), apiVersion: text, kind: text, metadata },
+    properties: { ...objectAt(crdSchema, "properties"), apiVersion: stringSchema, kind: stringSchema, metadata },
   };
 }
 
@@ -188,7 +188,7 @@ export function handleOpenApi(
   openApi: OpenApiCache,
 ): Reply {
   switch (document.kind) {
-    case "whole":
+    case "v2":
       return v2Reply(request, openApi);
     case "index":
       return textReply(200, openApi.v3Index());

@@ -5,7 +5,7 @@ export type RequestTarget =
   | ObjectsTarget
   | { readonly kind: "discovery"; readonly document: DiscoveryDocument }
   | { readonly kind: "openapi"; readonly document: OpenApiDocument }
-  | { readonly kind: "about"; readonly document: ServerInfo }
+  | { readonly kind: "server-info"; readonly document: ServerInfo }
   /** An unknown path. Its 404 is plain text for an unknown group, or a `Status` for a known one. */
   | { readonly kind: "nothing"; readonly format: "text" | "status" };
 
@@ -32,7 +32,7 @@ export type DiscoveryDocument =
     };
 
 export type OpenApiDocument =
-  | { readonly kind: "whole" }
+  | { readonly kind: "v2" }
   | { readonly kind: "index" }
   | { readonly kind: "group"; readonly path: string };
 

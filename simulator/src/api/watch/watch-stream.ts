@@ -27,7 +27,7 @@ interface WatchRequest extends WatchFilter {
    * Identifies the output format. Watches with the same key share serialized lines, and `undefined`
    * turns sharing off.
    */
-  readonly format: string | undefined;
+  readonly formatKey: string | undefined;
   readonly lineCache: WatchLineCache;
   /** Receives internal errors. */
   readonly onInternalError: (error: unknown) => void;
@@ -209,7 +209,7 @@ class Watch {
   }
 
   #cachedLine(event: WatchEvent, change: Change | undefined): Buffer | undefined {
-    const { format: formatKey, lineCache, resource } = this.#request;
+    const { formatKey, lineCache, resource } = this.#request;
     if (formatKey === undefined || change === undefined) return this.#formatLine(event);
     const cacheKey = `${event.type} ${formatKey}`;
     return lineCache.getOrSerialize(change, { resource, formatKey: cacheKey }, () =>

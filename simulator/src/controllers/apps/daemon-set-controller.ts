@@ -87,8 +87,8 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   const history = syncRevisionHistory(daemonSet, view, revisionMetadata);
   if (history.updateRevision === undefined) return { writes: history.writes };
   const state = stateOf(daemonSet, hashOf(history.updateRevision, revisionMetadata), view);
-  const placed = manageNodePods(state);
-  const podWrites = placed.length > 0 ? placed : rollingUpdate(state);
+  const nodeWrites = manageNodePods(state);
+  const podWrites = nodeWrites.length > 0 ? nodeWrites : rollingUpdate(state);
   if (podWrites.length > 0) return { writes: podWrites };
   const hashes = new Set([
     state.hash,
@@ -198,16 +198,16 @@ function isPodAvailable({ minReadySeconds, view }: DaemonSetState, pod: JsonObje
 function statusOf(state: DaemonSetState): JsonObject {
   const { daemonSet, nodes, hash } = state;
   const pods = state.pods.filter((pod) => !isTerminating(pod));
-  const placed = pods.filter((pod) => nodes.includes(nodeOfDaemonPod(pod)));
-  const available = placed.filter((pod) => isPodAvailable(state, pod)).length;
+  const scheduledPods = pods.filter((pod) => nodes.includes(nodeOfDaemonPod(pod)));
+  const available = scheduledPods.filter((pod) => isPodAvailable(state, pod)).length;
   return omitUndefined({
-    currentNumberScheduled: placed.length,
-    numberMisscheduled: pods.length - placed.length,
+    currentNumberScheduled: scheduledPods.length,
+    numberMisscheduled: pods.length - scheduledPods.length,
     desiredNumberScheduled: nodes.length,
-    numberReady: placed.filter(isReady).length,
+    numberReady: scheduledPods.filter(isReady).length,
     observedGeneration: numberAt(daemonSet, "metadata", "generation"),
     updatedNumberScheduled: omitZero(
-      placed.filter((pod) => labelOf(pod, REVISION_HASH_LABEL) === hash).length,
+      scheduledPods.filter((pod) => labelOf(pod, REVISION_HASH_LABEL) === hash).length,
     ),
     numberAvailable: omitZero(available),
     numberUnavailable: omitZero(nodes.length - available),

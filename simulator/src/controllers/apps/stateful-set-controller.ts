@@ -62,8 +62,8 @@ export function statefulSetController(): Controller {
 function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {
   const statefulSet = view.get(location);
   if (statefulSet === undefined || isTerminating(statefulSet)) return NO_WRITES;
-  const claims = claimObjects(statefulSet, "Pod", view);
-  if (claims.length > 0) return { writes: claims };
+  const ownershipWrites = claimObjects(statefulSet, "Pod", view);
+  if (ownershipWrites.length > 0) return { writes: ownershipWrites };
   const history = syncRevisionHistory(statefulSet, view, REVISION_METADATA);
   if (history.updateRevision === undefined) return { writes: history.writes };
   const state = statefulSetState(statefulSet, history, view);
@@ -161,7 +161,7 @@ function statefulSetState(
   const updateRevision =
     history.updateRevision === undefined ? "" : idOf(history.updateRevision).name;
   const current = textAt(statefulSet, "status", "currentRevision");
-  const usesCurrentRevision = history.revisions.some((each) => idOf(each).name === current);
+  const currentRevisionExists = history.revisions.some((each) => idOf(each).name === current);
   return {
     statefulSet,
     replicas: numberAt(statefulSet, "spec", "replicas") ?? 1,
@@ -172,7 +172,7 @@ function statefulSetState(
     minReadySeconds: numberAt(statefulSet, "spec", "minReadySeconds") ?? 0,
     pods: podsByOrdinal(statefulSet, view),
     history,
-    currentRevision: current !== undefined && usesCurrentRevision ? current : updateRevision,
+    currentRevision: current !== undefined && currentRevisionExists ? current : updateRevision,
     updateRevision,
     now: view.now,
   };

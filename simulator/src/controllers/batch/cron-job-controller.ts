@@ -59,11 +59,11 @@ function reconcile(
   );
   const active = jobs.filter((each) => !isJobFinished(each));
   const scheduledMs = mostRecentScheduleTime(cronJob, schedule, view.now);
-  const started = scheduledMs === undefined ? [] : startJob(cronJob, { scheduledMs, active }, view);
-  const createsJob = started.some((each) => each.kind === "create");
+  const startWrites = scheduledMs === undefined ? [] : startJob(cronJob, { scheduledMs, active }, view);
+  const createsJob = startWrites.some((each) => each.kind === "create");
   return {
     writes: [
-      ...started,
+      ...startWrites,
       ...writeStatus(cronJob, statusOf(cronJob, jobs, createsJob ? scheduledMs : undefined)),
       ...removeOldJobs(cronJob, jobs),
     ],
@@ -145,7 +145,7 @@ function newJob(cronJob: JsonObject, scheduledMs: number): JsonObject {
 function statusOf(
   cronJob: JsonObject,
   jobs: readonly JsonObject[],
-  started: number | undefined,
+  scheduledMs: number | undefined,
 ): JsonObject {
   const active = jobs.filter((each) => !isJobFinished(each)).map(referenceTo);
   const successTimes = jobs
@@ -156,9 +156,9 @@ function statusOf(
   return omitUndefined({
     active: active.length === 0 ? undefined : active,
     lastScheduleTime:
-      started === undefined
+      scheduledMs === undefined
         ? textAt(cronJob, "status", "lastScheduleTime")
-        : formatTimestamp(started),
+        : formatTimestamp(scheduledMs),
     lastSuccessfulTime: upper === "" ? undefined : upper,
   });
 }

@@ -185,8 +185,8 @@ function acceptNames(crd: JsonObject, crds: readonly JsonObject[]): AcceptedName
     ...findNameConflict("KindConflict", requestedNames["kind"], usedKinds),
     ...findNameConflict("ListKindConflict", requestedNames["listKind"], usedKinds),
   ];
-  const conflicting = new Set(conflicts.map((each) => each.reason));
-  const names = { requestedNames, previousNames, conflicting };
+  const conflictReasons = new Set(conflicts.map((each) => each.reason));
+  const names = { requestedNames, previousNames, conflictReasons };
   return {
     acceptedNames: omitUndefined({
       categories: requestedNames["categories"],
@@ -205,12 +205,12 @@ function acceptedName(
   names: {
     readonly requestedNames: JsonObject;
     readonly previousNames: JsonObject;
-    readonly conflicting: ReadonlySet<string>;
+    readonly conflictReasons: ReadonlySet<string>;
   },
   field: string,
   reason: string,
 ): Json | undefined {
-  return names.conflicting.has(reason) ? names.previousNames[field] : names.requestedNames[field];
+  return names.conflictReasons.has(reason) ? names.previousNames[field] : names.requestedNames[field];
 }
 
 interface NameConflict {
@@ -221,9 +221,9 @@ interface NameConflict {
 function findNameConflict(
   reason: string,
   name: Json | undefined,
-  conflicting: ReadonlySet<string>,
+  usedNames: ReadonlySet<string>,
 ): readonly NameConflict[] {
-  if (typeof name !== "string" || name === "" || !conflicting.has(name)) return [];
+  if (typeof name !== "string" || name === "" || !usedNames.has(name)) return [];
   return [{ reason, message: `"${name}" is already in use` }];
 }
 

@@ -41,11 +41,11 @@ export interface StartAttempt {
 export function startContainer(container: Container, attempt: StartAttempt): StartResult {
   const { pod, now } = attempt;
   switch (imageBehaviour(container.image)) {
-    case "broken":
+    case "pull-error":
       return simulatePullFailure(container, attempt);
-    case "fails":
+    case "crashes":
       return simulateCrash(container, attempt);
-    case "invalid": {
+    case "invalid-name": {
       const message = `Failed to apply default image tag "${container.image}": couldn't parse image name "${container.image}": invalid reference format`;
       return {
         status: waitingStatus(container, "InvalidImageName", message),
@@ -129,7 +129,7 @@ function startedEvents({ name, image }: Container, attempt: StartAttempt): reado
  * Whether a container runs, cannot pull its image, exits with an error, or has a malformed image
  * name.
  */
-type ImageBehaviour = "runs" | "broken" | "fails" | "invalid";
+type ImageBehaviour = "runs" | "pull-error" | "crashes" | "invalid-name";
 
 const IMAGE_REFERENCE =
   /^[a-z0-9]([a-z0-9._-]*[a-z0-9])?(:[0-9]+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[\w:+.-]+)?$/;
@@ -138,10 +138,10 @@ const IMAGE_REFERENCE =
  * No image is really pulled. Tags that start with `broken-`, `crash-` or `fail-` simulate failures.
  */
 export function imageBehaviour(image: string): ImageBehaviour {
-  if (!IMAGE_REFERENCE.test(image)) return "invalid";
+  if (!IMAGE_REFERENCE.test(image)) return "invalid-name";
   const tag = tagOf(image);
-  if (tag.startsWith("broken-")) return "broken";
-  return tag.startsWith("crash-") || tag.startsWith("fail-") ? "fails" : "runs";
+  if (tag.startsWith("broken-")) return "pull-error";
+  return tag.startsWith("crash-") || tag.startsWith("fail-") ? "crashes" : "runs";
 }
 
 function tagOf(image: string): string {

@@ -131,7 +131,7 @@ function groupItems(
   for (const side of ["live", "next"] as const) {
     for (const item of lists[side]) {
       const identified = itemElement(item, schema);
-      if (identified.kind === "fault") continue;
+      if (identified.kind === "invalid") continue;
       const group = groups.get(identified.key) ?? {
         element: identified.element,
         live: [],
@@ -191,7 +191,7 @@ export function allPaths(value: Json, schema: Schema | undefined): FieldSet {
   }
   for (const item of typedValue.items) {
     const identified = itemElement(item, typedValue.schema);
-    if (identified.kind === "fault") continue;
+    if (identified.kind === "invalid") continue;
     // Duplicate items are ambiguous, so they have no child paths.
     const children = nodes.has(identified.key)
       ? EMPTY_SET

@@ -52,7 +52,7 @@ function itemsSet(items: readonly Json[], list: Schema): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const item of items) {
     const identified = itemElement(item, list);
-    if (identified.kind === "fault") continue;
+    if (identified.kind === "invalid") continue;
     const children = nodes.has(identified.key) ? EMPTY_SET : toFieldSet(item, list.items);
     nodes.set(identified.key, { element: identified.element, isMember: true, children });
   }

@@ -101,7 +101,7 @@ function checkItems(
       schema.listType === "atomic"
         ? { kind: "element", element: { kind: "index", index }, key: String(index) }
         : itemElement(value, schema);
-    if (identified.kind === "fault") {
+    if (identified.kind === "invalid") {
       return [...errors, errorAt(node, `element ${index}: ${identified.message}`)];
     }
     if (seen.has(identified.key) && !options.isLive) {

@@ -76,7 +76,7 @@ function isOpenMap(schema: Schema): boolean {
 type ItemElement =
   | { readonly kind: "element"; readonly element: PathElement; readonly key: string }
   /** The item is not valid in this list. */
-  | { readonly kind: "fault"; readonly message: string };
+  | { readonly kind: "invalid"; readonly message: string };
 
 /**
  * Identifies an item of a set or keyed list. An omitted key takes its default, and an item needs at
@@ -126,5 +126,5 @@ function elementOf(element: PathElement): ItemElement {
 }
 
 function invalidItem(message: string): ItemElement {
-  return { kind: "fault", message };
+  return { kind: "invalid", message };
 }

@@ -12,8 +12,8 @@ import {
 } from "./decode-error.ts";
 
 type ScalarResult =
-  | { readonly kind: "read"; readonly value: Json | undefined }
-  | { readonly kind: "wrong"; readonly error: DecodeError };
+  | { readonly kind: "decoded"; readonly value: Json | undefined }
+  | { readonly kind: "invalid"; readonly error: DecodeError };
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT64_MAX = 2 ** 63;
@@ -60,7 +60,7 @@ function decodeAs(
 function decodeIntOrString(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
   if (typeof value === "string") return decodedScalar(value);
   const scalar = decodeInteger(value, { ...schema, ...INT32 }, position);
-  if (scalar.kind === "read") return scalar;
+  if (scalar.kind === "decoded") return scalar;
   const patchMessage = typeError(value, { ...schema, ...INT32 }, NO_POSITION).message;
   return decodeError(fatalError(scalar.error.message, patchMessage));
 }
@@ -105,7 +105,7 @@ function decodeTime(value: Json, format: string, position: DecodePosition): Scal
     );
   }
   const parsed = parseTime(value, format === "date-time" ? "seconds" : "micros");
-  if (parsed.kind === "wrong") return decodeError(fatalError(parsed.message));
+  if (parsed.kind === "invalid") return decodeError(fatalError(parsed.message));
   return decodedScalar(parsed.text.startsWith(ZERO_TIME) ? undefined : parsed.text);
 }
 
@@ -141,11 +141,11 @@ function isByte(value: number): boolean {
 }
 
 function decodedScalar(value: Json | undefined): ScalarResult {
-  return { kind: "read", value };
+  return { kind: "decoded", value };
 }
 
 function decodeError(error: DecodeError): ScalarResult {
-  return { kind: "wrong", error };
+  return { kind: "invalid", error };
 }
 
 /** Four base64 characters encode three bytes. */

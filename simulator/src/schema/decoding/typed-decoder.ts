@@ -74,7 +74,7 @@ function decodeValue(value: Json, walk: WalkContext): Json | undefined {
   if (schema.type === "object") return decodeMapping(value, walk);
   if (schema.type === "array") return decodeList(value, walk);
   const result = decodeScalar(value, schema, position);
-  if (result.kind === "read") return result.value;
+  if (result.kind === "decoded") return result.value;
   findings.errors.push(result.error);
   return undefined;
 }

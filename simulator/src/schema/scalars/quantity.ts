@@ -5,7 +5,7 @@ type ParsedQuantity =
       /** The canonical form. */
       readonly text: string;
     }
-  | { readonly kind: "wrong"; readonly message: string };
+  | { readonly kind: "invalid"; readonly message: string };
 
 /** Up to this many digits, the real server keeps the original text of a canonical quantity. */
 const KEPT_DIGITS_MAX = 18;
@@ -17,7 +17,7 @@ const KEPT_BINARY_DIGITS_MAX = 15;
  */
 export function parseQuantity(raw: string): ParsedQuantity {
   const parts = splitQuantity(raw);
-  if (parts.kind === "wrong") return parts;
+  if (parts.kind === "invalid") return parts;
   const { digits, suffix, isNegative } = parts;
   if (looksCanonical(digits, suffix)) return { kind: "parsed", text: raw.trim() };
   const size = nanosOf(digits, suffix);
@@ -81,12 +81,12 @@ interface Suffix {
 /** The parts of a quantity, or the parse error. */
 type QuantityParts =
   | {
-      readonly kind: "read";
+      readonly kind: "parsed";
       readonly isNegative: boolean;
       readonly digits: Digits;
       readonly suffix: Suffix;
     }
-  | { readonly kind: "wrong"; readonly message: string };
+  | { readonly kind: "invalid"; readonly message: string };
 
 const FORMAT_ERROR =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
@@ -108,11 +108,11 @@ const BINARY_MAX = 2n ** 63n - 1n;
 export function splitQuantity(raw: string): QuantityParts {
   const text = raw.trim();
   const parts = text.length > LENGTH_MAX ? null : QUANTITY_PATTERN.exec(text);
-  if (parts === null || text === "") return { kind: "wrong", message: FORMAT_ERROR };
+  if (parts === null || text === "") return { kind: "invalid", message: FORMAT_ERROR };
   const [, sign = "", whole = "", fraction = "", suffixText = ""] = parts;
   const suffix = readSuffix(suffixText);
-  if (suffix === undefined) return { kind: "wrong", message: SUFFIX_ERROR };
-  return { kind: "read", isNegative: sign === "-", digits: { whole, fraction }, suffix };
+  if (suffix === undefined) return { kind: "invalid", message: SUFFIX_ERROR };
+  return { kind: "parsed", isNegative: sign === "-", digits: { whole, fraction }, suffix };
 }
 
 function readSuffix(text: string): Suffix | undefined {

@@ -1,7 +1,7 @@
 /** A normalized time, or the parse error. */
 type ParsedTime =
   | { readonly kind: "parsed"; readonly text: string }
-  | { readonly kind: "wrong"; readonly message: string };
+  | { readonly kind: "invalid"; readonly message: string };
 
 /** `Time` has no fractional digits, and `MicroTime` has six. */
 type TimePrecision = "seconds" | "micros";
@@ -77,11 +77,11 @@ export function parseTime(raw: string, precision: TimePrecision): ParsedTime {
   });
   if (error !== undefined) {
     const layoutPhrase = error.startsWith("cannot parse") ? ` as "${layout.text}"` : "";
-    return { kind: "wrong", message: `${messagePrefix}${layoutPhrase}: ${error}` };
+    return { kind: "invalid", message: `${messagePrefix}${layoutPhrase}: ${error}` };
   }
   const trailingError = trailingErrorOf(parts, remaining);
   if (trailingError !== undefined) {
-    return { kind: "wrong", message: `${messagePrefix}: ${trailingError}` };
+    return { kind: "invalid", message: `${messagePrefix}: ${trailingError}` };
   }
   return { kind: "parsed", text: formatUtc(parts, precision) };
 }

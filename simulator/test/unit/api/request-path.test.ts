@@ -32,7 +32,7 @@ test.each([
   ["/version", "version"],
   ["/healthz", "health healthz"],
   ["/readyz/ping", "health readyz ping"],
-  ["/openapi/v2", "whole"],
+  ["/openapi/v2", "v2"],
   ["/openapi/v3", "index"],
   ["/openapi/v3/apis/apps/v1", "group apis/apps/v1"],
 ])("%s is a document: %s", (path, expected) => {

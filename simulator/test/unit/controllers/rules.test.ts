@@ -135,14 +135,14 @@ test.each([
   ["web", "runs"],
   ["web:1.2.3", "runs"],
   ["registry.example:5000/team/web", "runs"],
-  ["registry.example:5000/team/web:broken-1", "broken"],
-  ["web:broken-1@sha256:0123", "broken"],
+  ["registry.example:5000/team/web:broken-1", "pull-error"],
+  ["web:broken-1@sha256:0123", "pull-error"],
   ["broken-web:1", "runs"],
-  ["web:crash-1", "fails"],
-  ["web:fail-1", "fails"],
-  ["Web:1", "invalid"],
-  ["web:a b", "invalid"],
-  ["", "invalid"],
+  ["web:crash-1", "crashes"],
+  ["web:fail-1", "crashes"],
+  ["Web:1", "invalid-name"],
+  ["web:a b", "invalid-name"],
+  ["", "invalid-name"],
 ])("the image %s is classified as %s", (image, outcome) => {
   expect(imageBehaviour(image)).toBe(outcome);
 });

@@ -26,7 +26,7 @@ test.each([
   expect(parsed).toEqual(
     expected.startsWith("20") || expected.startsWith("99") || expected.startsWith("19")
       ? { kind: "parsed", text: expected }
-      : { kind: "wrong", message: `parsing time ${JSON.stringify(input)}${layout}: ${expected}` },
+      : { kind: "invalid", message: `parsing time ${JSON.stringify(input)}${layout}: ${expected}` },
   );
 });
 

@@ -211,9 +211,9 @@ export async function dryRun(
 /** Dry-runs a create under a generated name. `clean`: the server accepted it. */
 async function probe({ ref, body }: QueryOf<"probe">, cluster: ClusterPort): Promise<ProbeResult> {
   try {
-    return { kind: "clean", object: await cluster.probeCreate({ ref, body }) };
+    return { kind: "created", object: await cluster.probeCreate({ ref, body }) };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return { kind: "impossible", retry: error.retry, message: error.message };
+    return { kind: "rejected", retry: error.retry, message: error.message };
   }
 }

@@ -219,7 +219,7 @@ function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolea
 /** Whether to cache a probe (a dry-run create). One that leads to a delete must be fresh. */
 function isCacheableProbe({ key, value }: KeyedResult<ProbeResult>): boolean {
   return (
-    (value.kind === "clean" || value.retry !== "after-wait") &&
+    (value.kind === "created" || value.retry !== "after-wait") &&
     !key.startsWith(RECREATE_PROBE_PREFIX)
   );
 }

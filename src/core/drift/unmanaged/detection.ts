@@ -203,7 +203,7 @@ function pathsIgnoredBy(
         const pointer = formatPath(each);
         if (!matchesPattern(path, pointer)) return [];
         const node = nodeAt(fields, each);
-        const kind = node !== undefined && isLeaf(node) ? "path" : "member";
+        const kind = node !== undefined && isLeaf(node) ? "path" : "node-only";
         return [{ kind, path: pointer, ...ignoreCause }];
       }),
     );

@@ -37,7 +37,7 @@ export function replaceUnmanaged(
   { unmanaged, shape, choose }: Replacement,
 ): { readonly body: JsonObject; readonly unmanagedValues: readonly UnmanagedValue[] } {
   const partialMatches = unmanaged
-    .filter(({ kind }) => kind !== "member")
+    .filter(({ kind }) => kind !== "node-only")
     .map((unmanagedPath) => ({
       unmanagedPath,
       remainingSegments: escapedSegments(unmanagedPath.path),

@@ -16,7 +16,7 @@ export interface UnmanagedPath {
    * - `node-only`: an exact path without its children. It is not drift, but is still applied.
    * - `copied`: a pattern that an apply cannot omit, so the apply repeats its live value.
    */
-  readonly kind: "pattern" | "path" | "member" | "copied";
+  readonly kind: "pattern" | "path" | "node-only" | "copied";
   readonly path: string;
   /**
    * Whether a controller sets the path, or an `ignore` rule covers it. Only ignored paths have
@@ -80,7 +80,7 @@ export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): strin
 
 /** The unmanaged paths of a set. A list item that stays managed keeps its merge keys. */
 export function filterUnmanaged(set: FieldSet, unmanaged: readonly UnmanagedPath[]): FieldSet {
-  const omitted = unmanaged.filter(({ kind }) => kind !== "member" && kind !== "copied");
+  const omitted = unmanaged.filter(({ kind }) => kind !== "node-only" && kind !== "copied");
   if (omitted.length === 0) return EMPTY_SET;
   return filterSet(set, (path) => isOmitted(path, omitted));
 }

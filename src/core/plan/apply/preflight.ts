@@ -25,7 +25,7 @@ export type PreflightDecision = {
   readonly nextHistory: ObjectHistory["preflight"];
 } & (
   | { readonly kind: "passed" | "deferred" }
-  | { readonly kind: "asking"; readonly queries: readonly Query[] }
+  | { readonly kind: "needs-dry-run"; readonly queries: readonly Query[] }
   | { readonly kind: "refused"; readonly error: WriteError }
 );
 
@@ -90,7 +90,7 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
     const desired = { ...write.desired, ...withoutAllowedPaths(write.desired, item, drift) };
     const body = dryRunBody(item, desired);
     return {
-      kind: "asking",
+      kind: "needs-dry-run",
       queries: [{ type: "dry-run", ref: item.ref, key, body }],
       nextHistory: undefined,
     };

@@ -181,7 +181,7 @@ function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
   const gates = decideGates(item, context, { kind: write.kind, body, isRecreate });
   const areGatesOpen = isOpen(gates);
   const preflight = decidePreflight({ ...attempt, areGatesOpen, isRecreatable }, context);
-  if (preflight.kind === "asking") requestQueries(context, preflight.queries);
+  if (preflight.kind === "needs-dry-run") requestQueries(context, preflight.queries);
   const error = errorOf(preflight);
   if (isRecreatable && error?.code === "immutable") {
     return decideRecreation(attempt, { preflight, error }, context);
@@ -207,7 +207,7 @@ function withGatesAndPreflight(
       before.blockers.length > 0 ? before.untilMs : earliest([before.untilMs, gates.untilMs]),
     overrides: before.overrides.length > 0 ? before.overrides : gates.overrides,
     preflight: preflight.nextHistory ?? before.preflight,
-    hasQueries: gates.hasQueries || preflight.kind === "asking",
+    hasQueries: gates.hasQueries || preflight.kind === "needs-dry-run",
     waitsForNextPass: gates.waitsForNextPass,
     error:
       error === undefined
@@ -222,7 +222,7 @@ function errorOf(preflight: PreflightDecision): WriteError | undefined {
 
 /** Whether the write may proceed. Outstanding queries are assumed to succeed. */
 function mayProceed(gates: GateDecision, preflight: PreflightDecision): boolean {
-  return isOpen(gates) && (preflight.kind === "passed" || preflight.kind === "asking");
+  return isOpen(gates) && (preflight.kind === "passed" || preflight.kind === "needs-dry-run");
 }
 
 function isOpen({ blockers, waitsForNextPass }: GateDecision): boolean {

@@ -177,7 +177,7 @@ export function buildObjectState(
   };
   const history = recordDeletedJob(stored, deletedJob, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
-  const commits = takeOver.kind === "asking" ? takeOver.commits : [];
+  const commits = takeOver.kind === "needs-queries" ? takeOver.commits : [];
   return {
     key,
     ref,
@@ -207,7 +207,7 @@ export function buildObjectState(
       ...queryIf(observation === undefined, { type: "object", ref }),
       ...queryIf(lastApplied === undefined, { type: "manifest-at", ref, commit: revision, digest }),
       ...commits.map((commit) => ({ type: "manifest-at", ref, commit }) as const),
-      ...queryIf(takeOver.kind === "unchecked", { type: "other-stacks", ref }),
+      ...queryIf(takeOver.kind === "needs-stack-check", { type: "other-stacks", ref }),
     ],
   };
 }

@@ -316,10 +316,10 @@ function findConfirmedDrift(
       queries: [byVersion, probe].filter(isPendingQueries).flatMap(({ queries }) => queries),
     };
   }
-  const dryRunCreated = probe?.kind === "clean" ? probe.object : undefined;
+  const dryRunCreated = probe?.kind === "created" ? probe.object : undefined;
   const isFirstResultFinal = byVersion.size === 0 && dryRunCreated === undefined;
   const { found } = isFirstResultFinal ? first : findDrift({ ...input, dryRunCreated, byVersion });
-  if (probe?.kind !== "impossible") return { found, ignored, allowedPaths, byVersion };
+  if (probe?.kind !== "rejected") return { found, ignored, allowedPaths, byVersion };
   const certainDrift = found.filter(
     (each) => each.drift.class !== "added" || isCertainlyAdded(each, live),
   );

@@ -239,9 +239,9 @@ export type DryRunResult =
 
 /** The result of a probe: a dry-run create under a generated name. */
 export type ProbeResult =
-  | { readonly kind: "clean"; readonly object: JsonObject }
+  | { readonly kind: "created"; readonly object: JsonObject }
   | {
-      readonly kind: "impossible";
+      readonly kind: "rejected";
       readonly retry: WriteError["retry"];
       readonly message: string;
     };

@@ -49,8 +49,8 @@ export interface OwnedObject {
  * - `needs-queries`: the manifests at these commits are needed first.
  */
 export type TakeOver =
-  | { readonly kind: "not-wanted" | "wanted" | "done" | "unchecked" }
-  | { readonly kind: "asking"; readonly commits: readonly string[] };
+  | { readonly kind: "not-wanted" | "wanted" | "already-used" | "needs-stack-check" }
+  | { readonly kind: "needs-queries"; readonly commits: readonly string[] };
 
 /**
  * Decides whether this stack takes the object over. The take-over annotation names the current
@@ -75,11 +75,11 @@ export function findTakeOver(
   );
   const manifests = commits.map((commit) => manifestAt(manifest, commit, snapshot));
   const unreadCommits = commits.filter((_, index) => manifests[index] === undefined);
-  if (unreadCommits.length > 0) return { kind: "asking", commits: unreadCommits };
+  if (unreadCommits.length > 0) return { kind: "needs-queries", commits: unreadCommits };
   const isUsed = manifests.some(
     (each) => typeof each === "object" && takeOverIn(each) === owner.name,
   );
-  return { kind: isUsed ? "done" : "wanted" };
+  return { kind: isUsed ? "already-used" : "wanted" };
 }
 
 /**
@@ -91,7 +91,7 @@ function findMove(
   { id }: Manifest,
   partOf: string,
   { rules, otherStacks, stackChecks }: Snapshot,
-): "wanted" | "unchecked" | "not-moving" {
+): "wanted" | "needs-stack-check" | "not-moving" {
   if (rules.earlierApplySetIds.has(partOf)) return "wanted";
   // Objects of a renamed stack may still carry its earlier name.
   const otherStack = otherStacks.find(
@@ -100,7 +100,7 @@ function findMove(
   if (otherStack === undefined) return "not-moving";
   const key = objectKey(id);
   if (otherStack.keys?.has(key) === false) return "wanted";
-  return stackChecks.has(key) ? "not-moving" : "unchecked";
+  return stackChecks.has(key) ? "not-moving" : "needs-stack-check";
 }
 
 function takeOverIn(manifest: Manifest): string | undefined {

@@ -36,7 +36,7 @@ export function findAddressSuccessors(
     // addresses.
     const probe = probeRecreation(item, { ...item.wanted, created: bodyWithoutAddresses }, context);
     queries.push(...probe.queries);
-    if (probe.value?.kind !== "clean") continue;
+    if (probe.value?.kind !== "created") continue;
     for (const { key } of holders) successors.set(key, item.key);
   }
   return { value: successors, queries };

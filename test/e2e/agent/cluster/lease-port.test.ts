@@ -40,7 +40,7 @@ describeReal("LeasePort on a real API server", () => {
     const second = await connectTestCluster({ namespace, holder: "second" });
     await first.lease.hold("shop");
     await second.lease.release("shop");
-    expect((await second.lease.hold("shop")).kind).toBe("taken");
+    expect((await second.lease.hold("shop")).kind).toBe("not-held");
     await first.lease.release("shop");
     // A released Lease has an empty holder and a duration of 1 s.
     expect(describeLease(await readLease(namespace))).toBe(" 1 s 0 transition(s)");

@@ -24,7 +24,7 @@ function openGroup(stacks: number) {
       async hold(name, mayAcquire) {
         if (!holders.has(name) && mayAcquire()) holders.set(name, id);
         const holder = holders.get(name) ?? "";
-        return holder === id ? { kind: "held" } : { kind: "taken", holder };
+        return holder === id ? { kind: "held" } : { kind: "not-held", holder };
       },
       async writeHeartbeats(changes) {
         if (options.isForbidden) throw new ClusterError("forbidden", "no");

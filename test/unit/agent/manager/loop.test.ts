@@ -201,7 +201,7 @@ describe("runStack", () => {
 });
 
 describe("runStack and the Lease", () => {
-  const HELD_BY_OTHER: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
+  const HELD_BY_OTHER: LeaseState = { kind: "not-held", holder: "other", expiresAtMs: 0 };
 
   test("writes nothing while another agent holds the Lease, and starts once it is free", async () => {
     const fake = openFakeStack();

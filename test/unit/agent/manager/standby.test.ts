@@ -4,7 +4,7 @@ import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
 
-const HELD_BY_OTHER: LeaseState = { kind: "taken", holder: "other", expiresAtMs: 0 };
+const HELD_BY_OTHER: LeaseState = { kind: "not-held", holder: "other", expiresAtMs: 0 };
 
 describe("Lease ownership", () => {
   test("logs another holder once and a takeover once, but not a failed renewal as a change", async () => {
@@ -17,7 +17,7 @@ describe("Lease ownership", () => {
     // The API server becomes unreachable.
     leaseState.now = undefined;
     await fake.clock.pass(10_000);
-    leaseState.now = { kind: "taken", holder: "third", expiresAtMs: 0 };
+    leaseState.now = { kind: "not-held", holder: "third", expiresAtMs: 0 };
     await fake.clock.pass(10_000);
     leaseState.now = { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER };
     await fake.clock.pass(10_000);

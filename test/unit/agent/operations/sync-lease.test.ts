@@ -18,7 +18,7 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
   const lease = fakeLease({
     get now(): LeaseState {
       return clock.now() - startMs === takenAtMs
-        ? { kind: "taken", holder: "other", expiresAtMs: clock.now() + 15_000 }
+        ? { kind: "not-held", holder: "other", expiresAtMs: clock.now() + 15_000 }
         : { kind: "held", renewBeforeMs: clock.now() + 10_000 };
     },
   });

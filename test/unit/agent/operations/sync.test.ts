@@ -56,7 +56,7 @@ test("a one-shot sync waits for a running agent that is slow to read the new com
   source.onRequest = async (line) => (line === "blob" ? pause(clock, 10_000) : undefined);
   const revision = source.commit({ "a.yaml": configMapText("a", "2") });
   const status = await sync(openFakeStack({ like: agent }), () => ({
-    kind: "taken",
+    kind: "not-held",
     holder: "agent",
     expiresAtMs: clock.now() + 15_000,
   }));
@@ -71,7 +71,7 @@ test("a one-shot sync that times out while an agent holds the Lease returns that
   const revision = source.commit({ "a.yaml": JSON.stringify(held) });
   runFakeStack(agent);
   const status = await sync(openFakeStack({ like: agent }), () => ({
-    kind: "taken",
+    kind: "not-held",
     holder: "agent",
     expiresAtMs: clock.now() + 15_000,
   }));

@@ -79,7 +79,7 @@ test("a standby does not promote", async () => {
   runFakeStack(leader);
   runFakeStack(
     standby,
-    fakeLease({ now: { kind: "taken", holder: "other", expiresAtMs: Infinity } }),
+    fakeLease({ now: { kind: "not-held", holder: "other", expiresAtMs: Infinity } }),
   );
   await leader.clock.pass(120_000);
   expect([leader.pushed, standby.pushed]).toEqual([[leader.commit], []]);

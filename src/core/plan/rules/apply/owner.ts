@@ -7,7 +7,7 @@ export function checkOwner({ item }: ObjectSubject): ApplyCheck {
   const { name } = item.owner;
   // `done`: the take-over annotation, which works once, was already used.
   const want =
-    item.takeOver.kind === "done"
+    item.takeOver.kind === "already-used"
       ? `its removal from ${name}: lockstep.dev/take-over was already used once, and ${name} has reclaimed it`
       : `lockstep.dev/take-over: ${name} in Git, or its removal from that owner`;
   return blockWith([ownBlocker(item, { reason: "OwnedByOther", want, have: name })], "event");

@@ -11,7 +11,7 @@ export function checkReplacement({
 }: RecreateSubject): ApplyCheck {
   const { value: probe, queries } = probeRecreation(item, write.desired, context);
   if (probe === undefined) return holdWith({}, "event", queries);
-  if (probe.kind === "clean") return PASS;
+  if (probe.kind === "created") return PASS;
   const message = `${updateError.message}; it was not recreated, because the replacement would be rejected: ${probe.message}`;
   return holdWith(
     { error: { ...updateError, retry: probe.retry, message, isReplacementRejected: true } },

@@ -61,7 +61,7 @@ describe("findUnmanagedPaths", () => {
     const other = rawEntry("other", { "f:spec": { "f:items": { 'k:{"name":"b"}': { ".": {} } } } });
     const status = rawEntry("tool", { "f:spec": { "f:items": {} } }, { subresource: "status" });
     const manager = { kind: "exact", text: "tool" } as const;
-    const itemKind = "member";
+    const itemKind = "node-only";
     const ignore = [rule({ path: "/spec/items/*", manager })];
     expect(lines({ ignore }, [tool, other, status])).toEqual([
       `${itemKind} /spec/items/[name=a] by ignore`,

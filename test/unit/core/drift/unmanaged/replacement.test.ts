@@ -64,7 +64,7 @@ test.each<{
   {
     paths: [
       pattern("/spec/ports/[port=80,protocol=UDP]", "path"),
-      pattern("/spec/containers/[name=web]", "member"),
+      pattern("/spec/containers/[name=web]", "node-only"),
       pattern("/spec/rep*", "path"),
     ],
     omittedPaths: ["/spec/ports/[port=80,protocol=UDP]"],

@@ -49,7 +49,7 @@ describe("an immutable change of an object that has drift", () => {
       rejections: { [PREFLIGHT]: "immutable" },
     });
     expect(stepPhaseAndError(result)).toEqual(["revert", "Pending", undefined]);
-    expect(result.queries).not.toContain(`ask probe recreation ${ID}`);
+    expect(result.queries).not.toContain(`ask probe ${ID}`);
   });
 
   test("with the recreate annotation, it is recreated at once if the drift cannot be reverted", () => {
@@ -94,7 +94,7 @@ describe("an existing object that this stack never applied", () => {
     expect(object?.error?.message).toContain(
       "Lockstep will not recreate it: there is no record that this stack applied it",
     );
-    expect(queries).not.toContain(`ask probe recreation ${ID}`);
+    expect(queries).not.toContain(`ask probe ${ID}`);
   });
 });
 

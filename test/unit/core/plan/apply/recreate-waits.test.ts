@@ -81,7 +81,7 @@ function planAtRetryTime(
 
 describe("an object that cannot be recreated yet", () => {
   const REJECTED_PROBE = {
-    kind: "impossible",
+    kind: "rejected",
     retry: "after-change",
     message: "no, policy",
   } as const;

@@ -44,7 +44,7 @@ describe("a Job that may be recreated", () => {
 
   test("is kept, with the reason, if its replacement would be rejected", () => {
     const { plan } = planImmutableChange({
-      kind: "impossible",
+      kind: "rejected",
       retry: "after-change",
       message: "no, policy",
     });
@@ -61,7 +61,7 @@ describe("a Job that may be recreated", () => {
     expect(key).toMatch(/^recreation\n/);
     const plan = planPass({
       ...snapshot,
-      probes: new Map([[key.replace("recreation\n", ""), { kind: "clean", object: {} }]]),
+      probes: new Map([[key.replace("recreation\n", ""), { kind: "created", object: {} }]]),
     });
     expect([plan.queries.map(({ type }) => type), plan.objects[0]?.step]).toEqual([
       ["probe"],

@@ -70,7 +70,7 @@ describe("drift of one object", () => {
     {
       title: "an added value that a new object also has is a default",
       snapshot: { git: [a], live: [editWithKubectl(live, "data: {y: '2'}")] },
-      queryResults: { probe: { kind: "clean", object: yaml("data: {x: '1', y: '2'}") } },
+      queryResults: { probe: { kind: "created", object: yaml("data: {x: '1', y: '2'}") } },
       queries: dryRunAndProbe,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
